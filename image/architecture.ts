@@ -66,8 +66,8 @@ export interface ElfFacts {
   };
   /**
    * Which thread-local block is nearest to the thread pointer. `first`: the block that is linked first,
-   * behind the pointer (variant I of the ABI, arm64). `last`: the block that is linked last, before the
-   * pointer (variant II, x86_64).
+   * at addresses above the pointer (variant I of the ABI, arm64). `last`: the block that is linked last, at
+   * addresses below the pointer (variant II, x86_64).
    */
   readonly threadLocalBlock: 'first' | 'last';
   /** The range of a branch instruction. The code of a program must not span more bytes than this. */

@@ -54,7 +54,7 @@ t.test('trivet exits with 2 on wrong usage, and explains it without a stack trac
   }
 });
 
-t.test('trivet accepts the words that users of other tools know', async (t) => {
+t.test('trivet accepts the commands `help`, `version` and `restore`, as other tools do', async (t) => {
   const help = run('help', 'token');
   t.match(help, { code: 0, out: /^Manage one-time tokens.*trivet token create.*Examples:/s });
   t.equal(run('token', '--help').out, help.out);

@@ -45,12 +45,15 @@ export function commit(): string {
 export function commitOf(directory: string): string {
   const archived = archivedCommit(directory);
   if (archived !== null) return archived;
-  // Git would answer for the project in which the npm package is installed.
+  // In an installed npm package, git would return the commit of the project that uses the package.
   const isInstalled = directory.split(path.sep).includes('node_modules');
   return isInstalled ? `files-${digestOfSources(directory)}` : checkedOutCommit(directory);
 }
 
-/** `git archive` writes the commit into this file, because .gitattributes beside it says so. */
+/**
+ * Returns the commit of sources that come from `git archive`, which writes it into `commit.txt`. The file
+ * .gitattributes beside it requests this.
+ */
 function archivedCommit(directory: string): string | null {
   const file = path.join(directory, 'image/launch/commit.txt');
   const text = existsSync(file) ? readFileSync(file, 'utf8') : '';

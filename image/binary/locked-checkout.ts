@@ -1,7 +1,8 @@
 /**
- * Provides the sources of the executable with exactly the npm packages of the lock file. A checkout has them.
- * But when npm installs Trivet from a file or from git, it ignores Trivet's lock file. The dependencies of
- * our dependencies then get their newest versions, and an image would depend on the day of the installation.
+ * Provides the sources of the executable with exactly the npm packages of the lock file. In a checkout, they
+ * are installed already. But when npm installs Trivet from a file or from git, it ignores Trivet's lock file.
+ * The dependencies of our dependencies then get their newest versions, and an image would depend on the day
+ * of the installation.
  */
 import { copyFile, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -101,7 +101,10 @@ async function composeInitrd(
   await placeModules(tree, options.stages, options.modules);
 }
 
-/** All modules lie in one directory. A list for each stage gives the load order, dependencies first. */
+/**
+ * Copies all kernel modules into one directory. Writes a list for each stage with the modules in their load
+ * order, dependencies first.
+ */
 async function placeModules(
   tree: string,
   stages: ModuleList['stages'],

@@ -56,8 +56,8 @@ t.test(
     };
     t.same(decodeEnvironment(contentOf('trivet/slots.env')), { good: 'a', trial: '', id: '' });
     t.same(decodeEnvironment(contentOf('trivet/tries.env')), { tried: '', count: '0' });
-    // The script begins at byte 72: behind the header of 64 bytes, the script's length and a zero that ends
-    // the list of lengths.
+    // The script begins at byte 72, after the header (64 bytes) and the list of lengths: the length of the
+    // script and a final zero (4 bytes each).
     const script = contentOf('boot.scr');
     t.equal(script.readUInt32BE(0), 0x27051956);
     const source = readFileSync(new URL('boot.scr.txt', import.meta.url));

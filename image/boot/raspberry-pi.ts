@@ -58,7 +58,8 @@ export async function raspberryPiFiles(options: RaspberryPiOptions): Promise<rea
     { target: 'config.txt', content: configuration },
     { target: 'u-boot.bin', source: path.join(packageTree, 'usr/lib/u-boot/rpi_arm64/u-boot.bin') },
     { target: 'boot.scr', content: encodeScript(script, 'Trivet slots', options.sourceDateEpoch) },
-    // Include the state files in the image. Later writes then only overwrite the one sector of each file.
+    // Include the state files in the image, so that later writes only overwrite the single sector of each
+    // file.
     { target: 'trivet/slots.env', content: encodeEnvironment({ good: 'a', trial: '', id: '' }) },
     { target: 'trivet/tries.env', content: encodeEnvironment({ tried: '', count: '0' }) },
     ...keyFiles(options.signer),

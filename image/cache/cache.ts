@@ -18,7 +18,7 @@ const keptPerStage = 12;
 /** Results used within this time are never deleted, because another build may be reading them. */
 const inUseMilliseconds = 60 * 60 * 1000;
 
-/** `$XDG_CACHE_HOME/trivet`, or `~/.cache/trivet`. */
+/** Returns the user's cache: the directory `$XDG_CACHE_HOME/trivet`, or `~/.cache/trivet`. */
 export function openCache(environment: NodeJS.ProcessEnv = process.env): Cache {
   const base = environment.XDG_CACHE_HOME || path.join(os.homedir(), '.cache');
   return { directory: path.join(base, 'trivet') };
@@ -60,7 +60,8 @@ export async function cached(
     const now = new Date();
     await utimes(unfinished, now, now);
     await rename(unfinished, finished).catch((error: NodeJS.ErrnoException) => {
-      // Another build has made the same result, because this process was suspended and lost its lock.
+      // With these codes, the directory exists: another build has made the same result, because this process
+      // was suspended and lost its lock.
       if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
     });
   } finally {

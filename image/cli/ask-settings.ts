@@ -21,7 +21,7 @@ interface Question {
   readonly name: MachineValueName;
   readonly text: string;
   readonly isHidden?: boolean;
-  /** Whether to ask, after the answers so far. */
+  /** Whether to ask this question, given the answers to the earlier ones. */
   readonly isFor?: (values: MachineValues) => boolean;
 }
 
@@ -77,7 +77,10 @@ function checked(field: 'name' | 'secret', answer: string): Readonly<Record<stri
   return fault === null ? { [field]: answer } : `This ${fault}.`;
 }
 
-/** Repeats the question until `read` accepts the answer. It returns a text to refuse the answer. */
+/**
+ * Repeats the question until `read` accepts the answer. If `read` refuses an answer, it returns the reason as
+ * a text, which is shown to the user.
+ */
 async function askUntil<Value extends object>(
   question: string,
   isHidden: boolean,

@@ -25,7 +25,8 @@ export class BootAccess {
   readonly #lab: Lab;
   readonly #gateway: Gateway;
   /**
-   * A copy of the operator's key, because the cluster that is remembered beside the key lives only shortly.
+   * A directory with a copy of the operator's key. The commands store what they know about a cluster beside
+   * the key. This cluster exists only for a short time, so it is not stored in the user's own directory.
    */
   readonly #keys: string;
 
@@ -61,7 +62,8 @@ export class BootAccess {
         ].join('\n');
       } catch (error) {
         problem = messageOf(error);
-        // The machines are started, so only an unknown key lasts.
+        // Other errors disappear when the machines have started. But a cluster that does not know the key
+        // will never accept it.
         if (problem.includes('knows no operator')) return `kubectl cannot be used: ${problem}`;
       }
     }
@@ -76,7 +78,8 @@ export class BootAccess {
     const members = await findMembers(this.#lab.machines);
     const forwards = await Promise.all(members.map((machine) => findForward(this.#gateway, machine)));
     const accesses = [];
-    // One after the other, because the first one makes the cluster known.
+    // Ask the machines one after another: the first answer stores the cluster's identity beside the key, and
+    // the next sessions need it.
     for (const { peerPort } of forwards) {
       const server = `127.0.0.1:${peerPort}`;
       const session = await openSession({
@@ -94,7 +97,8 @@ export class BootAccess {
       port: forwards[i]?.apiPort ?? 0,
     }));
     writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes }));
-    // Members may know a waiting machine by an address that is not forwarded. The remaining ports lead to it.
+    // Do not look up waiting machines by address, because members may know an address that is not forwarded.
+    // The ports that lead to no member lead to the waiting machines.
     const waiting = this.#gateway.forwards.filter((forward) => !forwards.includes(forward));
     return [
       ...forwards.map(({ peerPort }, i) => ({ name: members[i]?.name ?? '', peerPort })),

@@ -113,7 +113,7 @@ async function follow(
   const allEnded = Promise.withResolvers<never>();
   let isAvailable = false;
   const ended = new AbortController();
-  // The text is empty if the user ended the machines first.
+  // The text is empty if the user stopped the machines before the cluster was ready.
   if (!json) void access.open(ended.signal).then((text) => text !== '' && view.say(text));
   const watch = new ClusterWatch(lab.machines, (views) => {
     for (const machine of lab.machines) {

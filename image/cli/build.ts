@@ -52,7 +52,10 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
   }
 }
 
-/** Standard output ends with the path of the image, which scripts read, so this goes to standard error. */
+/**
+ * Returns the next commands to try. Print them to standard error, because the last line of standard output
+ * must be the path of the image, which scripts read.
+ */
 function suggestNext(image: string): string {
   return `\nTry it:    trivet boot ${image}\nWrite it:  trivet flash ${image}.zst\n`;
 }
@@ -74,7 +77,9 @@ async function chooseArchitectures({ recipe, arch, lock }: BuildCommandOptions):
   return { all, chosen };
 }
 
-/** `raw` is accepted but has no effect, because the raw image is always written. */
+/**
+ * Reads the names of formats. `raw` is accepted but has no effect, because the raw image is always written.
+ */
 function parseFormats(text: string): ExtraFormat[] {
   const names = text.split(',').map((name) => name.trim());
   const known: readonly string[] = ['raw', ...extraFormats];

@@ -82,7 +82,7 @@ async function completeSecrets(
   };
 }
 
-/** Replaces a value that stands for standard input by the first line there. */
+/** If a value is "-", replaces it by the first line of standard input. */
 async function readInputs(given: GivenSettings, isInputTaken: boolean): Promise<GivenSettings> {
   const [name, another] = secretNames.filter((one) => standardInput.includes(given[one] ?? ''));
   if (name === undefined) return given;

@@ -45,7 +45,7 @@ export async function recipeCommand({ action, recipes, base, json }: RecipeComma
   else await checkRecipes(recipes.map(fileOf), json);
 }
 
-/** Unlike `trivet build`, accepts files with any name, and standard input. */
+/** Finds the file of a recipe. Unlike `trivet build`, accepts files with any name, and standard input. */
 function fileOf(name: string): string {
   return isReadable(name) ? name : findRecipe(name);
 }

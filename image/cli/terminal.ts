@@ -34,7 +34,7 @@ export async function askOnTerminal(
   } finally {
     if (isHidden) {
       showTyping(terminal.descriptor, true);
-      // The terminal has not shown the end of the line either.
+      // Without echo, the terminal did not show the user's line break, so print one.
       process.stderr.write('\n');
     }
     lines.close();

@@ -1,7 +1,7 @@
 /**
  * Makes the block map of a disk image: the list of blocks that a flasher must write. It includes blocks of
  * zeros that have a meaning: dm-verity needs the zeros in a root file system, and zeros in a FAT mark free
- * clusters. It also includes the start of empty partitions and the space behind the last partition, so that
+ * clusters. It also includes the start of empty partitions and the space after the last partition, so that
  * old content of the disk is overwritten where programs could misread it.
  */
 import { createHash } from 'node:crypto';

@@ -91,7 +91,10 @@ async function writeVhd(file: FileHandle, options: FormatOptions): Promise<void>
   await file.write(footer, 0, footer.length, sizeBytes);
 }
 
-/** Google Compute Engine imports disks of whole gibibytes, as `disk.raw` in a tar archive. */
+/**
+ * Writes the image as Google Compute Engine imports it: enlarged to whole gibibytes, as `disk.raw` in a
+ * compressed tar archive.
+ */
 async function writeGce(file: FileHandle, { raw, sourceDateEpoch }: FormatOptions): Promise<void> {
   const rawBytes = (await stat(raw)).size;
   const sizeBytes = Math.ceil(rawBytes / 2 ** 30) * 2 ** 30;

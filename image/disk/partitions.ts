@@ -32,8 +32,8 @@ const leastFreeShare = 0.15;
 const mebibyte = 1024 * 1024;
 
 /**
- * The partitions are ESP, root-a, verity-a, root-b and verity-b. systemd-repart creates the data partition on
- * the device.
+ * Calculates the partitions ESP, root-a, verity-a, root-b and verity-b. The data partition is not one of
+ * them, because systemd-repart creates it on the device.
  * @throws BuildError `does-not-fit` if the root file system leaves too little room in its slot.
  */
 export function layOutDisk(options: DiskOptions): DiskLayout {

@@ -5,7 +5,10 @@
 import { type FileHandle, open, rename, rm } from 'node:fs/promises';
 import { BuildError } from '../build-error.ts';
 
-/** If `fill` fails, the temporary file is deleted and an existing `output` stays unchanged. */
+/**
+ * Calls `fill` with a temporary file, and then renames this file to `output`. If `fill` fails, the temporary
+ * file is deleted, and an existing `output` stays unchanged.
+ */
 export async function writeAtomically(
   output: string,
   fill: (file: FileHandle) => Promise<void>,

@@ -64,8 +64,8 @@ export function parseCsv(text: string): Csv {
 }
 
 /**
- * In a row with several cells, a comment must begin with "# " or "##", because a column may be called "#" or
- * have values such as "#1".
+ * Whether a row is a comment, which begins with "#". In a row with several cells, it must begin with "# " or
+ * "##", because a column may be called "#" or have values such as "#1".
  */
 function isComment([first = '', ...others]: readonly string[]): boolean {
   if (!first.startsWith('#') || failedFormula.test(first)) return false;

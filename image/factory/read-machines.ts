@@ -27,7 +27,7 @@ const headings: Readonly<Record<MachineValueName, readonly string[]>> = {
   proxy: ['proxy', 'httpproxy'],
 };
 const valueNames = Object.keys(headings) as readonly MachineValueName[];
-/** Shorter headings are similar to too many other words. */
+/** Shorter headings get no "did you mean", because they are similar to too many other words. */
 const shortestSimilar = 5;
 
 type Refuse = (line: number, why: string) => BuildError;
@@ -80,7 +80,9 @@ function columnOf(cell: string, line: number, refuse: Refuse): Column {
   return null;
 }
 
-/** An empty cell keeps the setting of the image. */
+/**
+ * Returns the settings in a row. Leaves out empty cells, so that the machine keeps the settings of the image.
+ */
 function valuesIn(columns: readonly Column[], cells: readonly string[]): MachineValues {
   const entries = columns.flatMap((column, index) => {
     const cell = cells[index] ?? '';

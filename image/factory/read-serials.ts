@@ -91,7 +91,7 @@ function clearColumn(rows: readonly CsvRow[], width: number, refuse: Refuse): nu
   );
 }
 
-/** Excludes dates, prices and row numbers. */
+/** Whether a text looks like a serial number, and not like a date, a price or a row number. */
 function looksLikeSerial(text: string): boolean {
   const isOther = /^\d{1,4}([-./]\d{1,2}){1,2}([-./]\d{1,4})?$|^\d+[.,]\d+$/.test(text);
   return !isOther && /^(?=.*\d)[A-Za-z0-9][A-Za-z0-9._/+-]{3,63}$/.test(text);

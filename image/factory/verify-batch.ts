@@ -108,7 +108,10 @@ async function checkBundle(directory: string, device: BatchDevice, manifest: Man
   ];
 }
 
-/** The manifest does not list the settings of the devices, so only their form can be checked. */
+/**
+ * Checks the settings of one device (`machine.yaml`). The manifest does not list them, so only their form and
+ * the permissions of the file are checked.
+ */
 async function checkSettings(directory: string, { id }: BatchDevice): Promise<string[]> {
   const name = path.join(names.bundles, id, names.machine);
   const text = await readOrNull(path.join(directory, name));

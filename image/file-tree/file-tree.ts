@@ -73,7 +73,10 @@ export function directoryAt(root: DirectoryNode, names: readonly string[]): Dire
   return follow(root, names, newDirectory)!;
 }
 
-/** @param make returns a new directory for a name that is missing or a file. Null ends the search. */
+/**
+ * @param make is called if a name in the path does not exist or is a file, and returns a new directory for
+ * this name. If it returns null, the search ends.
+ */
 function follow(
   root: DirectoryNode,
   names: readonly string[],
@@ -108,7 +111,7 @@ function isName(name: string): boolean {
   return name !== '' && name !== '.';
 }
 
-/** Puts a node at a path, and creates missing directories. Replaces a node that is there. */
+/** Puts a node at a path, and creates missing directories. Replaces an existing node. */
 export function place(root: DirectoryNode, path: string, node: TreeNode): void {
   const names = namesOf(path);
   const name = names.at(-1);

@@ -67,8 +67,8 @@ async function resolveTools(
 
 /**
  * Returns the image's pieces with the configuration on the boot partition. The boot partition is kept in a
- * temporary file until it is complete. So this also works for images from a pipe, and the configuration is
- * compared too when the disk is read back.
+ * temporary file until it is complete. So the image can come from a pipe. The pieces already contain the
+ * configuration, so it is also compared when the disk is read back.
  */
 export async function* withBootConfig(
   pieces: AsyncIterable<Piece>,

@@ -17,7 +17,7 @@ export interface BlockFacts {
   readonly partitionOf: string | null;
   /** The devices under a device-mapper volume or a RAID. */
   readonly slaves: readonly string[];
-  /** For a loop device: the device number of the file system that contains the file behind it. */
+  /** For a loop device: the device number of the file system that contains the loop device's file. */
   readonly backingDevice: string | null;
   /** The path under /sys/devices, which shows how the disk is connected. */
   readonly sysPath: string;
@@ -164,8 +164,8 @@ export interface Mount {
 }
 
 /**
- * The fields are described in proc_pid_mountinfo(5): number, parent, device, root, mount point, options,
- * optional fields, `-`, type, source.
+ * Parses /proc/self/mountinfo. A line has these fields (proc_pid_mountinfo(5)): number, parent, device, root,
+ * mount point, options, optional fields, `-`, type, source.
  */
 export function parseMounts(mountInfo: string): Mount[] {
   return mountInfo.split('\n').flatMap((line) => {
@@ -189,7 +189,7 @@ export function swapSources(swaps: string): string[] {
     .map((line) => withoutEscapes(line.split(/\s+/)[0] ?? ''));
 }
 
-/** The kernel writes spaces and some other characters as a backslash and three octal digits. */
+/** Decodes the characters that the kernel writes as a backslash and three octal digits, such as spaces. */
 function withoutEscapes(text: string): string {
   return text.replace(/\\([0-7]{3})/g, (_, digits: string) =>
     String.fromCharCode(Number.parseInt(digits, 8)),

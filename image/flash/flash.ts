@@ -16,7 +16,7 @@ export interface FlashOptions {
   readonly config: BootConfig | null;
   /** The target's name, for messages. */
   readonly targetPath: string;
-  /** The space that must remain behind the image so that a machine can start. */
+  /** The space that must remain after the image so that a machine can start. */
   readonly roomBytes: number;
   /** Called when the size of the image is known. */
   readonly openTarget: (imageBytes: number) => Promise<Target>;

@@ -28,7 +28,7 @@ interface LoopDevice extends Disposable {
   readonly device: string;
 }
 
-/** Attaches a file as a disk until the end of the block. */
+/** Attaches a file as a disk. Declare the result with `using`, which detaches the disk at the end. */
 function loopDevice(file: string): LoopDevice {
   const device = runForeign('losetup', '--find', '--show', file).trim();
   return {
@@ -45,7 +45,7 @@ function flash(...words: string[]): { status: number | null; stdout: string; std
   return spawnSync(process.execPath, [program, 'flash', ...words], { encoding: 'utf8' });
 }
 
-/** Mounts until the end of the block. The test may unmount earlier. */
+/** Mounts a file system. Declare the result with `using`, which unmounts it unless the test has done so. */
 function mount(what: string, where: string, ...options: string[]): Disposable {
   mkdirSync(where, { recursive: true });
   runForeign('mount', ...options, what, where);

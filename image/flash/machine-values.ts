@@ -21,11 +21,13 @@ export type MachineValues = Readonly<Partial<Record<MachineValueName, string>>>;
 
 export interface ValueFault {
   readonly name: MachineValueName;
-  /** Without the value, which may be a password. */
+  /** Says what is wrong, but does not repeat the value, because it may be a password. */
   readonly message: string;
 }
 
-/** The fields of `machine.yaml` that come from each value. The first matching one counts. */
+/**
+ * Assigns a faulty field of `machine.yaml` to the value that it comes from. The first matching line counts.
+ */
 const fields: readonly (readonly [field: RegExp, name: MachineValueName])[] = [
   [/^hostname/, 'name'],
   [/^network\.interfaces\.0\.gateway/, 'gateway'],

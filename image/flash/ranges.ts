@@ -5,13 +5,14 @@
  * for example at the start of empty partitions (`disk/block-map.ts`). Without a map the whole image is
  * written. In both cases zeros are written only where the disk holds other data.
  *
- * Two places behind the image must be zero. Otherwise, programs could find old data of the disk there:
+ * Two ranges after the end of the image must be zero. Otherwise, programs could find old data of the disk
+ * there:
  * - The end of the disk. Old partition tables have their backup there (33 sectors). Old RAIDs and ZFS pools
  *   have their labels there. Tools restore a partition table from its backup if the first one looks damaged.
- * - The space directly behind the image, where the first boot creates the data partition. That step wipes all
+ * - The space directly after the image, where the first boot creates the data partition. That step wipes all
  *   signatures that it knows; zeros also remove unknown ones. `headBytes` is more than enough, because
- *   signatures lie within the first mebibyte of a partition. All other space behind the image stays
- *   unchanged: nothing refers to it, and flashing is not meant to erase a disk.
+ *   signatures lie within the first mebibyte of a partition. All other space after the image stays unchanged:
+ *   nothing refers to it, and flashing is not meant to erase a disk.
  */
 import type { BlockMap } from '../formats/bmap/bmap.ts';
 import { decodeTable, type PartitionTable, primarySectors } from '../formats/gpt/gpt.ts';
@@ -26,7 +27,7 @@ export interface Range {
 
 export interface ImageTable {
   readonly table: PartitionTable;
-  /** The length of the image. The table gives the position of its backup, which lies in the last sector. */
+  /** The length of the image. It follows from the position of the backup table, which ends with the image. */
   readonly imageBytes: number;
 }
 
@@ -54,7 +55,7 @@ export function imageRanges(imageBytes: number, map: BlockMap | null, extra: rea
   return join([...mapped, ...extra]);
 }
 
-/** The ranges behind the image to fill with zeros. */
+/** The ranges after the image to fill with zeros. */
 export function zeroRanges(imageBytes: number, diskBytes: number): Range[] {
   const head = { from: imageBytes, to: Math.min(imageBytes + headBytes, diskBytes) };
   const end = { from: Math.max(imageBytes, diskBytes - endBytes), to: diskBytes };

@@ -135,8 +135,9 @@ async function openReader(path: string): Promise<Reader> {
 }
 
 /**
- * JavaScript has no page-aligned buffers except the memory of `WebAssembly`. The types of `WebAssembly` exist
- * only in the browser's type library, so they are declared here.
+ * Returns a buffer that begins at a page boundary. JavaScript has no such buffers except the memory of
+ * `WebAssembly`. The types of `WebAssembly` exist only in the browser's type library, so they are declared
+ * here.
  */
 function wholePages(sizeBytes: number): Uint8Array {
   interface Pages {

@@ -22,7 +22,7 @@ export interface WriteOptions {
   readonly imageBytes: number;
   /** The ranges of the image to write. */
   readonly ranges: readonly Range[];
-  /** The ranges behind the image, which are filled with zeros first. */
+  /** The ranges after the image, which are filled with zeros before the image is written. */
   readonly zeros: readonly Range[];
   readonly signal: AbortSignal;
   /** Gets the number of bytes that are written or were found to be zero already. */
@@ -32,8 +32,8 @@ export interface WriteOptions {
 export interface Written {
   readonly parts: readonly WrittenPart[];
   /**
-   * The number of bytes sent to the device. It is less than the size of the parts if zeros were there
-   * already.
+   * The number of bytes sent to the device. It is less than the size of the parts if the target already had
+   * zeros where the image has them.
    */
   readonly bytes: number;
 }

@@ -4,7 +4,10 @@
 export const extraFormats = ['qcow2', 'vmdk', 'vhd', 'gce'] as const;
 export type ExtraFormat = (typeof extraFormats)[number];
 
-/** The file name's extension. Google's importer accepts only an archive. */
+/**
+ * Returns the file name's extension. For Google, it is that of an archive, because Google's importer accepts
+ * only archives.
+ */
 export function extensionOf(format: ExtraFormat): string {
   return format === 'gce' ? 'gce.tar.gz' : format;
 }

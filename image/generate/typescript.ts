@@ -28,7 +28,7 @@ const words: Readonly<Record<string, string>> = {
   schemaOrStrings: 'unknown',
 };
 
-/** File contents by file name. */
+/** Returns the contents of the modules, by file name. */
 export function writeTypeScript(packages: readonly PackageModel[]): ReadonlyMap<string, string> {
   return new Map(packages.map((item) => [`${moduleName(item.name)}.ts`, moduleText(item)]));
 }
@@ -70,7 +70,10 @@ function interfaceText(type: TypeModel, item: PackageModel): string {
   return `export interface ${type.name}${extended} {\n${lines.map((line) => `  ${line}\n`).join('')}}\n`;
 }
 
-/** The kinds of `meta/v1` can have any `apiVersion`, because some of them belong to every group. */
+/**
+ * Returns the fields `apiVersion` and `kind` of an interface. The kinds of `meta/v1` can have any
+ * `apiVersion`, because some of them belong to every group.
+ */
 function kindLines(type: TypeModel, item: PackageModel, version: string): readonly string[] {
   const isMeta = item.name.startsWith('io.k8s.apimachinery.');
   return [`apiVersion?: ${isMeta ? 'string' : `'${version}'`};`, `kind?: '${type.name}';`];

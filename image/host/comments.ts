@@ -6,7 +6,7 @@ import type { SourceFile } from './sources.ts';
 
 const bannedBeginning = /^(Of|Who|Whom|Whose|Whoever|What|Whatever|Those|So (many|much|long|often))\b/;
 const maxColumns = 110;
-/** The beginning of a comment: `/**`, or `//` at the start of a line or behind code. Group 2 is the text. */
+/** The beginning of a comment: `/**`, or `//` at the start of a line or after code. Group 2 is the text. */
 const opening = /^(\s*\/\*\*?|\s*\/\/|[^'"`]*[\s;]\/\/)\s*(.*)$/;
 
 /** Returns each violation as a sentence. Generated files are skipped. */

@@ -166,7 +166,10 @@ async function makeContainerDirectory(
   for (const name of ['trivet', 'loopback']) await placeLink(root, `usr/lib/trivet/cni/${name}`, '../native');
 }
 
-/** `exec` keeps the process id, so that a signal sent to the script reaches the program. */
+/**
+ * Returns a shell script that starts a program with its own loader and libraries. `exec` keeps the process
+ * id, so that a signal sent to the script reaches the program.
+ */
 function startScript(name: string): string {
   return [
     '#!/bin/sh',

@@ -32,12 +32,12 @@ ok 1 - a.test.ts # time=1500ms
 not ok 2 - b.test.ts # time=7ms
 `;
 
-t.test('TapProgress counts assertions, but no tests that contain others and no skipped ones', async (t) => {
+t.test('TapProgress counts assertions, but no skipped tests and no tests with subtests', async (t) => {
   const { passed, failed } = read(twoFiles);
   t.strictSame({ passed, failed }, { passed: 2, failed: 1 });
 });
 
-t.test('TapProgress prints one line for a file that passes and all output of one that fails', async (t) => {
+t.test('TapProgress prints one line for a passed file, and all output of a failed file', async (t) => {
   const { printed } = read(twoFiles);
   t.equal(printed[0], 'ok      a.test.ts  1.5 s');
   t.ok(printed.includes('          found: 1'));

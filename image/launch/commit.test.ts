@@ -1,7 +1,7 @@
 import t from 'tap';
 import { commitOf } from '../../runtime/version.ts';
 
-/** Files of a package. git writes the commit into commit.txt if it makes an archive. */
+/** The files of a package. In an archive made by git, commit.txt contains the commit. */
 function packageWith(commit: string, source: string) {
   return { image: { launch: { 'commit.txt': `${commit}\n` } }, runtime: { 'main.ts': source } };
 }

@@ -27,7 +27,7 @@ interface Call {
   readonly environment?: Readonly<Record<string, string>>;
 }
 
-/** A machine with the node's addresses on lo, whose pods are named network namespaces. */
+/** A machine with the node's addresses on `lo`. Each pod is a named network namespace. */
 class Node {
   readonly machine: Namespaces;
 

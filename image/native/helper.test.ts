@@ -59,7 +59,7 @@ async function startHelper(t: Test, options: readonly string[] = []): Promise<He
   return { pods, socket, shell, ask: (request) => askHelper(request, socket) };
 }
 
-t.test('mountTmpfs mounts with size and mode, and unmount removes it', { skip: cannotCreate }, async (t) => {
+t.test('mountTmpfs sets size and mode, and unmount removes the tmpfs', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);
   await ask({ operation: 'makeDirectory', path: `${pods}/a/volumes/cache`, mode: 0o755 });
   const mount = {

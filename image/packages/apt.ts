@@ -122,7 +122,10 @@ export async function updateLists(apt: Apt, offline: boolean): Promise<void> {
   await utimes(mark, now, now);
 }
 
-/** apt fails immediately when another build is fetching. Wait for that build, for a minute at most. */
+/**
+ * Fetches the package lists. apt fails immediately when another build is fetching, so this function waits for
+ * that build, for a minute at most.
+ */
 async function fetchLists(apt: Apt): Promise<void> {
   const deadline = Date.now() + lockWaitMilliseconds;
   for (;;) {

@@ -24,7 +24,7 @@ async function makeServerCertificate(): Promise<string> {
   return (await x509.X509CertificateGenerator.createSelfSigned(options)).toString('pem');
 }
 
-t.test('addCertificates adds all certificates to the bundle, and makes the agent read it', async (t) => {
+t.test('addCertificates adds certificates to the bundle, and makes the agent read the bundle', async (t) => {
   const tree = t.testdir();
   await mkdir(path.join(tree, path.dirname(bundle)), { recursive: true });
   await writeFile(path.join(tree, bundle), 'known\n');

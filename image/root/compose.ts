@@ -104,7 +104,10 @@ async function enableUnit(tree: string, unit: string): Promise<void> {
   await placeLink(tree, `usr/lib/systemd/system/multi-user.target.wants/${unit}`, `../${template}`);
 }
 
-/** recipe/resolve.ts has already read the file that `source` names into `content` or `base64`. */
+/**
+ * Writes a file of the recipe into the tree. `source` is not needed here, because recipe/resolve.ts has
+ * already read that file into `content` or `base64`.
+ */
 async function placeRecipeFile(tree: string, file: RecipeFile): Promise<void> {
   await placeText(tree, file.path.slice(1), contentOf(file), Number.parseInt(file.mode, 8));
 }

@@ -51,8 +51,9 @@ export function selectModuleNames(
 }
 
 /**
- * A selector is `all`, `TARGET`, `ARCHITECTURE` or `TARGET/ARCHITECTURE`. For encrypted data it can also be
- * `encrypted`, `encrypted/ARCHITECTURE` or `encrypted/TARGET/ARCHITECTURE`.
+ * Whether a selector includes this kind of machine. A selector is `all`, `TARGET`, `ARCHITECTURE` or
+ * `TARGET/ARCHITECTURE`. For encrypted data it can also be `encrypted`, `encrypted/ARCHITECTURE` or
+ * `encrypted/TARGET/ARCHITECTURE`.
  */
 function selects(selector: string, { target, architecture, dataEncryption }: Place): boolean {
   const place = `${target.name}/${architecture.name}`;

@@ -18,7 +18,10 @@ export interface CertificateOptions {
   readonly notAfter: Date;
 }
 
-/** The same options give the same certificate, because the serial number is derived from the key. */
+/**
+ * Makes a self-signed certificate. The same options give the same certificate, because the serial number is
+ * derived from the key.
+ */
 export async function makeCertificate(options: CertificateOptions): Promise<X509Certificate> {
   const { name, privateKey, notBefore, notAfter } = options;
   const publicKey = createPublicKey(privateKey);

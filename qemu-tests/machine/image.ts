@@ -59,9 +59,7 @@ function readTable(file: string): PartitionTable | null {
   }
 }
 
-/**
- * The type of the partition `root-a` shows the architecture, and the type of `esp` shows the boot chain.
- */
+/** Finds the architecture by the type of the partition `root-a`, and the boot chain by the type of `esp`. */
 function kindOf(table: PartitionTable, file: string): Pick<BootImage, 'architecture' | 'bootChain'> {
   const typeOf = (name: string): string | undefined =>
     table.partitions.find((partition) => partition.name === name)?.type;

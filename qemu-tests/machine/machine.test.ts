@@ -16,7 +16,7 @@ import { createBlankMachine } from './testing/blank-machine.ts';
 t.setTimeout(180_000);
 const limitSeconds = 60;
 
-/** A short path, because sockets are created there. */
+/** Creates a directory with a short path, because sockets are created in it. */
 function makeDirectory(t: Test): string {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));

@@ -48,7 +48,7 @@ const lines: Line[] = [
   { sector: 6, sectors: 2, fill: 4 },
 ];
 
-t.test('cutAfter keeps flushed writes and none or all of the others, in the order of the log', async (t) => {
+t.test('cutAfter keeps all flushed writes, and either none or all of the later writes', async (t) => {
   t.same(diskAfter(lines, { fate: 'none' }), [1, 2, 0, 0, 0, 0, 0, 0]);
   t.same(diskAfter(lines, { fate: 'all' }), [3, 3, 3, 3, 0, 0, 4, 4]);
 });

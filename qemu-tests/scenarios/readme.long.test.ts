@@ -14,7 +14,7 @@ import { formingLimitSeconds, repairLimitSeconds } from './testing/stage.ts';
 
 root.setTimeout(5_400_000);
 
-/** An update sends its file twice, to a machine that QEMU emulates beside three others. */
+/** Long, because the update's file is sent twice, and QEMU emulates four machines at the same time. */
 const updateLimitSeconds = 2_400;
 const { directory, environment, run } = installPackage(root);
 /** Runs `trivet` until it is done. Requests to machines that start or restart may fail. */
@@ -133,7 +133,7 @@ function startBoot(image: string): { readonly output: () => string; readonly end
 interface Access {
   readonly kubeconfig: string;
   readonly keys: string;
-  /** In the order of the machines: members first, then those that wait for approval. */
+  /** The addresses of the machines: members first, then machines that wait for approval. */
   readonly servers: readonly string[];
 }
 

@@ -50,7 +50,7 @@ export function forgetKeptSecrets({ home, keptFiles }: Home, log: Log): void {
 function forgetInCopy(file: string): void {
   const old = `${file}.old`;
   if (existsSync(old)) {
-    // After a power cut, both names may still belong to the same file. Then only the second name is removed.
+    // After a power cut, `old` may still be a hard link to `file`. Then remove only the link.
     if (existsSync(file) && statSync(old).ino === statSync(file).ino) rmSync(old);
     else wipeFile(old);
   }

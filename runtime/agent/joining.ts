@@ -1,5 +1,5 @@
 /**
- * The agent's side of `trivet join`. It finds the cluster that a token names, and writes the cluster into the
+ * Serves `trivet join` in the agent: finds the cluster that a token names, and writes the cluster into the
  * configuration, so that the attempt survives a power cut. Then it restarts the agent's work, and reports the
  * progress until the machine is a member. If the cluster refuses the machine, the cluster is removed from the
  * configuration again.

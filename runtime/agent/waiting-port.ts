@@ -20,7 +20,7 @@ import { RefusalLog } from './member/refusal-log.ts';
 export interface WaitingKey {
   /** PKCS #8 in PEM. */
   readonly privateKey: string;
-  /** As on the machine's console. */
+  /** The fingerprint that the machine's console shows. */
   readonly fingerprint: string;
 }
 

@@ -33,7 +33,7 @@ function describeFound({
   if (name !== 'bootPartition' && name !== 'platform' && name !== 'credential') return [];
   if (problem !== null) return [problem];
   if (serves === 'now') return [`${place} exists, but does not name a cluster`];
-  // Mention the cloud only if it was asked and has no configuration: `keep` is null only then.
+  // `keep` is null if the cloud was asked and has no configuration. Mention the cloud only in this case.
   return name === 'platform' && keep === null ? [`the ${place} ${note}`] : [];
 }
 

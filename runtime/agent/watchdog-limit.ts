@@ -7,8 +7,8 @@
 const loadFactor = 20;
 
 /**
- * Returns the least time after which an agent counts as hung on this machine; 0 if systemd does not watch the
- * agent.
+ * Returns the shortest time without an answer after which an agent may count as hung on this machine. Returns
+ * 0 if systemd does not watch the agent.
  * @param loadMilliseconds the time since the process began
  */
 export function minLimit(loadMilliseconds: number, watchdogMilliseconds: number): number {

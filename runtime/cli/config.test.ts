@@ -204,8 +204,8 @@ function tests(): void {
 }
 
 /**
- * Prepares an agent that listens on the loopback address. It reads an image's configuration and the collected
- * one.
+ * Prepares an agent that listens on the loopback address. The agent reads the configuration of an image, and
+ * the file that `config collect` writes.
  */
 function prepareAgent(t: Test) {
   // The path is short, because the path of a Unix socket in this directory is limited to 107 bytes. The

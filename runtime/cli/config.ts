@@ -81,7 +81,7 @@ function formatReport(report: ConfigReport, { explain, json }: ConfigOptions): s
   return explain ? formatExplained(report) : stringify(valuesTree(report), { lineWidth: 0 });
 }
 
-/** Fails if the platform does not answer, so that systemd tries again. */
+/** Implements `trivet config collect`. Fails if the platform does not answer, so that systemd tries again. */
 async function collect(seconds: number): Promise<void> {
   const collected = await collectConfig(collectPlaces, seconds * 1000);
   writeCollected(devicePlaces.collected, collected);
@@ -89,10 +89,13 @@ async function collect(seconds: number): Promise<void> {
   process.stdout.write(`${tellSight(collected.place, collected.sight)}\n`);
 }
 
-/** The data partition of a large disk may need a repair before it can be mounted. */
+/** Time limit for mounting the data partition. The partition of a large disk may need a repair first. */
 const dataLimitMilliseconds = 600_000;
 
-/** `trivet-machine.service` runs this before the network starts. The agent reports the problems too. */
+/**
+ * Implements `trivet config machine`, which `trivet-machine.service` runs before the network starts. The
+ * agent later reports the same problems in its status.
+ */
 async function machine(): Promise<void> {
   const { place, serves, problem, remarks } = await setUpMachine(machinePlaces, dataLimitMilliseconds);
   const outcomes = {
@@ -113,8 +116,8 @@ async function reportReady(seconds: number): Promise<void> {
 }
 
 /**
- * `trivet-forget.service` runs this command. The agent starts that service if the boot partition is mounted
- * read-only.
+ * Implements `trivet config forget`, which `trivet-forget.service` runs. The agent starts that service if the
+ * boot partition is mounted read-only.
  */
 async function forget(): Promise<void> {
   if (!existsSync(memberFile(loadConfig(devicePlaces).home)))

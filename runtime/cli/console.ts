@@ -57,7 +57,9 @@ export async function consoleCommand(options: ConsoleOptions): Promise<void> {
   observer.close();
 }
 
-/** A device that cannot be opened is reported on stderr, which systemd writes to the journal. */
+/**
+ * Opens the consoles. Reports a device that cannot be opened on stderr, which systemd writes to the journal.
+ */
 function openTerminals(devices: readonly string[]): ConsoleTerminal[] {
   return devices.flatMap((device) => {
     try {

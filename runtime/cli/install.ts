@@ -149,7 +149,10 @@ async function becomeMember(options: InstallOptions, say: (line: string) => void
   );
 }
 
-/** Returns the last status if the time is over; null if the agent never answered. */
+/**
+ * Waits until `isReached` accepts the agent's status, and returns that status. After the deadline, returns
+ * the last status, or null if the agent never answered.
+ */
 async function untilStatus(
   deadline: number,
   isReached: (status: ClusterStatus) => boolean,
@@ -161,7 +164,7 @@ async function untilStatus(
     last = (await askAgent(socket, 'status').catch(() => last)) as ClusterStatus | null;
     if (last !== null && isReached(last)) return last;
     const news = last === null ? 'Waiting for the agent' : (last.reason ?? 'Waiting for the cluster');
-    // The agent tries one member after another, and each again and again.
+    // Print each reason only once: the agent tries the members in turn, so the same reasons return.
     if (!told.has(news)) say(news);
     told.add(news);
     if (performance.now() >= deadline) return last;

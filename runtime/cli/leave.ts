@@ -13,7 +13,7 @@ export interface LeaveOptions {
   readonly json: boolean;
 }
 
-/** The agent gives up earlier, and says why. */
+/** Time limit for the removal. The agent gives up earlier, and says why. */
 const removalMilliseconds = 90_000;
 
 export async function leaveCommand({ agent, confirm, json }: LeaveOptions): Promise<void> {
@@ -34,7 +34,9 @@ export async function leaveCommand({ agent, confirm, json }: LeaveOptions): Prom
   }
 }
 
-/** Does nothing on a machine that is not a member, or is the only one. */
+/**
+ * Removes this machine from its cluster. Does nothing if the machine is not a member, or is the only member.
+ */
 export async function removeFromCluster(client: AdminClient): Promise<void> {
   const { self, nodes } = (await client.request('status')) as ClusterStatus;
   if (self.state !== 'member' || nodes.length === 1) return;

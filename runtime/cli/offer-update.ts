@@ -49,7 +49,10 @@ export async function offerUpdateCommand(
   }
 }
 
-/** Asks first, because a machine without Trivet's image has no service that reads the update. */
+/**
+ * Throws if the remote machine does not run a Trivet image, because it then has no service that reads the
+ * update.
+ */
 async function requireImage(remote: RemoteOptions): Promise<void> {
   const client = await connectAdmin(() => connectRemote(remote));
   try {

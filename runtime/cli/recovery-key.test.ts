@@ -28,7 +28,7 @@ const directory = t.testdir({
 });
 const at = (name: string): string => path.join(directory, name);
 
-t.test('recovery-key prints the key on standard output, and its machine on stderr', async (t) => {
+t.test('recovery-key prints the key on standard output, and the name of its machine on stderr', async (t) => {
   t.same(await run([at('ada.json'), '--keys', at('keys')]), {
     code: 0,
     output: 'cbdefghi-jklnrtuv-cbdefghi-jklnrtuv-cbdefghi-jklnrtuv-cbdefghi-jklnrtuv\n',

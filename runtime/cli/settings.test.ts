@@ -11,7 +11,7 @@ t.test('readValue accepts sizes as Kubernetes writes them', async (t) => {
   t.throws(() => readValue('datastore.spaceLimitBytes', '1Gibi'), { exitCode: 2 } as never);
 });
 
-t.test('readValue reads a value like one in a configuration file', async (t) => {
+t.test('readValue parses values as a configuration file does', async (t) => {
   t.equal(readValue('roles.voters', '5'), 5);
   t.equal(readValue('cluster.certificateHours', '0.5'), 0.5);
   t.same(readValue('cluster.enrolment.serials', '[A-1, "7"]'), ['A-1', '7']);

@@ -67,7 +67,7 @@ function writeBundle(file: string, content: Uint8Array): void {
   }
 }
 
-/** A part that cannot be collected has the reason instead. */
+/** Collects the parts of the archive. If a part is not available, its text says why. */
 async function collect(client: AdminClient): Promise<readonly Part[]> {
   const parts: Part[] = [];
   const add = async (name: string, ask: () => Promise<string>): Promise<void> => {

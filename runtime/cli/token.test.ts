@@ -18,7 +18,7 @@ t.test('tokenCommand checks its arguments before it connects to the agent', asyn
   await t.rejects(tokenCommand('create', undefined, { ...options, role: 'king' }), usage);
 });
 
-t.test('formatAnswer returns a new token alone, and otherwise the state of all tokens', async (t) => {
+t.test('formatAnswer returns only the token if it is new, and otherwise a list of all tokens', async (t) => {
   const base = { role: 'voter', usedBy: null, expiresInSeconds: 90 } as const;
   t.equal(formatAnswer({ created: { token: 't1-x', id: 'x', expiresInSeconds: 1 }, tokens: [] }), 't1-x');
   t.equal(

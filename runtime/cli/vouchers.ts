@@ -22,7 +22,10 @@ const usages = {
 type Action = keyof typeof usages;
 
 const largestClaimBytes = 7 * 1024 * 1024;
-/** Longer than for other requests: a batch of 20,000 vouchers is written in 20 parts, one after the other. */
+/**
+ * Time limit for a claim. It is long, because a batch of 20,000 vouchers is written in 20 parts, one after
+ * the other.
+ */
 const claimMilliseconds = 600_000;
 
 export async function vouchersCommand(

@@ -82,8 +82,8 @@ export class LeaderDuties {
   readonly #ranges: RangesDuty;
   readonly #duties: DutyRound;
   /**
-   * Assigns the roles, separately from the other duties. Those wait for writes, which never finish if this
-   * leader's disk does not answer. Even then, this leader must be able to hand over its leadership.
+   * Assigns the roles, separately from the other duties. The other duties wait for writes, which never finish
+   * if this leader's disk does not answer. Even then, this leader must be able to hand over its leadership.
    */
   readonly #roles: DutyRound;
   readonly #timer: NodeJS.Timeout;

@@ -65,7 +65,7 @@ export function requireText(bytes: Uint8Array, file: string): string {
   return decoded.text;
 }
 
-/** Such a text is valid and sets nothing. */
+/** Whether the text has no fields, only comments and empty lines. Such a text is valid, and sets nothing. */
 export function hasOnlyComments(text: string): boolean {
   return text.split('\n').every((line) => /^\s*(#|$)/.test(line));
 }

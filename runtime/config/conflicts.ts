@@ -17,8 +17,8 @@ export interface Conflict {
 }
 
 /**
- * Ignores missing sections, because another source may set them. Missing fields of the other sections have
- * their default values.
+ * Returns the conflicts between the fields of `config`. Missing sections are ignored, because another source
+ * may set them. Missing fields of the other sections have their default values.
  */
 export function findConflicts(config: PartialConfig): readonly Conflict[] {
   return [

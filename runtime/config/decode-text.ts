@@ -79,7 +79,10 @@ function decodeUtf16(content: Buffer, encoding: 'utf16le' | 'utf16be'): DecodedT
   return undecodable(lineAt(text, good), 'this file begins as UTF-16 and is damaged here; save it as UTF-8');
 }
 
-/** In UTF-8 a line feed is never a part of another character, so each line can be checked separately. */
+/**
+ * Returns the number of the first line that is not UTF-8. Each line can be checked separately, because in
+ * UTF-8 a line feed is never a part of another character.
+ */
 function firstBadLine(content: Buffer): number {
   let line = 1;
   for (let from = 0; from < content.length; line += 1) {

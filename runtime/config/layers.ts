@@ -289,7 +289,7 @@ function putSource(below: Below, source: ObservedSource): { put: Put | null; lay
 function putKept(below: Below, source: ObservedSource, why: Partial<Layer>): ReturnType<typeof putSource> {
   if (source.kept === null) return withoutText(source, why);
   const { put, fault } = tryPut(below, source.kept, `${source.place}, as last read`);
-  // The saved text was valid with other sources or for an earlier version, but not now.
+  // The saved text was valid when it was saved. With other sources or a newer version, it can be invalid now.
   if (put === null) return withoutText(source, { ...why, problem: why.problem ?? fault });
   const { own, lineOf, isWithdrawn } = put;
   return { put, layer: describe(source, { ...why, serves: 'kept', own, lineOf, isWithdrawn }) };

@@ -119,7 +119,10 @@ function isMember({ dataDirectory }: OpenConfig): boolean {
   return existsSync(memberFile(dataDirectory));
 }
 
-/** `trivet config machine` and `trivet config collect` write their results into the same directory. */
+/**
+ * Reads the result of `trivet config machine`, which is in the same directory as that of `trivet config
+ * collect`.
+ */
 function lookAtOwnSettings({ collected, bootPartition }: ConfigPlaces, config: OpenConfig): MachineLook {
   if (collected === null || bootPartition === null) return { sources: [], toKeep: [] };
   const state = path.join(path.dirname(collected), path.basename(machineStateFile));

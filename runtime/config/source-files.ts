@@ -87,7 +87,10 @@ interface TagsSight {
 
 export const noTags: TagsSight = { tags: null, note: null, keep: undefined };
 
-/** If the cloud does not answer, the saved tags are used, so that the node keeps its failure domain. */
+/**
+ * Returns the machine's tags in its cloud. If the cloud did not answer, returns the saved tags, so that the
+ * node keeps its failure domain.
+ */
 export function lookAtTags(collectedFile: string, kept: string): TagsSight {
   const tags = decodeCollected(readIfPresent(collectedFile) ?? '')?.tags ?? null;
   if (tags === null)

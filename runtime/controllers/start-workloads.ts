@@ -68,7 +68,8 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       await untilRolesExist(client, clock, signal);
       if (signal.aborted) return;
       const context = openContext({ ...options, server, clock, random, signal });
-      // These replace the pods of a lost node. The last leader may be that node, so they start first.
+      // Start these controllers first, because they replace the pods of a lost node. The lost node may be the
+      // last leader.
       runEvictions(context);
       runReplicaSets(context);
       runMore?.(context, server);

@@ -14,8 +14,8 @@ export interface AlarmPauseParts {
   readonly random: () => number;
   readonly propose: (command: Uint8Array) => ProposalOutcome;
   /**
-   * The result of an accepted proposal; null if the proposal was not accepted. Rejects if another leader's
-   * entry replaced it.
+   * The result of an accepted proposal; null if the proposal was not accepted. Rejects if an entry of another
+   * leader has replaced the proposed one.
    */
   readonly resultOf: (outcome: ProposalOutcome) => Promise<CommandResult> | null;
 }

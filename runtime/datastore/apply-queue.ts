@@ -80,8 +80,8 @@ export class ApplyQueue {
   }
 
   /**
-   * Commits the applied entries to the state's file now. Without this call they are committed within a
-   * minute.
+   * Commits the applied entries to the state's file now. Without this call they are committed within five
+   * minutes.
    */
   commit(): void {
     this.#cancelCommit?.();
@@ -146,7 +146,7 @@ export class ApplyQueue {
     this.#cancelCommit?.();
   }
 
-  /** Commits are rare in order to spare the disk: the log already has every entry. */
+  /** Schedules a commit. Commits are rare in order to spare the disk: the log already has every entry. */
   #commitSoon(): void {
     this.#cancelCommit ??= this.#options.clock.after(commitMilliseconds, () => {
       this.#cancelCommit = null;

@@ -6,7 +6,7 @@ import t, { type Test } from 'tap';
 import { dropBallast, takeBallast } from './ballast.ts';
 import { openSoloStore } from './testing/solo-store.ts';
 
-t.test('takeBallast creates a file of 1 MiB, and dropBallast says whether it removed one', async (t) => {
+t.test('takeBallast creates a file of 1 MiB, and dropBallast returns whether it existed', async (t) => {
   const directory = t.testdir();
   t.equal(dropBallast(directory), false);
   takeBallast(directory);

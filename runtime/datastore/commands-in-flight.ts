@@ -11,7 +11,7 @@ import { StoreError } from './store.ts';
 
 /**
  * A write was submitted, but its result did not arrive in time. The write may still be carried out, so
- * clients must not simply repeat it, unlike after a plain 'unavailable'.
+ * clients must not simply repeat it. After a plain 'unavailable' they may.
  */
 export class OutcomeUnknownError extends StoreError {
   constructor(message: string) {

@@ -18,7 +18,10 @@ export interface DiskProblem {
   readonly stores: boolean;
 }
 
-/** Longer than any write on a working disk, even on a memory card that is collecting garbage. */
+/**
+ * A disk that has not completed a write for this long counts as not answering. No write on a working disk
+ * takes so long, even on a memory card that is collecting garbage.
+ */
 const silentMilliseconds = 6_000;
 const slowMilliseconds = 1_500;
 const fewestSyncs = 8;

@@ -1,7 +1,7 @@
 /**
- * A lock that one candidate holds at a time, for example so that only one node runs a controller. The lock is
- * a key that is attached to a lease of the datastore, so the key disappears if the holder no longer renews
- * the lease.
+ * A lock that only one candidate can hold at a time, for example so that only one node runs a controller. The
+ * lock is a key that is attached to a lease of the datastore, so the key disappears if the holder no longer
+ * renews the lease.
  */
 import { type Store, StoreError } from './store.ts';
 
@@ -12,8 +12,9 @@ export interface ExclusiveLeaseOptions {
   /** Unique for each candidate. */
   readonly identity: string;
   /**
-   * Whether the candidate with this identity has certainly stopped, or cannot reach the datastore. Then
-   * another candidate takes the lock from it at once. Default: unknown, so the lock expires by time.
+   * Returns true if the candidate with this identity has certainly stopped, or cannot reach the datastore.
+   * Another candidate then takes the lock from it at once. By default, the lock becomes free only when its
+   * lease expires.
    */
   readonly isLost?: (identity: string) => boolean;
 }
@@ -55,7 +56,7 @@ export function openExclusiveLease(options: ExclusiveLeaseOptions): ExclusiveLea
   const take = async (): Promise<'held' | 'taken'> => {
     const [present] = (await store.range({ key }, { serializable: true })).items;
     if (present !== undefined) {
-      // This candidate may have created the key itself, if the response was lost.
+      // The holder may be this candidate: it created the key, but the response was lost.
       const holder = Buffer.from(present.value).toString('utf8');
       if (holder === identity) {
         lease = present.lease;

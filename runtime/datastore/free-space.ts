@@ -11,8 +11,8 @@ export function readDiskBudget(directory: string): DiskBudget {
 }
 
 /**
- * The free space is measured at every call, because a disk can fill up at any time. statfs(2) takes only
- * microseconds.
+ * Returns the free space of the directory's disk in bytes. It is measured at every call, because a disk can
+ * fill up at any time, and statfs(2) takes only microseconds.
  */
 export function freeBytes(directory: string): number {
   const { bavail, bsize } = statfsSync(directory);

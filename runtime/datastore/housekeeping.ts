@@ -27,7 +27,7 @@ export interface HousekeepingSurroundings {
 }
 
 const leaseCheckMilliseconds = 250;
-/** Leases are checked more often than history and space: this many times as often. */
+/** The leases are checked this many times as often as the history and the space. */
 const leaseChecksPerSpaceCheck = 4;
 const sweepPauseMilliseconds = 5;
 const changesInASweep = 100;

@@ -136,8 +136,8 @@ export class LeaderClient {
 
   /**
    * Sends a request to the leader once. Throws `StoreError` for the errors in `finalCodes`. Returns null
-   * after any other error, if the leader is replaced before it answers, or if this node knows no other node
-   * as the leader.
+   * after any other error, if the leader is replaced before it answers, if no leader is known, or if this
+   * node is the leader.
    */
   async ask<Result>(
     method: string,

@@ -12,8 +12,8 @@ export interface LiveSurroundings {
   /** The local state, or null if it does not follow the leader's. */
   local(): StateView | null;
   /**
-   * Waits for changes at the leader. Returns null if the leader cannot be asked now. With `from` null it
-   * returns no changes, only the leader's current revision.
+   * Asks the leader for the changes from revision `from` on, and waits until there are some. Returns null if
+   * the leader cannot be asked now. If `from` is null, returns only the leader's current revision.
    */
   remote(from: number | null, previous: boolean): Promise<ChangesPage | null>;
 }
@@ -69,7 +69,7 @@ export class LiveStream {
     };
   }
 
-  /** Must be called after entries were applied on this node. */
+  /** Passes new changes on to the listeners. Must be called after entries were applied on this node. */
   applied(): void {
     for (const waiter of this.#waiters) waiter();
     const view = this.#around.local();

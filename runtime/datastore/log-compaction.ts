@@ -9,8 +9,8 @@ import type { LogStorage } from './log/log-storage.ts';
 
 export interface CompactionBounds {
   /**
-   * Number of entries kept before the applied index, so that a node that was offline for a short time needs
-   * no snapshot.
+   * Number of applied entries that stay in the log, so that a node that was offline for a short time needs no
+   * snapshot.
    */
   readonly keepEntries: number;
   /** Number of applied entries after which the log is compacted again. */

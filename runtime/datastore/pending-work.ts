@@ -75,7 +75,9 @@ export class PendingWork {
     read.resolve(false);
   }
 
-  /** Serves the reads up to the index `applied`, which the state has reached. */
+  /**
+   * Resolves the reads that wait for the index `applied` or a lower one. The state has reached this index.
+   */
   servable(applied: LogIndex): void {
     for (const [context, read] of this.#reads) {
       if (read.index === null || read.index > applied) continue;

@@ -136,8 +136,8 @@ interface Batch {
 }
 
 /**
- * Combines several Readys into one batch. The entries of a later Ready replace the earlier ones from its
- * first index on.
+ * Combines several Readys into one batch. The entries of a later Ready replace all earlier entries that have
+ * its first index or a higher one.
  */
 export function mergeReadies(readies: readonly Ready[]): Batch {
   let hardState: HardState | null = null;

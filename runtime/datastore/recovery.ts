@@ -58,9 +58,9 @@ export async function recoverStorage(
   if (agrees(recovered, applied)) {
     return { log, machine, base: recovered.base, entries: recovered.entries };
   }
-  // A snapshot was installed, but the power failed before the log recorded it. The state has everything that
-  // the log lacks. If the log has an entry with the snapshot's index, that entry has another term. That entry
-  // and the entries after it were never committed, so they can be dropped.
+  // In all other cases, a snapshot was installed, but the power failed before the log recorded it. The state
+  // has everything that the log lacks. If the log has an entry with the snapshot's index, that entry has
+  // another term. That entry and the entries after it were never committed, so they can be dropped.
   const configuration = machine.configuration() ?? recovered.base.configuration;
   const base = { ...applied, configuration };
   await log.reset(base);

@@ -83,7 +83,7 @@ export class Replica {
   readonly #alarmPause: AlarmPause;
   #raft: Raft;
   #cancelNews: Cancel | null = null;
-  /** Which of the two, log or state, has no disk space at the moment. */
+  /** Contains `log` or `state` while a write to it fails because the disk is full. */
   readonly #full = new Set<'log' | 'state'>();
   #closed = false;
   #actingSoon = false;

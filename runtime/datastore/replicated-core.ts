@@ -134,8 +134,8 @@ export class ReplicatedCore implements StoreCore {
     this.#live = new LiveStream({
       clock,
       local: () => (local.followsLog ? replica.machine.view : null),
-      // A request for changes from a revision that does not exist returns no changes, only the leader's
-      // current revision.
+      // A request for changes from a revision in the far future returns no changes, only the leader's current
+      // revision.
       remote: (from, previous) =>
         from === null
           ? this.#pollChanges(Number.MAX_SAFE_INTEGER, previous, 0)
@@ -300,7 +300,8 @@ export class ReplicatedCore implements StoreCore {
    */
   async #untilAppliedHere(result: CommandResult): Promise<void> {
     if (!this.#local.followsLog) return;
-    // Compactions, leases and alarms do not change the revision, so the node asks for the commit index.
+    // Compactions, leases and alarms do not change the revision. So the node asks the leader for the commit
+    // index, and waits for that index instead.
     if (result.kind === 'done') await this.#local.catchUp(appliedHereMilliseconds);
     else await this.#live.reached(result.revision, appliedHereMilliseconds);
   }
@@ -309,7 +310,7 @@ export class ReplicatedCore implements StoreCore {
     return this.#leader.ask<CorePage>('store.page', query, attemptMilliseconds);
   }
 
-  /** Every page contains the leader's current revision, so request a page without items. */
+  /** Returns the leader's current revision. Every page contains it, so a page without items is enough. */
   async #revisionAtLeader(): Promise<number | null> {
     const page = await this.#pageAtLeader({
       key: new Uint8Array([1]),

@@ -9,7 +9,7 @@ import type { Configuration, LogIndex, SnapshotMeta, Term } from '../raft/types.
 import type { Cancel, Clock } from './clock.ts';
 import type { StateCopy, StateStorage } from './state-storage.ts';
 
-/** Small enough that a chunk does not delay heartbeats on a slow link. */
+/** Size of a chunk. It is small, so that a chunk does not delay heartbeats on a slow link. */
 const chunkBytes = 256 * 1024;
 /** How long a snapshot is kept after its last use, so that an interrupted transfer can resume. */
 const keptMilliseconds = 60_000;
@@ -63,7 +63,10 @@ export class OutgoingSnapshots {
     }
   }
 
-  /** Closes the snapshot at once, or after it was sent. Later ones are not kept either. */
+  /**
+   * Closes the snapshot, if necessary after it was sent. From now on, snapshots are closed as soon as they
+   * were sent.
+   */
   close(): void {
     this.#closed = true;
     if (this.#kept?.users === 0) void this.#drop(this.#kept);
@@ -82,7 +85,7 @@ export class OutgoingSnapshots {
       () => -1,
     );
     if (index >= oldestUseful()) return present;
-    // Another call may already have started a new snapshot.
+    // Keep the new snapshot if another call has already started one.
     if (this.#kept === present) this.#kept = null;
     this.#release(present);
     return this.#take(oldestUseful);

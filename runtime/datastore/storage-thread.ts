@@ -19,8 +19,8 @@ export function runStorageThread(port: MessagePort): void {
 }
 
 /**
- * Sends jobs to the storage thread. The thread is started for its first job, because most nodes are idle for
- * hours.
+ * Sends jobs to the storage thread. The thread is started only when it gets its first job, so that an idle
+ * node runs without it.
  */
 export class StorageThread {
   readonly #thread: JobThread<typeof jobs>;

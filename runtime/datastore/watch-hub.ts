@@ -69,9 +69,9 @@ export class WatchHub {
     while (!signal.aborted) {
       const before = watcher.next;
       if (!this.#isCaughtUp(watcher)) await this.#readHistory(watcher, signal);
-      // The watcher has caught up, or this node's state is behind the stream because the node has just become
-      // a replica again. Wait for the stream in both cases, because repeating the read at once would block
-      // the thread.
+      // If the read has delivered something, read on. Otherwise, wait for the stream: either the watcher has
+      // caught up, or this node has just become a replica again and its state is behind the stream. To repeat
+      // the read at once would block the thread.
       if (watcher.next !== before || signal.aborted) continue;
       watcher.live = true;
       await new Promise<void>((resolve, reject) => {

@@ -18,7 +18,10 @@ export class BackgroundFiles {
     return this.#afterLast(() => rm(file, { force: true }));
   }
 
-  /** The order is kept, so a file that is deleted and then written exists at the end. */
+  /**
+   * Starts `work` when all earlier work has ended. So a file that is deleted and then written exists at the
+   * end.
+   */
   #afterLast(work: () => Promise<void>): Promise<void> {
     const done = this.#last.then(work);
     this.#last = done.catch(() => undefined);

@@ -10,7 +10,7 @@ import type { MachineFacts } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
 import { places } from './places.ts';
 
-/** Describes the archive: `{ architecture }`, with the name in Node.js. */
+/** The file that describes the archive: `{ architecture }`, such as `x64` or `arm64`. */
 const description = 'engine.json';
 
 /** Throws `InstallError` if the file is not an archive with an engine for this machine. Changes nothing. */
@@ -44,7 +44,7 @@ export function unpackEngine(machine: Machine, archive: string): void {
     ];
     const { status, output } = machine.run('tar', words);
     if (status !== 0) throw new InstallError(`${archive} cannot be unpacked: ${output.trim()}`);
-    // Running programs keep their files.
+    // Programs that still run can use their deleted files until they end.
     rmSync(target, { recursive: true, force: true });
     renameSync(unfinished, target);
   } finally {
@@ -53,7 +53,8 @@ export function unpackEngine(machine: Machine, archive: string): void {
 }
 
 /**
- * @param hasArchive whether there is or will be an unpacked archive, which is preferred
+ * @param hasArchive whether the engine of `trivet binary --engine` is unpacked, or will be. It is preferred
+ *   to the distribution's programs.
  * @throws InstallError if there is no engine
  */
 export function chooseEngine(hasArchive: boolean, programs: MachineFacts['programs']): Engine {

@@ -55,7 +55,7 @@ t.test('a removed installation leaves the machine as it was', async (t) => {
   t.equal(readRecord(machine), null);
 });
 
-t.test('a removal can keep the data, and keeps the files of others', async (t) => {
+t.test('a removal can keep the data, and never deletes files that Trivet did not install', async (t) => {
   const machine = fakeMachine(t);
   install(t, machine, 'cluster: { name: a }\n');
   machine.write('/var/lib/trivet/member.json', '{}');
@@ -148,7 +148,7 @@ t.test('a removal deletes the addresses and tables of the node, and restores set
   t.notOk(machine.commands.some((command) => command.includes('/mnt')));
 });
 
-t.test('the archive with the engine is removed together with the directories for it', async (t) => {
+t.test('a removal also deletes the container engine and the directories made for it', async (t) => {
   const machine = fakeMachine(t, { answers: { tar: { output: '{"architecture":"arm64"}' } } });
   const before = machine.list();
   t.throws(() => checkEngine(machine, 'engine.tar.gz'), { message: /is for the architecture arm64/ });

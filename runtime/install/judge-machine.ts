@@ -15,15 +15,15 @@ export interface Wishes {
   readonly ports: readonly number[];
   /** Whether the configuration allows containers. */
   readonly containers: boolean;
-  /** Whether there is an archive with the container engine, or it is installed already. */
+  /** Whether the user has given an archive with the container engine, or has already installed one. */
   readonly hasEngine: boolean;
 }
 
-/** The first version that knows all options of the units that protect the machine. */
+/** The first systemd version that knows all security options of our units. */
 const leastSystemdVersion = 247;
 const architectures = ['x64', 'arm64'];
 const megabyte = 1_000_000;
-/** The limits of `runtime/agent/api/containers.ts`. */
+/** The same limits as in `runtime/agent/api/containers.ts`. */
 const leastMemoryMegabytes = 400;
 const leastDiskMegabytes = 1_000;
 
@@ -50,7 +50,8 @@ function refuse(facts: MachineFacts, ports: readonly number[]): readonly string[
       : [
           `${other.name} is installed on this machine (${other.evidence}), and two Kubernetes distributions cannot share a machine. Remove it first: ${other.removal}.`,
         ]),
-    // The other distribution uses the ports, so a second message would not help.
+    // If there is another distribution, it is the program that uses the ports. A second message would not
+    // help.
     ...(other === null ? facts.listeners.filter(({ port }) => ports.includes(port)).map(refusePort) : []),
   ];
 }
@@ -97,7 +98,10 @@ function whyNoContainers(facts: MachineFacts, { containers, hasEngine }: Wishes)
   return `these programs are missing: ${names}. Install them with the distribution's packages (Debian: apt install containerd crun nftables wireguard-tools), or get the engine's archive: run "trivet binary --engine" on the computer with Trivet's builder. Then repeat the command, with --engine FILE for the archive`;
 }
 
-/** A firewall that lets the node's ports through, and the traffic of its pods. */
+/**
+ * Returns a hint with the commands that open the active firewall for the node's ports and the traffic of its
+ * pods.
+ */
 function adviseFirewall(
   firewall: MachineFacts['firewall'],
   ports: readonly number[],

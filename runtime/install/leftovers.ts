@@ -1,7 +1,7 @@
 /**
  * Removes what a node has left in the kernel after its services have stopped: processes of pods, mounts,
- * control groups, links, addresses, routes, firewall tables and changed settings. Everything here is found by
- * a name or place that only Trivet uses.
+ * control groups, links, addresses, routes, firewall tables and changed settings. Finds all of them by names
+ * and paths that only Trivet uses.
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -12,17 +12,23 @@ import { places } from './places.ts';
 import type { InstallationRecord } from './record.ts';
 
 const groups = '/sys/fs/cgroup';
-/** The groups of the pods, and of the shims, which continue when containerd stops. */
+/** The control groups of the pods and of containerd's shims. Shims continue to run when containerd stops. */
 const ownGroups = [`${groups}/kubepods`, `${groups}/system.slice/${engineUnit}`];
 const tables = ['ip trivet-services', 'ip6 trivet-services'];
 const podLink = /^pod[0-9a-f]{11}$/;
 /** The address of the cluster's DNS server on every node. */
 const dnsAddress = '169.254.0.53';
-/** How often processes are looked for, because a process can start others before it ends. */
+/**
+ * How often a group's processes are listed and killed. One time is not enough, because a process can start
+ * others before it ends.
+ */
 const rounds = 20;
 const pauseMilliseconds = 100;
 
-/** Does nothing on a node without containers, which changes nothing in the kernel. */
+/**
+ * Removes the leftovers, and returns the problems as sentences. Does nothing on a node without containers,
+ * because such a node changes nothing in the kernel.
+ */
 export function removeLeftovers(machine: Machine, record: InstallationRecord): readonly string[] {
   if (!record.units.includes(engineUnit)) return [];
   const problems = ownGroups.flatMap((group) => endProcesses(machine, group));
@@ -66,8 +72,8 @@ function removeGroup(group: string): void {
 }
 
 /**
- * Removes the pods' network namespaces, and what containerd has noted about them. The notes about other
- * container engines are in the same directory, with the names of other networks.
+ * Removes the pods' network namespaces, and containerd's files about them. Other container engines have files
+ * in the same directory. Each file name begins with the name of the network.
  */
 function removeNetworkNamespaces(machine: Machine): void {
   const directory = '/var/lib/cni/results';
@@ -89,8 +95,8 @@ function removeNetworkNamespaces(machine: Machine): void {
 }
 
 /**
- * Deletes the sockets of shims that have ended. Their directory is the same for all container engines, so
- * those of other engines may be there too.
+ * Deletes the sockets that no shim uses any more. All container engines share this directory, so running
+ * shims of another engine may have sockets in it.
  */
 function removeShimSockets(machine: Machine): void {
   const directory = '/run/containerd/s';

@@ -4,7 +4,7 @@ import { checkPartialConfig } from '../config/partial.ts';
 
 export interface ConfigOptions {
   readonly cluster: string | undefined;
-  /** The secret, or else a token. */
+  /** The cluster's secret. If it is missing, `token` is used. */
   readonly secret: string | undefined;
   readonly token: string | undefined;
   readonly name: string | undefined;
@@ -36,7 +36,7 @@ export function writeConfig(options: ConfigOptions): string {
   return `# The configuration of this machine. After a change: systemctl restart trivet\n${text}`;
 }
 
-/** Names the operators operator, operator-2 and so on. */
+/** Names the operators `operator`, `operator-2` and so on. */
 function nameOperator(key: string, index: number): { readonly name: string; readonly key: string } {
   return { name: index === 0 ? 'operator' : `operator-${index + 1}`, key: key.trim() };
 }

@@ -10,7 +10,10 @@ export interface ProgramResult {
 }
 
 export interface Machine {
-  /** Returns the real path of an absolute path on the machine. */
+  /**
+   * Returns the path under which this program finds a file of the machine. Differs from `absolute` in tests
+   * only.
+   */
   at(absolute: string): string;
   /** Runs a program and waits for its end. `output` has standard output and standard error. */
   run(program: string, words: readonly string[]): ProgramResult;

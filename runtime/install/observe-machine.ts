@@ -1,4 +1,4 @@
-/** Reads the facts that decide whether and how a machine can become a node. `judge-machine.ts` decides. */
+/** Reads the facts from which `judge-machine.ts` decides whether a machine can become a node. */
 import { existsSync, readdirSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import type { Machine } from './machine.ts';
@@ -18,7 +18,7 @@ export interface MachineFacts {
   /** The size of the file system for `/var/lib/trivet`. */
   readonly diskBytes: number;
   readonly firewall: 'firewalld' | 'ufw' | null;
-  /** Programs of the distribution that containers need, by name; null if one is missing. */
+  /** The paths of the distribution's programs that containers need, by name. Null for a missing program. */
   readonly programs: Readonly<Record<ProgramName, string | null>>;
   readonly hasUnifiedGroups: boolean;
 }
@@ -124,7 +124,7 @@ function list(directory: string): readonly string[] {
   }
 }
 
-/** A process can end or close a file at any time. */
+/** Returns '' if the link does not exist any more: a process can end or close a file at any time. */
 function readLink(file: string): string {
   try {
     return readlinkSync(file);

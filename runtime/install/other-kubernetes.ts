@@ -7,9 +7,9 @@ import type { Machine } from './machine.ts';
 
 export interface OtherKubernetes {
   readonly name: string;
-  /** The unit or file by which it was found. */
+  /** The unit or file by which the distribution was found. */
   readonly evidence: string;
-  /** How to remove it, as the end of a sentence. */
+  /** How to remove the distribution, as the end of a sentence. */
   readonly removal: string;
 }
 
@@ -81,7 +81,7 @@ export function findKubernetes(machine: Machine): OtherKubernetes | null {
   return null;
 }
 
-/** Returns those of the units that run, or that systemd starts at the next boot. */
+/** Returns which of these units run now or start at the next boot. */
 function findUnits(machine: Machine, names: readonly string[]): ReadonlySet<string> {
   const words = ['show', '--property=Id,ActiveState,UnitFileState', '--', ...names];
   const blocks = machine.run('systemctl', words).output.split('\n\n');

@@ -17,7 +17,7 @@ export interface Engine {
   readonly runtime: string;
   /** Whether the programs come from the archive of `trivet binary --engine`. */
   readonly isOwn: boolean;
-  /** Directories in which containerd finds its shim first. */
+  /** Directories in which containerd looks for its shim first. */
   readonly path: string;
 }
 
@@ -48,7 +48,8 @@ const agent: readonly Change[] = [
     `ExecStart=${places.program} agent --config ${places.ownConfig} --over ${places.config}`,
   ],
   [/^#.*\nImportCredential=.*\n/m, ''],
-  // The agent removes the enrolment secret from the configuration when the machine is a member.
+  // The agent must be able to write its configuration: it removes the enrolment secret from it when the
+  // machine has become a member.
   [/^#.*\nReadWritePaths=.*$/m, `ReadWritePaths=/var/log ${places.configDirectory}`],
 ];
 
@@ -98,7 +99,10 @@ function make(
   return { name, text: `# Written by "trivet install".\n${common}${install}`, wantedBy };
 }
 
-/** A pattern that is not found means that the image's unit has changed, and this file must change too. */
+/**
+ * Applies one change. Throws if the pattern is not found: then the image's unit has changed, and this file
+ * must change too.
+ */
 function apply(text: string, [pattern, replacement]: Change, name: string): string {
   const changed = text.replace(pattern, replacement);
   if (changed === text)

@@ -11,7 +11,10 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 /** Contents by name, such as `trivet.service` and `images/pause/rootfs/pause`. */
 export type PackedFiles = ReadonlyMap<string, Uint8Array>;
 
-/** The units that a foreign system needs. All others belong to the image's own disk, updates and consoles. */
+/**
+ * The units that a foreign system needs. The image's other units are for its disk, its updates and its
+ * consoles.
+ */
 export const unitNames = [
   'trivet.service',
   'trivet-emulation.service',

@@ -22,7 +22,8 @@ export interface InstallationPlan {
 }
 
 /**
- * The programs of the engine's archive contain these short paths (image/binary/engine/relocate.ts).
+ * Links at the short paths where the programs of the engine's archive look for their libraries
+ * (image/binary/engine/relocate.ts).
  */
 const ownLibraries: readonly PlannedLink[] = [
   { path: `${places.library}/ld`, target: 'engine/ld' },
@@ -69,7 +70,8 @@ export function planFiles(
         mode: name.includes('/rootfs/') ? 0o755 : 0o644,
       })),
     ],
-    // The name under which the program starts selects its job (image/native/README.md).
+    // One program does several jobs: the name under which it is started selects the job
+    // (image/native/README.md).
     links: [
       command,
       { path: inLibrary('helper'), target: 'native' },
@@ -87,7 +89,7 @@ function ownConfig(hasContainers: boolean): string {
   return `# Written by "trivet install", which replaces this file. Your own settings belong in ${places.config}.\n${settings.join('\n')}\n`;
 }
 
-/** Changes the image's configuration of containerd: other directories, a socket of its own, and programs. */
+/** Changes directories, socket and programs in the image's configuration of containerd. */
 function engineConfig(text: string, { runtime }: Engine): string {
   const changed = text
     .replace(/^root = .*$/m, `root = "${places.data}/containerd"`)

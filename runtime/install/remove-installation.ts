@@ -11,7 +11,7 @@ import type { InstallationRecord } from './record.ts';
 /** Files that the services create while they run. */
 const runtimeFiles = [places.runtime, '/run/trivet-emulation.env'];
 
-/** @returns a sentence for each thing that could not be removed. Repeat the command then. */
+/** @returns a sentence for each thing that could not be removed. If there is one, repeat the command. */
 export function removeInstallation(
   machine: Machine,
   record: InstallationRecord,
@@ -27,12 +27,15 @@ export function removeInstallation(
   problems.push(...(problems.length === 0 ? remove(machine, places.record) : []));
   for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
   machine.run('systemctl', ['daemon-reload']);
-  // Otherwise systemd still lists units that have failed.
+  // Without this command, systemd would still list units that have failed.
   machine.run('systemctl', ['reset-failed', ...record.units]);
   return problems;
 }
 
-/** Units without an [Install] section cannot be disabled, and systemctl would print a long explanation. */
+/**
+ * Whether systemd starts the unit at boot. Other units have no [Install] section, and `systemctl disable`
+ * would print a long explanation for them.
+ */
 function isEnabled(unit: string): boolean {
   return !['trivet-containerd.service', 'trivet-helper.service'].includes(unit);
 }
@@ -46,7 +49,7 @@ function remove(machine: Machine, file: string): readonly string[] {
   }
 }
 
-/** Other programs may have put files into the directory since the installation. */
+/** Removes the directory if it is empty. Other programs may have put files into it since the installation. */
 function removeIfEmpty(machine: Machine, directory: string): void {
   const place = machine.at(directory);
   if (existsSync(place) && readdirSync(place).length === 0) rmdirSync(place);

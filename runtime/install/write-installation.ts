@@ -63,13 +63,19 @@ export function writeInstallation(machine: Machine, installation: Installation):
   return outdated.length > 0 || changes.includes(true);
 }
 
-/** With SELinux (Fedora, RHEL), systemd starts only programs with this label. */
+/**
+ * Gives the programs the label `bin_t`. With SELinux (Fedora, RHEL), systemd starts only programs with this
+ * label.
+ */
 function allowPrograms(machine: Machine): void {
   if (existsSync(machine.at('/sys/fs/selinux/enforce')))
     machine.run('chcon', ['--recursive', '--type=bin_t', places.library]);
 }
 
-/** A damaged list is written again, because the same paths are created. */
+/**
+ * Returns null if there is no record or it is damaged. The installation then writes a new one, with the same
+ * paths.
+ */
 function readRecordOrNull(machine: Machine): InstallationRecord | null {
   try {
     return readRecord(machine);
@@ -85,7 +91,7 @@ export function startUnits(machine: Machine, { units }: InstallationPlan, hasCha
   control(machine, ['enable', '--quiet', ...own]);
   const others = own.filter((name) => name !== 'trivet.service');
   control(machine, ['start', ...others]);
-  // Pods continue to run meanwhile.
+  // Restart the container engine and the helper if something has changed. Pods continue to run meanwhile.
   const started = units.filter((unit) => unit.wantedBy === null).map((unit) => unit.name);
   if (hasChanged && started.length > 0) control(machine, ['try-restart', ...started]);
   // The agent reports when it is ready, which can take minutes on a slow machine. So do not wait here.
@@ -99,7 +105,7 @@ function control(machine: Machine, words: readonly string[]): void {
 
 /** Settings that change on a node with containers, as paths below `/proc/sys`. */
 const kernelSettings = [
-  // The kernel changes it when the first WireGuard interface is created.
+  // The kernel changes this setting when the first WireGuard interface is created.
   'net/ipv4/conf/all/send_redirects',
   'net/ipv4/ip_forward',
   'net/ipv6/conf/all/forwarding',
@@ -114,7 +120,7 @@ function readKernelSettings(machine: Machine): Readonly<Record<string, string>> 
   );
 }
 
-/** Returns the directories of the files that do not exist yet, parents first. */
+/** Returns the missing parent directories of these files, the outermost first. */
 function missingDirectories(machine: Machine, files: readonly string[]): readonly string[] {
   const parents = files.flatMap((file) => {
     const directories: string[] = [];

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 /** The logs that `trivet logs` can show, each with the `journalctl` options that select its messages. */
 export const logUnits = {
   agent: ['--unit=trivet.service'],
-  // The second unit is that of a foreign system (`trivet install`).
+  // The first unit is that of an appliance, the second one that of `trivet install`.
   containerd: ['--unit=containerd.service', '--unit=trivet-containerd.service'],
   system: [],
 } as const satisfies Readonly<Record<string, readonly string[]>>;
@@ -31,7 +31,9 @@ export interface JournalWishes {
   readonly choice: readonly string[];
   /** A cursor. Only messages after it are returned. Null for all messages of this boot. */
   readonly after: string | null;
-  /** The number of latest messages to return. Ignored unless `after` is null. Default: all messages. */
+  /**
+   * The number of latest messages to return. Has an effect only if `after` is null. Default: all messages.
+   */
   readonly lines?: number;
   /** The maximum length of the text. If it is longer, only its end is returned. */
   readonly mostBytes: number;

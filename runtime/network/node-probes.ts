@@ -3,7 +3,7 @@
  * cluster's leader: the leader itself may be lost, and an election takes longer on slow machines.
  *
  * A probe opens a connection to a closed port of the other node's address in the pod network. The other
- * machine's kernel refuses it at once, even if all its programs are busy. So a probe also tests the way that
+ * machine's kernel refuses it at once, even if all its programs are busy. So a probe also tests the path that
  * connections to pods take.
  */
 import net from 'node:net';
@@ -19,9 +19,12 @@ import type { Surroundings } from './surroundings.ts';
 export type Probe = (address: string) => Promise<boolean>;
 
 const everyMilliseconds = 500;
-/** With more nodes, each of them is probed less often. */
+/** Maximum number of probes for all nodes together. In a larger cluster, each node is probed less often. */
 const maxProbesPerSecond = 40;
-/** The kernel repeats the first packet of a connection after one second. */
+/**
+ * Time limit of a probe. It is longer than one second, because the kernel repeats a lost first packet after
+ * that time.
+ */
 const answerMilliseconds = 1_500;
 /** A node counts as silent after this number of unanswered probes in a row. */
 const maxUnanswered = 3;
@@ -81,7 +84,7 @@ function probeAddress(address: string): Promise<boolean> {
     };
     const stopTimer = startPatientTimer(answerMilliseconds, () => end(false));
     socket.once('connect', () => end(true));
-    // Other errors, such as a missing route, come from this machine.
+    // Only a refused connection is an answer. Other errors, such as a missing route, come from this machine.
     socket.once('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED'));
   });
 }

@@ -9,7 +9,7 @@ import { openNode } from './testing/open-node.ts';
 
 t.setTimeout(180_000);
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }, async (t) => {
   const node = await openNode(t);
   const { create, statusOf, untilPhase, untilMain } = node;
   const { client, containerd } = node.engine;

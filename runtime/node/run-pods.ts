@@ -216,7 +216,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   };
 }
 
-/** A text that is lower for older pods. The UID orders pods that were created in the same second. */
+/** A text by which older pods sort first. The UID orders pods that were created in the same second. */
 function ageOrder({ metadata }: Pod): string {
   return `${metadata?.creationTimestamp} ${metadata?.uid}`;
 }

@@ -64,7 +64,7 @@ export async function grantAccess(
   return { ...api, privateKey, certificate, operator: user };
 }
 
-/** Succeeds also if the colleague has no access. */
+/** Takes away all rights of a colleague. Succeeds even if the colleague has none. */
 export async function revokeAccess(api: ApiAccess, user: string): Promise<void> {
   const answer = await ask(api, 'DELETE', `${bindingsPath}/${encodeURIComponent(bindingOf(user))}`);
   if (answer.status !== 404) requireSuccess(answer);

@@ -1,4 +1,4 @@
-/** Writes kubeconfigs, alone or into a file that has other clusters already. */
+/** Writes kubeconfigs, to a file of their own or into a file that already has other clusters. */
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
@@ -25,8 +25,9 @@ export function usualKubeconfig(environment: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Adds the clusters, users and contexts of `text` to the file, and makes its current context the current one.
- * Entries with the same name are replaced; all others stay. Throws `KubeconfigError`.
+ * Adds the clusters, users and contexts of `text` to the file. The current context of `text` becomes the
+ * current context of the file. Entries with the same name are replaced; all others stay. Throws
+ * `KubeconfigError`.
  */
 export function mergeKubeconfig(file: string, text: string): void {
   const before = readKubeconfig(file);

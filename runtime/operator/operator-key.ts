@@ -31,8 +31,8 @@ export function personalDirectory(environment: NodeJS.ProcessEnv = process.env):
 }
 
 /**
- * The directory where commands look for the key: `keys` in the working directory, which `trivet keys create`
- * makes, or else the personal one.
+ * Returns the directory of the operator's key: `keys` in the working directory if it contains the key
+ * (`trivet keys create` makes it), otherwise the user's personal directory.
  */
 export function operatorDirectory(): string {
   return existsSync(path.join('keys', operatorKeyFile)) ? 'keys' : personalDirectory();
@@ -65,7 +65,7 @@ function writeKey(file: string): void {
   try {
     writeFileSync(file, pem, { mode: 0o600, flag: 'wx' });
   } catch (error) {
-    // Another build has created the file in the meantime: use its key.
+    // If another build has created the file in the meantime, use its key.
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
   }
 }

@@ -43,7 +43,7 @@ export function recognize(
   return meet(meeting, known, fileOf);
 }
 
-/** Handles a server that the CA of no known cluster vouches for. */
+/** Handles a server that belongs to none of the known clusters. */
 function meet(
   { server, cluster, claims, ca }: Meeting,
   known: readonly KnownCluster[],

@@ -12,7 +12,9 @@ const margin = 4;
  */
 const decay = 0.9;
 const maxLimitMilliseconds = 300_000;
-/** Above this number of keys, the one whose duration was updated longest ago is forgotten. */
+/**
+ * At most this many keys are remembered. Above this limit, the key that was updated longest ago is forgotten.
+ */
 const maxKeys = 1_024;
 
 export class AnswerTimes {

@@ -4,9 +4,9 @@
  */
 import type { Duplex } from 'node:stream';
 
-/** For members: larger than any message of a replica. */
+/** The limit for members. It is larger than any message of a replica. */
 export const memberFrameLimitBytes = 16 * 1024 * 1024;
-/** For machines that are not members. */
+/** The limit for machines that are not members. */
 export const strangerFrameLimitBytes = 64 * 1024;
 
 const lengthBytes = 4;

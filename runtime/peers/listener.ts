@@ -129,8 +129,9 @@ export async function openPeerPort(
 }
 
 /**
- * TLS 1.3 is for members and operators. The only TLS 1.2 cipher suite needs a pre-shared key, which comes
- * from the enrolment secret or a token. `own` is null until this machine has a certificate.
+ * Returns the TLS options of the port. TLS 1.3 is for members and operators. The only TLS 1.2 cipher suite
+ * needs a pre-shared key, which comes from the enrolment secret or a token. `own` is null until this machine
+ * has a certificate.
  */
 function tlsOptions(own: ShownIdentity | null): tls.SecureContextOptions {
   return {

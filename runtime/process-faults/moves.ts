@@ -20,7 +20,10 @@ const otherSubnet = '10.78.0';
  */
 const otherAddresses = '10.77.9';
 const nameServer = '10.9.9.9';
-/** The flood also fills the tables of the kernel, for example with neighbours that do not exist. */
+/**
+ * Time limit for finding a moved node during the flood. It is long, because the flood also fills the tables
+ * of the kernel, for example with neighbours that do not exist.
+ */
 const floodedMilliseconds = 180_000;
 /**
  * During a flood, an agent's memory may grow by at most this much. If it grows more, it probably grows with

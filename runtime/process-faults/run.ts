@@ -140,8 +140,8 @@ class Run {
   }
 
   /**
-   * Waits until every node reports the same leader, and reports that all nodes are online. Returns the nodes'
-   * IDs. If this takes too long, records a problem and returns null.
+   * Waits until all nodes report the same leader, and see every node online. Returns the nodes' IDs. If this
+   * takes too long, records a problem and returns null.
    */
   async #untilWhole(event: string): Promise<readonly string[] | null> {
     const deadline = performance.now() + healLimitMilliseconds;

@@ -34,7 +34,8 @@ export class Watcher {
       try {
         const client = await connectAdmin(this.#node.socket);
         this.#close = () => client.close();
-        // If history was compacted, `revision` is newer than all events, and no event has to be read again.
+        // Read the last revision again, because some of its events may be missing. This is not necessary
+        // after a compaction, because `revision` is then newer than all events.
         if ((this.events.at(-1)?.revision ?? 0) >= revision) revision = this.#forgetLast();
         const onEvent = (event: unknown): void => void this.events.push(event as WatchEvent);
         const params = { key: '', prefix: true, revision };

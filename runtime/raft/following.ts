@@ -11,7 +11,7 @@ export function onAppendRequest(node: RaftNode, message: AppendRequest): void {
   const { log } = node;
   if (message.previousIndex < log.commit) {
     // The message is late, or the leader does not know this node's commit index. Confirm the entries up to
-    // that index, because every leader has the same ones.
+    // that index, because every leader has the same committed entries.
     accept(node, message, log.commit);
     return;
   }

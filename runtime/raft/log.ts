@@ -93,9 +93,9 @@ export class RaftLog {
   }
 
   /**
-   * The highest index up to `index` where this log's term is at most `term`; the base if no later entry has
-   * such a term. Above the returned index, this log cannot agree with a log that has `term` at `index`,
-   * because terms never decrease in a log.
+   * Finds where this log may still agree with a log that has `term` at `index`. Returns the last index that
+   * is not above `index` and whose entry has at most this term; the base if there is none. Later entries
+   * cannot agree, because terms never decrease in a log.
    */
   lastWithTermAtMost(index: LogIndex, term: Term): LogIndex {
     let candidate = Math.min(index, this.lastIndex);

@@ -13,7 +13,7 @@ import { accepted, appendConfiguration, refuseProposal } from './proposals.ts';
 import { hasCommittedInTerm } from './reads.ts';
 import type { NodeId, ProposalOutcome } from './types.ts';
 
-/** A learner that is more entries than this behind the commit index has not caught up. */
+/** A learner has caught up if it lacks at most this many committed entries. */
 const PROMOTION_LAG_ENTRIES = 128;
 
 export interface MembershipTarget {

@@ -1,8 +1,9 @@
 /**
  * Checks that apply to every message before its own handler runs: the rules of the Raft dissertation for
- * terms (section 3.3), and for nodes outside the configuration and live leaders (4.2.3). A message with a
- * higher term moves the node to that term. Exceptions: pre-vote requests, granted pre-votes, `timeoutNow`,
- * and vote requests while a live leader is known, unless that leader transfers its leadership.
+ * terms (section 3.3), for senders outside the configuration, and for vote requests while a live leader is
+ * known (4.2.3). A message with a higher term moves the node to that term. Exceptions: pre-vote requests,
+ * granted pre-votes, `timeoutNow`, and vote requests while a live leader is known, unless that leader
+ * transfers its leadership.
  */
 import { isMember, members } from './configuration.ts';
 import { hearsLeader, onTimeoutNow, onVoteRequest, onVoteResponse } from './election.ts';

@@ -166,8 +166,8 @@ function onRejected(node: RaftNode, progress: FollowerProgress, message: AppendR
   if (progress.state === 'snapshot' || message.hintIndex > message.index) return;
   const meeting = node.log.lastWithTermAtMost(message.hintIndex, message.hintTerm);
   if (message.index <= progress.match) {
-    // The follower had this entry before, so its disk has lost it. Find out again which entries the follower
-    // has.
+    // The follower rejects an entry that it had before, so its disk has lost entries. Find out again which
+    // ones it has.
     if (meeting < progress.match) progress.regress(++node.sessions, meeting);
     return;
   }
@@ -197,8 +197,9 @@ function sendTo(node: RaftNode, progress: FollowerProgress): void {
 }
 
 /**
- * Whether another message with entries may be sent to the follower. Both limits are needed: many small
- * messages take the receiver's time, and a few large ones fill the memory of both nodes.
+ * Whether another message with entries may be sent to the follower. Both the number and the total size of the
+ * messages on their way are limited: many small messages take the receiver's time, and a few large ones fill
+ * the memory of both nodes.
  */
 function hasRoom(node: RaftNode, progress: FollowerProgress): boolean {
   return progress.inflight < node.maxInflight && progress.inflightBytes < node.maxInflightBytes;

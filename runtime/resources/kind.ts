@@ -31,8 +31,8 @@ interface KindStrategy<T> extends Flags {
 }
 
 /**
- * The cast is safe, because strategies get normalized objects (see `ServedKind.normalize`), which have the
- * type of their kind.
+ * Converts a strategy with the type of its kind to a `Strategy`. The cast is safe, because strategies get
+ * normalized objects (see `ServedKind.normalize`), which have the type of their kind.
  */
 export function kindStrategy<T>(strategy: KindStrategy<T>): Strategy {
   return strategy as unknown as Strategy;

@@ -96,7 +96,8 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
       return;
     }
     if (!nominations.isEmpty() && !fitsOn(facts, choice.name, state.snapshot)) {
-      // The pod must run beside a nominated pod, which does not run yet.
+      // The pod fits on this node only when a nominated pod runs there, for example because of a pod
+      // affinity. Try again later.
       queue.retry(key, null);
       return;
     }
@@ -131,7 +132,8 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
     schedulerName,
     assumed,
     onWaiting: (pod) => {
-      // Another node's scheduler has made room for this pod.
+      // If the status names a node, a scheduler has already made room for the pod there. It may have been the
+      // scheduler on another machine, which led before.
       const nodeName = stringAt(pod, 'status', 'nominatedNodeName');
       if (nodeName !== '') nominations.put(podFacts(pod), nodeName);
     },

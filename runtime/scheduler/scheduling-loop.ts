@@ -60,7 +60,10 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
   };
 }
 
-/** Conflicts, missing pods and a server without a quorum are normal, so they are only debug messages. */
+/**
+ * Logs a failed write as a warning. Conflicts, missing pods and a server without a quorum are normal, so they
+ * are only debug messages.
+ */
 function logFailure(log: Log, pod: string, error: unknown): void {
   const isUsual =
     error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);

@@ -132,7 +132,7 @@ export class VirtualCluster {
   #lead(leader: VirtualNode): void {
     const replica = leader.replica!;
     const status = replica.status();
-    // An entry is committed, so the cluster exists. From now on, no node may create another cluster.
+    // When an entry is committed, the cluster exists. From then on, no node may create another cluster.
     if (status.commit > 0) for (const node of this.nodes) node.founder = false;
     const isSettled = !status.changing && replica.machine.applied().term === status.term;
     // The real agent always waits until the cluster is settled. Here, sometimes continue at once, because the

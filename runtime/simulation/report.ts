@@ -119,7 +119,7 @@ export function describeFailure({ seed, failure, steps }: RunResult, options: st
   ].join('\n');
 }
 
-/** The result does not depend on the order of the runs. */
+/** Combines the hashes of two runs. The result does not depend on their order. */
 export function combineHashes(one: string, other: string): string {
   const both = (Number.parseInt(one, 16) ^ Number.parseInt(other || '0', 16)) >>> 0;
   return both.toString(16).padStart(8, '0');

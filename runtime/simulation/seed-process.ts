@@ -9,7 +9,7 @@ export interface SeedOrder {
   readonly subject: 'datastore' | 'workloads';
 }
 
-/** Loads only the code that is needed, because loading takes a while. */
+/** Runs one seed. Loads only the simulation that is needed, because loading takes a while. */
 async function run({ seed, steps, subject }: SeedOrder): Promise<RunResult> {
   if (subject === 'datastore') return (await import('./run-seed.ts')).runSeed(seed, steps);
   return (await import('./workloads/run-workloads.ts')).runWorkloads(seed);

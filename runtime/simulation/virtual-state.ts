@@ -154,7 +154,10 @@ class VirtualIncoming implements IncomingState {
     return this.#bytes;
   }
 
-  /** Received data that was not synced may be complete, truncated, or partly replaced by zeros. */
+  /**
+   * Simulates a power failure. Received data that was not synced may then be complete, truncated, or partly
+   * replaced by zeros.
+   */
   crash(random: () => number): void {
     if (this.#transfer === null || this.#synced >= this.#transfer.writtenBytes || random() < 0.5) return;
     const { writtenBytes } = this.#transfer;

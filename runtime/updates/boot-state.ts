@@ -94,8 +94,8 @@ function readEntries(device: Device): readonly Entry[] {
 }
 
 /**
- * systemd-boot counts a try before it starts the image. So a system in its last try has no tries left, but is
- * still on trial.
+ * Returns the state of a slot from the counters in the names of its kernel images. systemd-boot counts a try
+ * before it starts the image. So a system in its last try has no tries left, but is still on trial.
  */
 function stateByCounter(entries: readonly Entry[], isRunning: boolean): SlotState {
   const isGood = entries.some(({ triesLeft }) => triesLeft === null);
@@ -108,7 +108,7 @@ interface Environments {
   readonly tries: Readonly<Record<string, string>>;
 }
 
-/** Missing or damaged files count as empty, as in the boot script. */
+/** Reads `slots.env` and `tries.env`. Missing or damaged files count as empty, as in the boot script. */
 function readEnvironments(device: Device): Environments {
   const read = (name: 'slots' | 'tries'): Readonly<Record<string, string>> => {
     const file = environmentFile(device, name);

@@ -49,7 +49,7 @@ export async function confirmUpdate(device: Device, options: ConfirmOptions): Pr
 }
 
 /**
- * Null if the running version is not on trial.
+ * Returns the boot state during a trial. Null if the running version is not on trial.
  * @throws `UpdateError` if the boot partition cannot be read, and systemd-boot reports a trial.
  */
 function readTrial(device: Device): BootState | null {

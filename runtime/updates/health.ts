@@ -40,8 +40,8 @@ export type HealthVerdict =
   | { readonly kind: 'notToBlame'; readonly why: string };
 
 /**
- * `confirmUpdate` waits until the verdict is `healthy`. When the time limit ends, it accepts `notToBlame`
- * too.
+ * Judges the machine from one observation. `confirmUpdate` waits until the verdict is `healthy`. When the
+ * time limit ends, it accepts `notToBlame` too.
  */
 export function judgeHealth(look: HealthLook, before: HealthBefore | null): HealthVerdict {
   const { agent, networkDevices } = look;

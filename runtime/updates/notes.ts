@@ -24,7 +24,10 @@ export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
   writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify(before));
 }
 
-/** Null if the note is missing or damaged; the new version then has to meet fewer conditions. */
+/**
+ * Returns the state that `noteBefore` has recorded. Null if the note is missing or damaged; the new version
+ * then has to meet fewer conditions.
+ */
 export function readBefore(paths: DevicePaths): HealthBefore | null {
   return readJson(path.join(paths.notes, 'before.json'), beforeSchema);
 }

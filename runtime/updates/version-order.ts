@@ -29,8 +29,8 @@ export function compareVersions(a: string, b: string): number {
 }
 
 /**
- * Compares two runs of digits, or two of letters. If only one text has digits at this place, the other has
- * letters here, or ends. Its run of digits is then empty, and sorts first.
+ * Compares two runs of digits, or two of letters. If only one text has digits at this place, the
+ * other text counts as older.
  */
 function compareSegments(first: string, second: string): number {
   if (!/^\d/.test(first) && !/^\d/.test(second)) return first < second ? -1 : Number(first > second);

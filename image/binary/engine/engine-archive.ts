@@ -32,7 +32,9 @@ const programs = [
   'usr/bin/ip',
   'usr/bin/wg',
 ];
-/** The names of the architectures in Node.js, which `trivet install` compares. */
+/**
+ * Node's names of the architectures. `trivet install` compares the name in the archive with `process.arch`.
+ */
 const nodeNames = { x86_64: 'x64', arm64: 'arm64' } as const;
 
 export async function writeEngineArchive(options: EngineArchiveOptions): Promise<void> {

@@ -1,4 +1,6 @@
-/** Runs this machine's own programs after the change, in a mount namespace with Trivet's directory. */
+/**
+ * Relocates a program of this machine, and runs it in a mount namespace where /usr/local/lib/trivet exists.
+ */
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,7 +12,7 @@ import { loaderPath, relocateLoader, relocateProgram } from './relocate.ts';
 
 const architecture = architectureOf(hostArchitecture.name);
 
-t.test('a program uses only the loader and the libraries of the archive', async (t) => {
+t.test('a relocated program uses only the loader and the libraries in /usr/local/lib/trivet', async (t) => {
   const directory = t.testdir({ lib: {} });
   const program = readFileSync('/usr/bin/true');
   const changed = relocateProgram(program, 'true');
@@ -33,11 +35,11 @@ t.test('a program uses only the loader and the libraries of the archive', async 
   t.notMatch(output, `/lib/${architecture.multiarch}/`);
 });
 
-t.test('a static program stays as it is', async (t) => {
+t.test('relocateProgram does not change a file without a loader', async (t) => {
   const bytes = Buffer.from('#!/bin/sh\n');
   t.equal(relocateProgram(bytes, 'script'), bytes);
 });
 
-t.test('a loader without the expected paths is refused', async (t) => {
+t.test('relocateLoader refuses a loader that does not contain the expected paths', async (t) => {
   t.throws(() => relocateLoader(Buffer.from('nothing'), architecture), { message: /does not contain/ });
 });

@@ -2,9 +2,9 @@
  * Changes Debian's programs so that they run on any distribution, with the libraries that come with them. A
  * program names its dynamic loader by an absolute path, and the loader contains the directories in which it
  * looks for libraries. Both are replaced in place by shorter paths of Trivet's own directory, so no byte
- * moves. Rejected: LD_LIBRARY_PATH, because programs of the distribution that containerd starts would get
- * the wrong libraries; starting the loader as the program, because containerd's shim starts itself again by
- * /proc/self/exe. Pure.
+ * moves. Rejected: LD_LIBRARY_PATH, because programs of the distribution that containerd starts would get the
+ * wrong libraries; starting the loader with the program as its argument, because containerd's shim starts
+ * itself again through /proc/self/exe, which would then be the loader. Pure.
  */
 import type { Architecture } from '../../architecture.ts';
 import { BuildError } from '../../build-error.ts';
@@ -13,9 +13,9 @@ import { readElf, segmentsOf } from '../../formats/elf/file.ts';
 /** `trivet install` makes links with these names (runtime/install/plan-files.ts). */
 export const loaderPath = '/usr/local/lib/trivet/ld';
 const libraryDirectory = '/usr/local/lib/trivet/lib/';
-/** The loader adds a slash to none of its directories, and ignores those that do not exist. */
+/** The loader appends a file name to its directory without adding a slash. It ignores missing directories. */
 const emptyDirectory = '/usr/local/lib/trivet/';
-/** The distribution's list of libraries must not be used. */
+/** The distribution's list of libraries, which Debian's loader must not use. */
 const cacheFile = '/etc/ld.so.cache';
 const noFile = '/nonexistent/lib';
 
@@ -42,7 +42,10 @@ export function relocateLoader(bytes: Uint8Array, architecture: Architecture): U
   return changed;
 }
 
-/** Fills the rest with slashes, which do not change the meaning of a directory's path. */
+/**
+ * Replaces `old` by `text`, and pads `text` with slashes to the same length. More slashes at the end of a
+ * directory's path do not change its meaning.
+ */
 function replaceAll(bytes: Buffer, old: string, text: string): void {
   if (text.length > old.length) throw tooLong(old);
   const padded = Buffer.from(text.padEnd(old.length, '/'));

@@ -75,8 +75,8 @@ async function readOwn({ checkout, version }: CollectOptions): Promise<Component
 }
 
 /**
- * SQLite is in the public domain. The comment at the top of its source, which says so, serves as the licence
- * text.
+ * Describes SQLite as a component. SQLite is in the public domain. The comment at the top of its source says
+ * so, and serves as the licence text.
  */
 async function readSqlite(addonDirectory: string): Promise<Component> {
   const header = await readFile(path.join(addonDirectory, 'deps/sqlite3/sqlite3.h'), 'utf8');

@@ -113,7 +113,7 @@ t.test(
   },
 );
 
-t.test('collectNotices lists every package of the bundles, and refuses one without a licence', async (t) => {
+t.test('collectNotices lists all packages of the bundles, and refuses one without a licence', async (t) => {
   const directory = t.testdir({ bundles: {} });
   const architecture = architectureOf('x86_64');
   const shared = { checkout, architecture, version: '1.2.3', commit: 'none', linkage: 'static' } as const;

@@ -83,8 +83,8 @@ function linkScript({ architecture, facts, toolchain }: LinkOptions): string {
   const linkerFlags = [
     `-Ttext-segment=0x${linkedAddress.toString(16)}`,
     // Without `-u`, the linker would leave these symbols out, because there are at most weak references to
-    // them. The order of the objects below puts Node's thread-local block before all others on arm64, and
-    // behind them on x86_64.
+    // them. The order of the objects below puts Node's thread-local block before all other thread-local
+    // blocks on arm64, and after them on x86_64.
     ...[threadBlockSymbol, ...wantedSymbols(facts)].map((name) => `-u,${name}`),
     // Two segments instead of four, because Node's program header table has no room for more on arm64.
     '-z,noseparate-code',

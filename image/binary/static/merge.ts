@@ -63,7 +63,7 @@ export function mergeExecutable({ architecture, facts, ...parts }: MergeOptions)
   return bytes;
 }
 
-/** Makes a read-only segment behind all others. Its address is aligned for every page size. */
+/** Makes a read-only segment at an address above all others. The address is aligned for every page size. */
 function readOnlyBehind(segments: readonly Segment[]): Segment {
   return {
     type: layout.segmentType.load,
@@ -79,15 +79,15 @@ function readOnlyBehind(segments: readonly Segment[]): Segment {
 
 /**
  * The length of Node's file up to the end of its loaded segments. Section headers, symbols and debugging
- * information lie behind them and are left out.
+ * information follow after these segments and are left out.
  */
 function nodeLength(node: ElfFile): number {
   return Math.max(...segmentsOf(node, 'load').map((segment) => segment.fileOffset + segment.fileSize));
 }
 
 /**
- * The linked part calls Node by plain branches, whose range is limited. Calls from Node go through its global
- * offset table and reach every address.
+ * Checks that the linked part is near enough to Node: it calls Node by plain branches, whose range is
+ * limited. Calls from Node go through its global offset table, and reach every address.
  */
 function checkReach(facts: NodeFacts, linked: ElfFile, { elf }: Architecture): void {
   const end = Math.max(...segmentsOf(linked, 'load').map(endOf));
@@ -103,7 +103,7 @@ function checkReach(facts: NodeFacts, linked: ElfFile, { elf }: Architecture): v
 function withTable(segments: readonly Segment[], facts: NodeFacts): readonly Segment[] {
   const { file } = facts;
   const start = file.segmentTable.fileOffset;
-  // The new table may overwrite the loader's name and the notes behind the old table, because a static
+  // The new table may overwrite the loader's name and the notes that follow the old table, because a static
   // program does not need them. It must end before `.gnu.hash`.
   const room = (readSections(file).find(({ name }) => name === '.gnu.hash')?.fileOffset ?? 0) - start;
   const sizeBytes = (segments.length + 1) * layout.programHeaderSize;

@@ -84,7 +84,8 @@ function isFunction(y: number, x: number): boolean {
 }
 
 /**
- * The codewords are valid if their polynomial is zero at the first 26 powers of 2 in GF(256), modulo 0x11d.
+ * Whether the codewords are valid: their polynomial must be zero at the first 26 powers of 2 in GF(256),
+ * modulo 0x11d.
  */
 function isWholeBlock(words: readonly number[]): boolean {
   let power = 1;

@@ -39,7 +39,7 @@ export function readGeometry(firstSector: Uint8Array): FatGeometry | null {
   };
 }
 
-/** In ascending order. The first range holds everything before the clusters. */
+/** Returns the used ranges in ascending order. The first one holds everything before the clusters. */
 export function usedRanges(geometry: FatGeometry, table: Uint8Array): ByteRange[] {
   const view = new DataView(table.buffer, table.byteOffset, table.byteLength);
   const ranges: { from: number; to: number }[] = [{ from: 0, to: geometry.clustersOffset }];

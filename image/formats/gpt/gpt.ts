@@ -177,7 +177,10 @@ function decodeEntries(entries: Uint8Array): Partition[] {
   return partitions;
 }
 
-/** A GUID's first three groups are little-endian on disk (UEFI specification, appendix A). */
+/**
+ * Converts a GUID to its form on the disk, in which the first three groups are little-endian (UEFI
+ * specification, appendix A).
+ */
 export function guidBytes(text: string): Uint8Array {
   if (!/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text))
     throw new RangeError(`"${text}" is not a lower-case GUID`);

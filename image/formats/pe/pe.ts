@@ -31,7 +31,7 @@ export function readSections(executable: Uint8Array): readonly Section[] {
 }
 
 /**
- * Adds the sections after the existing ones. Their headers go into free space that systemd's stub has behind
+ * Adds the sections after the existing ones. Their headers go into free space that systemd's stub has after
  * its own section headers. A signed executable is refused, because its signature would become invalid.
  */
 export function addSections(executable: Uint8Array, added: readonly NewSection[]): Uint8Array {

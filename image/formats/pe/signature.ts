@@ -7,7 +7,7 @@ import { decodeRecord, encodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
 import { readSections } from './pe.ts';
 
-/** A signature begins at a multiple of this many bytes. Signed content is padded with zeros up to there. */
+/** A signature begins at a multiple of this many bytes. The content before it is padded with zeros. */
 const alignment = 8;
 
 /**
@@ -29,8 +29,8 @@ export function signedPieces(executable: Uint8Array): readonly Uint8Array[] {
 }
 
 /**
- * Firmware hashes section by section. That gives the digest of the whole file only when there are no gaps
- * between sections.
+ * Refuses an executable with gaps between its sections. Firmware hashes section by section, which gives the
+ * digest of the whole file only when there are no gaps.
  */
 function checkGaps(executable: Uint8Array): void {
   const sections = [...readSections(executable)].filter((section) => section.rawSize > 0);
@@ -65,7 +65,8 @@ export function attachSignature(executable: Uint8Array, signature: Uint8Array): 
  * Separates the signature from the executable. An unsigned executable is returned unchanged. Otherwise
  * `unsigned` is the executable as before signing, except that its checksum is zero and that it can have zeros
  * at its end.
- * @throws Error when the file is not an executable, or its signature is not at its end or of an unknown kind.
+ * @throws Error when the file is not an executable, or when the signature is of an unknown kind or not at the
+ *   end of the file.
  */
 export function splitSignature(executable: Uint8Array): {
   readonly unsigned: Uint8Array;

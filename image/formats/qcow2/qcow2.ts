@@ -110,7 +110,7 @@ interface L2 {
   readonly start: number;
 }
 
-/** One L2 table for each entry of L1 that has a cluster. */
+/** Makes the L2 tables: one for each entry of L1 that has a cluster. */
 function encodeL2(clusters: readonly Cluster[], start: number): L2 {
   const tables = new Map<number, Buffer>();
   for (const cluster of clusters) {
@@ -139,8 +139,8 @@ function encodeL1(virtualSize: number, l2: L2): Uint8Array {
 }
 
 /**
- * The clusters of the refcount table and of the refcount blocks need refcounts too. So add blocks until there
- * are enough refcounts for the whole file.
+ * Returns how many clusters the refcount table needs, and how many refcount blocks. These clusters need
+ * refcounts too, so blocks are added until there are enough refcounts for the whole file.
  */
 function refcountRoom(clustersBefore: number): { readonly tableClusters: number; readonly blocks: number } {
   for (let blocks = 1; ; blocks += 1) {

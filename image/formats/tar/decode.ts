@@ -143,7 +143,7 @@ function decodeExtension(content: Uint8Array): Records {
   return records;
 }
 
-/** Octal digits, or a binary number with the first bit set. */
+/** Decodes a number in a header: octal digits, or a binary number with the first bit set. */
 function numberOf(field: Uint8Array): number {
   if ((field[0]! & 0x80) !== 0)
     return field.subarray(1).reduce((total, byte) => total * 256 + byte, field[0]! & 0x7f);

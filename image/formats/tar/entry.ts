@@ -64,7 +64,7 @@ function extensionOf({ name, target, attributes }: TarEntry): Buffer {
   ]);
 }
 
-/** A record is `LENGTH KEY=VALUE\n`. The length includes its own digits. */
+/** Encodes a record as `LENGTH KEY=VALUE\n`. The length includes its own digits. */
 function encodeExtension(key: string, value: Uint8Array): Buffer {
   const rest = Buffer.concat([Buffer.from(` ${key}=`), value, Buffer.from('\n')]);
   let length = rest.length;

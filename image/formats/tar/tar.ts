@@ -65,8 +65,8 @@ export function trailerBytes(sizeBytes: number): number {
 }
 
 /**
- * A number that is too large for the octal digits, such as a size of 8 GiB, is written in binary, with the
- * first bit set, as in archives of GNU tar.
+ * Encodes a number as octal digits. If it is too large for them, such as a size of 8 GiB, it is written in
+ * binary, with the first bit set, as in archives of GNU tar.
  */
 function octal(value: number, width: number): Uint8Array {
   const digits = value.toString(8);

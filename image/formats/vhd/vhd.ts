@@ -53,7 +53,7 @@ interface Geometry {
   readonly sectorsPerTrack: number;
 }
 
-/** The specification's appendix "CHS Calculation". */
+/** Computes the disk geometry by the specification's appendix "CHS Calculation". */
 function geometryOf(totalSectors: number): Geometry {
   const sectors = Math.min(totalSectors, 65535 * 16 * 255);
   const shape = (sectorsPerTrack: number, heads: number): Geometry => ({

@@ -144,7 +144,10 @@ function mergeFacts(field: GoField, marked: Markers, context: Context): MergeFac
   };
 }
 
-/** The marker's text is JSON, or `ref(NAME)` for the value of a constant. */
+/**
+ * Returns the default value in the text of a marker. The text is JSON, or `ref(NAME)` for the value of a
+ * constant.
+ */
 function defaultValue(text: string, context: Context): unknown {
   const reference = /^ref\((\w+)\)$/.exec(text)?.[1];
   if (reference === undefined) return JSON.parse(text) as unknown;

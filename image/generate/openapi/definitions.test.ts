@@ -14,7 +14,10 @@ const sources = await provideSources(openCache(), { offline: false });
 const before = JSON.parse(readFileSync(sources.swagger, 'utf8')) as Swagger;
 const now = JSON.parse(unpacked(readGenerated('openapi-v2.json.gz')).toString('utf8')) as Swagger;
 
-/** Real servers include the values of enumerations, but the document of 1.30 was written without them. */
+/**
+ * Removes the values of enumerations. Real servers include them, but the document of 1.30 was written without
+ * them.
+ */
 function withoutEnumerations(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutEnumerations);
   if (typeof value !== 'object' || value === null) return value;

@@ -18,7 +18,7 @@ interface RunOptions {
 
 const enterProgram = 'nsenter';
 const plain = ['--net', '--mount'];
-/** For users other than root, who become root in their own user namespace. */
+/** The options of `unshare` for users other than root: they become root in their own user namespace. */
 const mapped = [...plain, '--user', '--map-root-user'];
 
 const flags = [plain, mapped].find(
@@ -34,7 +34,7 @@ export const cannotChangeOwners =
   cannotCreate || (flags === mapped ? 'this user cannot change the owners of files' : false);
 
 export class Namespaces implements AsyncDisposable {
-  /** A process that does nothing. The namespaces exist as long as it does. */
+  /** A process that only keeps the namespaces alive. */
   readonly #holder: ChildProcess;
 
   private constructor(holder: ChildProcess) {

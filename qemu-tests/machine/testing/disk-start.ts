@@ -8,7 +8,10 @@ import { targetOf } from '../../../image/targets.ts';
 
 const guid = '00112233-4455-8677-8899-aabbccddeeff';
 
-/** The default is the partition table of an image for the target `cloud` and x86_64. */
+/**
+ * Returns the first sectors of a disk. By default, the partition table is that of an image for the target
+ * `cloud` and x86_64.
+ */
 export function diskStart({
   bootType = targetOf('cloud').bootPartitionType,
   rootType = architectureOf('x86_64').rootPartitionType,

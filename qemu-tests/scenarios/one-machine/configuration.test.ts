@@ -46,7 +46,8 @@ await t.test(
   async (t) => {
     const card = withBootFiles(image, lab.directory, {
       'trivet.yaml': 'cluster: { name: from-boot, failureDomain: boot, weight: 3 }\n',
-      // The settings of the machine have a fault, so it gets an address by DHCP, as the image says.
+      // The address lacks the length of its network. So the machine uses the settings of the image, and gets
+      // an address by DHCP.
       'machine.yaml': 'network: { interfaces: [{ name: eth0, dhcp: false, addresses: [192.0.2.11] }] }\n',
     });
     const credential = Buffer.from('cluster: { failureDomain: firmware }\n').toString('base64');

@@ -2,14 +2,14 @@
 import type { AdminCall } from '../../admin/server.ts';
 import type { Log } from '../../logging/log.ts';
 
-/** Requests that one command sends many times. */
+/** These requests are not logged, because one command sends many of them. */
 const repeated: readonly string[] = ['ping', 'backup.piece', 'restore.piece'];
 /** The parameters that say what is changed. The others may be secret or large. */
 const shownParams = ['action', 'node', 'key', 'id', 'unit', 'force', 'prefix'] as const;
 
 /** Writes one line for a request that an operator sent from another machine. */
 export function recordOperator({ operator, method, params }: AdminCall, log: Log): void {
-  // `trivet logs --follow` asks again and again for what was written `after` its last answer.
+  // `trivet logs --follow` repeats its request with the parameter `after`. Do not log these repetitions.
   if (operator === null || repeated.includes(method) || params.after !== undefined) return;
   const shown = shownParams.flatMap((name) => {
     const value = params[name];

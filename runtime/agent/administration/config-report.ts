@@ -12,7 +12,8 @@ import { joinFile, memberFile, settingsFile } from '../../config/member-file.ts'
 
 /**
  * Whether two configurations are the same. If one of them has neither a secret nor a token, these two fields
- * are not compared: they are removed from a member's files, while the member's cloud may still have them.
+ * are not compared. Trivet removes them from a member's files, but cannot remove them from the data of the
+ * member's cloud.
  */
 function isSame(now: OpenConfig, inForce: OpenConfig): boolean {
   if (isDeepStrictEqual(now, inForce)) return true;
@@ -46,8 +47,8 @@ function settingsInForce(now: LoadedConfig, inForce: LoadedConfig): Settings | n
 }
 
 /**
- * Reports the configuration in force. It reads the sources again, so that a cloud which has answered
- * meanwhile is no longer reported as unreachable.
+ * Reports the configuration in force. Reads the sources again, so that a cloud is no longer reported as
+ * unreachable if it has answered meanwhile.
  */
 export function reportConfig(inForce: LoadedConfig, places: ConfigPlaces): ConfigReport {
   try {

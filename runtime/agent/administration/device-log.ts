@@ -1,6 +1,6 @@
 /**
- * Answers `logs`: the messages of the agent, containerd and the system on a device. The command `trivet logs`
- * uses it too, if the agent does not answer.
+ * Answers `logs`: the messages of the agent, containerd and the system on a device. If the agent does not
+ * answer, the command `trivet logs` calls this module itself.
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -27,11 +27,11 @@ const logsParams = z.object({
   lines: z.int().min(0).default(1_000),
   /** The `cursor` of the last answer: only newer messages are returned. */
   after: z.string().regex(cursorPattern).nullable().default(null),
-  /** Messages from before the machine's last start, of all units. */
+  /** Whether to return the messages from before the machine's current boot, for all units. */
   previous: z.boolean().default(false),
 });
 
-/** Only the end of longer logs is sent, because the answer is one message. */
+/** The answer is a single message, so it is limited to this size. Only the end of a longer log is sent. */
 const mostBytes = 2 * 1024 * 1024;
 
 export interface DeviceLogOptions {
@@ -44,7 +44,7 @@ export interface DeviceLogOptions {
    * for an installation.
    */
   readonly isDevice?: boolean;
-  /** Identifies this start of the machine. Default: asks the kernel. */
+  /** The ID of the machine's current boot. Default: read from the kernel. */
   readonly boot?: string;
 }
 
@@ -59,11 +59,11 @@ function openSavedLog({
 
 /** Saves the device's log from now on. Returns null if this machine is not an appliance. */
 export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | null {
-  // The journal of an appliance is in memory. Other distributions keep it themselves.
+  // An appliance has its journal only in memory. Other distributions save their journal themselves.
   if (!(options.isDevice ?? existsSync(devicePaths.imageFacts))) return null;
   const saved = openSavedLog(options);
   return saveRegularly({
-    // Log no warning here, because a warning causes the next attempt.
+    // Do not log a warning here. Each warning makes the log be saved again, so a lasting error would repeat.
     save: () => saved.save().catch((error) => log.debug(`the log could not be saved: ${messageOf(error)}`)),
     nowMs: () => performance.now(),
     after: (milliseconds, run) => {

@@ -13,7 +13,7 @@ import { operatorMethod } from '../../admin/protocol.ts';
 export function relayOperator(remote: TLSSocket, localSocket: string, operator: string): void {
   const local = net.connect(localSocket);
   local.on('error', () => remote.destroy());
-  // Do not destroy the remote side here, because the last answer may still be on its way.
+  // Do not destroy the remote connection here, because the last answer may still be on its way.
   local.on('close', () => remote.end());
   remote.on('error', () => local.destroy());
   remote.on('close', () => local.destroy());

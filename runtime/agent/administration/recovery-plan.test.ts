@@ -14,7 +14,7 @@ const observation: RecoveryObservation = {
   knowsApiKeys: true,
 };
 
-t.test('planRecovery lets the last node continue, and lists what is lost', async (t) => {
+t.test('planRecovery lets the last node continue alone, and lists what is lost', async (t) => {
   const plan = planRecovery(observation);
   t.equal(plan.refusal, null);
   t.same(plan.notReachable, ['n2', 'n3']);
@@ -24,7 +24,7 @@ t.test('planRecovery lets the last node continue, and lists what is lost', async
   t.match(blind.warnings.at(-1), /Secrets .* would be lost/);
 });
 
-t.test('planRecovery refuses if there is a leader or enough voters to elect one', async (t) => {
+t.test('planRecovery refuses a recovery if there is a leader, or enough voters to elect one', async (t) => {
   t.match(planRecovery({ ...observation, leader: 'n2' }).refusal, /nothing to recover/);
   const one = { name: 'n2', role: 'voter' as const, log: { term: 3, index: 90 } };
   t.match(
@@ -38,7 +38,7 @@ t.test('planRecovery refuses if there is a leader or enough voters to elect one'
   );
 });
 
-t.test('planRecovery refuses on a node without data, or with older data than another', async (t) => {
+t.test('planRecovery refuses a recovery on a node without data or with outdated data', async (t) => {
   t.match(planRecovery({ ...observation, log: { term: 0, index: 0 } }).refusal, /no data/);
   const standby = { name: 'n4', role: 'standby' as const, log: { term: 4, index: 50 } };
   const others = [...observation.others, standby];

@@ -1,7 +1,7 @@
 /**
- * Decides whether this node may continue alone after a lost quorum, and lists what would be lost. It refuses
- * while there is a leader or enough voters to elect one. It also refuses on a node that has no data, or older
- * data than another reachable node. Pure.
+ * Decides whether this node may continue alone after a lost quorum, and lists what would be lost. The
+ * recovery is refused while there is a leader or enough voters to elect one. It is also refused on a node
+ * that has no data, or older data than another reachable node. Pure.
  */
 export interface RecoveryObservation {
   readonly clusterName: string;
@@ -16,7 +16,7 @@ export interface RecoveryObservation {
     readonly log: LogEnd | null;
   }[];
   readonly log: LogEnd;
-  /** Whether the node can decrypt its Secrets. Also true if it has none. */
+  /** Whether the node can decrypt its Secrets. Also true if it has no Secrets. */
   readonly knowsApiKeys: boolean;
 }
 

@@ -68,7 +68,7 @@ t.test('SystemMethods requests a factory reset only if the name is right', async
   t.equal(isMarked(), true);
 });
 
-t.test('SystemMethods restarts a machine, but keeps the quorum unless it is forced', async (t) => {
+t.test('SystemMethods refuses a restart without --force if the cluster would lose its quorum', async (t) => {
   const { device, directory } = makeDevice();
   t.teardown(() => rmSync(directory, { recursive: true, force: true }));
   const voter = (id: string, online: boolean) => ({ id, name: id, role: 'voter', online });

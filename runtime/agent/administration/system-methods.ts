@@ -17,7 +17,7 @@ import { listServices } from './services.ts';
 const resetParams = z.object({ confirm: z.string().optional() });
 const powerParams = z.object({
   action: z.enum(['reboot', 'shutdown']),
-  /** Also if the cluster then loses its quorum. */
+  /** Restart or shut down even if the cluster then loses its quorum. */
   force: z.boolean().default(false),
 });
 

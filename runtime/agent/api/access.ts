@@ -237,7 +237,8 @@ async function identify(
   const nodeId = nodeIdOfClient(certificates[0], credentials());
   const node = nodeId === null ? null : await nodeName(nodeId);
   if (node !== null) {
-    // Another member has authenticated the user, and passes the request on (forwarding.ts).
+    // If headers name a user, the member has authenticated the user and passes the request on
+    // (forwarding.ts). Otherwise, the member itself is the user.
     const user = readProxyHeaders(headers, usualProxyHeaders) ?? nodeUser(node);
     return { kind: 'user', user, audiences: [] };
   }

@@ -1,6 +1,6 @@
 /**
  * Connects this node to the extension API servers, which serve other API groups. Also provides the
- * certificates with which they can verify requests from this node.
+ * certificates with which these servers can verify requests from this node.
  */
 import { checkService } from '../../apiserver/aggregation/check-service.ts';
 import { type Aggregation, openAggregation } from '../../apiserver/aggregation/open-aggregation.ts';

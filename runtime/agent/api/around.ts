@@ -34,8 +34,8 @@ export interface ApiMiddlewareOptions {
 }
 
 /**
- * The limits of kube-apiserver. It runs 400 reading and 200 writing requests at the same time, so there are
- * 600 seats for requests. A request may take 60 seconds, and may wait for a quarter of that time.
+ * These limits are those of kube-apiserver, which runs up to 400 reading and 200 writing requests at the same
+ * time. A request may take 60 seconds, and may wait for a quarter of that time.
  */
 const totalSeats = 600;
 const longestWaitMs = 15_000;

@@ -1,4 +1,7 @@
-/** Identifies the process that runs for the leadership of the controllers, and its node. */
+/**
+ * The identities of the processes in the leader election of the controllers. Each identity contains the
+ * node's ID.
+ */
 import type { Member } from '../../controllers/nodes/watch-nodes.ts';
 
 /** @param uid differs after each start of the process */

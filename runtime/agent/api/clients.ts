@@ -16,8 +16,7 @@ export function clientTrust(
     authorities: splitBundle(caCertificate).map((pem) => new X509Certificate(pem)),
     refuses: (leaf) => {
       const key = leaf.publicKey.export({ format: 'der', type: 'spki' }).toString('base64');
-      // An operator is removed by removing the key from the configuration. The operator's certificate itself
-      // stays valid.
+      // The certificate of a removed operator stays valid. So check that the configuration still has the key.
       return isMasters(leaf) && !operatorKeys.has(key) ? 'its key is not that of an operator' : null;
     },
   };

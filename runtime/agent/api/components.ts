@@ -18,7 +18,7 @@ export interface ComponentsOptions {
   readonly askStore: () => Promise<void>;
   /** The datastore leases that decide which node runs a component. */
   readonly claims: Readonly<Record<'controllers' | 'workloads', Pick<ExclusiveLease, 'isHeld'>>>;
-  /** Whether the datastore leases decide. Otherwise, the Lease objects do. */
+  /** Whether the datastore leases decide which node runs a component. Otherwise, the Lease objects decide. */
   readonly usesClaims: () => boolean;
 }
 

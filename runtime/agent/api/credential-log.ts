@@ -8,14 +8,15 @@ import type { Log } from '../../logging/log.ts';
 /** Each reason is logged once in this time. */
 const repeatMilliseconds = 60_000;
 /**
- * At most this many reasons are logged in `repeatMilliseconds`, because strangers can cause many different
- * ones.
+ * At most this many reasons are logged in `repeatMilliseconds`, because anybody can cause many different
+ * reasons.
  */
 const maxReasons = 20;
 const maxReasonCharacters = 300;
 
 /**
- * Returns `authenticate` with a log. The reasons contain names, but no tokens or keys.
+ * Returns a function that calls `authenticate`, and logs the reason if that refuses a credential. The reasons
+ * contain names, but no tokens or keys.
  * @param now returns monotonic milliseconds
  */
 export function logRefusedCredentials(

@@ -1,6 +1,6 @@
 /**
- * The main thread's side of the core thread. It starts the thread, sends requests to it and receives its
- * events.
+ * Connects the main thread with the core thread: starts the core thread, sends requests to it and receives
+ * its events.
  */
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import { AdminRefusal } from '../../admin/server.ts';
@@ -17,9 +17,9 @@ import { startWorker } from './start-worker.ts';
 
 export interface CoreEvents {
   readonly onReady: () => void;
-  /** The node is a member and does not need its secret or token any more. */
+  /** Called when the node is a member, and does not need its secret or token any more. */
   readonly onEnrolled: () => void;
-  /** The node has become a member, or its certificate was replaced. */
+  /** Called when the node has become a member, or when its certificate was replaced. */
   readonly onCredentials: (credentials: Credentials) => void;
   readonly onApiKeys: (keys: ApiKeys) => void;
   readonly onSettings: (settings: ApiSettings) => void;
@@ -28,7 +28,7 @@ export interface CoreEvents {
   readonly onLog: (line: string) => void;
   /** Returns the status with the part about the machine, for an operator. */
   readonly onAskStatus: () => Promise<unknown>;
-  /** The core has ended unexpectedly. `message` is for a person. */
+  /** Called when the core has ended unexpectedly. `message` is for the user. */
   readonly onFatal: (message: string) => void;
 }
 

@@ -21,7 +21,7 @@ interface Followed {
   readonly stored: ObjectStore;
 }
 
-/** These resources are read from the store instead, because they have many objects and are rarely needed. */
+/** These resources are not mirrored in memory, because they have many objects and are rarely needed. */
 const notFollowed: ReadonlySet<ReadResource> = new Set(['pods', 'nodes']);
 
 export function readStored(store: Store, kinds: Kinds): StoredReads {

@@ -40,7 +40,8 @@ export async function handOver(parts: HandOverParts): Promise<void> {
       parts.log.info({ to: leader }, 'leadership handed over');
       gave = false;
     }
-    // Without a leader, nothing can be handed over. An election usually takes less than this time.
+    // Give up if there has been no leader for three election timeouts, because only a leader can change
+    // roles.
     if (performance.now() - lastLed > 3 * replica.electionMilliseconds) return;
     if (status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave()) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
@@ -60,8 +61,8 @@ function giveLeadership({ replica, duties }: HandOverParts, status: RaftStatus):
   if (status.transferTarget === null) replica.transferLeadership(heir);
   return false;
 
-  // Whether the voter is another node that is not stopping. This is also true of a silent voter, which is
-  // perhaps only slow. If too many voters are silent, this node soon stops leading.
+  // Whether the voter is another node that is not stopping. A silent voter counts too, because it may only be
+  // slow. If too many voters are silent, this node soon loses its leadership anyway.
   function mayStay(id: NodeId): boolean {
     return id !== status.id && !isLeaving(id);
   }

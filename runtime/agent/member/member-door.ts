@@ -73,7 +73,7 @@ export class MemberDoor {
     }
     ownAddress.see(socket.localAddress);
     // Check the certificate only when the connection opens. An open connection keeps its old certificate
-    // after a renewal, and must not end when that one expires.
+    // after a renewal, and must not end when the old certificate expires.
     if (this.#isExpired(peer)) {
       this.#serveRenewal(socket, peer.nodeId);
       return;

@@ -102,7 +102,8 @@ export class MemberNode {
       request: rpc.request.bind(rpc),
       explainUnavailable: (): string => {
         const { leader, reason } = node.localStatus();
-        // If there is a leader, the status says only why the cluster does not survive a loss.
+        // Use `reason` only if there is no leader. Otherwise it says why the cluster would not survive a
+        // loss.
         const text =
           'The cluster did not answer in time, because its nodes or their network are busy: try again.';
         return leader === null ? (reason ?? text) : text;
@@ -296,7 +297,7 @@ export class MemberNode {
     this.#options.onFatal(message);
   }
 
-  /** Hands over the node's roles, and then closes all parts. */
+  /** Hands over the node's roles, and then closes its connections and its storage. */
   async close(): Promise<void> {
     await handOver({ ...this.#context, reporter: this.#reporter, duties: this.#duties });
     this.#apiKeys.close();

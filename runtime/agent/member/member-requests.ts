@@ -66,7 +66,7 @@ export interface MemberRequestsOptions {
 
 const relayMilliseconds = 30_000;
 const statusMilliseconds = 3_000;
-/** How long a request waits until there is a leader. This is enough for several elections. */
+/** A request waits at most this long until there is a leader. Several elections fit into this time. */
 const leaderMilliseconds = 5_000;
 const leaderPauseMilliseconds = 100;
 /** A removal may take this long, because it may need an election and a standby that has to catch up. */
@@ -249,7 +249,7 @@ export class MemberRequests {
 
   /**
    * Admits a machine that has proved that it knows the secret or a token. This needs the sealing key, which
-   * encrypts the CA's private key. Only voters have it. A node without the key forwards the request to the
+   * encrypts the CA's private key. Only voters have the sealing key. Other nodes forward the request to the
    * leader.
    */
   async enrol(params: Params, remoteHost: string, tokenId: string | null): Promise<unknown> {

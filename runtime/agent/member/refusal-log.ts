@@ -1,6 +1,6 @@
 /**
- * Logs refused connections to the peer port. The log remembers a limited number of addresses. For each of
- * them, it has each kind of refusal at most once a minute.
+ * Logs refused connections to the peer port. Each kind of refusal is logged at most once a minute for each
+ * address. The number of remembered addresses is limited.
  */
 import type { Log } from '../../logging/log.ts';
 import type { RefusalKind } from '../../peers/listener.ts';
@@ -11,7 +11,7 @@ const rememberMilliseconds = 10 * 60_000;
 const maxAddresses = 256;
 /** Limit on the addresses that the warnings about one kind of refusal name. The others are only counted. */
 const maxNamed = 5;
-/** The end of the warning that counts the other addresses. */
+/** The end of the warning that begins with the number of other addresses. */
 const did = {
   wrongSecret: 'offered a wrong enrolment secret, too',
   unknownKey: "asked with a key that is no operator's, too",

@@ -37,8 +37,8 @@ const files = (dataDirectory: string) => {
     /** This file is written last. If it exists, the next start begins the new cluster. */
     ready: path.join(directory, 'ready'),
     /**
-     * The new cluster's sealing key, which encrypts the API keys in the prepared state. Missing if there are
-     * none.
+     * The new cluster's sealing key, which encrypts the API keys in the prepared state. Missing if the state
+     * has no API keys.
      */
     sealingKey: path.join(directory, 'sealing.key'),
   };

@@ -25,7 +25,7 @@ export interface UpkeepParts {
   /**
    * The enrolment keys that this machine has for a cluster with this name; null if it has none. With an
    * enrolment secret, it can derive the keys for any name. Without one, it has keys only for the cluster that
-   * its configuration names. They come from a token, or from the key saved on its disk.
+   * its configuration names. Those keys come from a token, or from the machine's disk.
    */
   secretKeys(clusterName: string): SecretKeys | null;
   /** Closes the member, so that its files can be changed. */

@@ -57,7 +57,9 @@ function send(socket: net.Socket, bytes: Uint8Array, patienceMilliseconds = 300)
   });
 }
 
-/** Random data behind the header of a TLS record, so that it passes the server's first check. */
+/**
+ * A valid header of a TLS record, followed by random data, so that the data passes the server's first check.
+ */
 const almostTls = fc
   .tuple(fc.constantFrom(0x14, 0x15, 0x16, 0x17), fc.uint8Array({ maxLength: 2_000 }))
   .map(([type, body]) =>

@@ -20,8 +20,8 @@ fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587d, struct.pack('I', 2))
 const secret = 'a secret for tests, long enough';
 
 /**
- * The replaced node must continue to report for this time. Ten seconds after it has lost its vote, it deletes
- * its copy of the key that only voters have, and this needs the disk.
+ * The replaced node must continue to report for this time, although its disk does not answer. The time
+ * includes a write: ten seconds after the node has lost its vote, it deletes the key that only voters have.
  */
 const watchSeconds = 15;
 

@@ -109,7 +109,7 @@ await t.test('the client creates, reads, changes and deletes typed objects', asy
   t.ok(made.metadata?.creationTimestamp instanceof Date);
   const named = { namespace, name: 'web' };
   const read = await apps.readNamespacedDeployment(named);
-  // The controllers may have written the status in the meantime.
+  // Do not compare the status, because the controllers may have written it in the meantime.
   const identity = ({ metadata, spec }: typeof made) => [metadata?.uid, spec];
   t.same(identity(read), identity(made), 'another node returns the same object');
   for (const [strategy, body, image] of [

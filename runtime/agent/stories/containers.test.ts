@@ -1,4 +1,4 @@
-/** Runs agents with a container engine each, and uses their pods with a real kubectl. */
+/** Runs agents, each with its own container engine, and creates pods on them with a real kubectl. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';

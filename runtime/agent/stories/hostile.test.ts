@@ -149,7 +149,9 @@ async function ask(client: RpcClient, method: string, params: Record<string, unk
   });
 }
 
-/** Random data behind the header of a TLS record, so that it passes the agent's first check. */
+/**
+ * A valid header of a TLS record, followed by random data, so that the data passes the agent's first check.
+ */
 const almostTls = fc
   .tuple(fc.constantFrom(0x14, 0x15, 0x16, 0x17), fc.uint8Array({ maxLength: 2_000 }))
   .map(([type, body]) =>

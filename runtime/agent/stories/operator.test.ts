@@ -100,7 +100,8 @@ t.test('an operator sees a waiting machine, then the cluster, and gets a kubecon
     t.notMatch(made.err, 'first use', 'the cluster’s CA proves the identity of another node');
     t.match(made.err, /It contains 4 nodes, each as a context/);
   }
-  // These agents have no journal. A virtual machine shows the log itself (qemu-tests/scenarios/).
+  // These agents have no journal, so the command only says where the log is. `qemu-tests/scenarios/` tests it
+  // with a journal.
   t.match(await trivet(home, 'logs', '--server', second.address), {
     code: 1,
     err: /This agent does not run in an image of Trivet, so its log is where it was started/,

@@ -51,7 +51,7 @@ t.test(
       return self.state === 'member' ? self : null;
     })) as { readonly name: string };
     const serve = 'mkdir /www; echo "<a href=/x>hello</a>" >/www/index.html; exec httpd -f -p 8080 -h /www';
-    // The pod names its node, so that it need not wait until the node reports that it is ready.
+    // Assign the pod to the node here, because the scheduler would wait until the node is ready.
     const overrides = ['--overrides', JSON.stringify({ spec: { nodeName: name } })];
     const options = ['--image', busyboxImage, '--port', '8080', '--expose', ...overrides];
     await until('the pod can be created', () =>

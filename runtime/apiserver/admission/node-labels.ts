@@ -1,5 +1,5 @@
 /**
- * Decides which labels a node may set on itself. Some labels are reserved for administrators. Otherwise a
+ * Decides which labels a node may set on itself. Some labels are reserved for administrators, because a
  * compromised node could set them to attract pods that have secrets. (staging/src/k8s.io/kubelet/pkg/apis)
  * Pure.
  */

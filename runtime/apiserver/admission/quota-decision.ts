@@ -61,7 +61,7 @@ export function decideCharge(quota: ResourceQuota, charge: Charge): ChargeDecisi
   return { kind: 'refused', why };
 }
 
-/** A quota on a resource that pods can request applies to every pod, even to one that does not request it. */
+/** A quota on a pod resource, such as CPU, applies to every pod, even to a pod that does not request it. */
 function concerns({ of, names }: Charge, resource: string): boolean {
   if (names.includes(resource)) return true;
   const isPod = of.group === '' && of.resource === 'pods';
@@ -93,7 +93,7 @@ const podResources: ReadonlySet<string> = new Set([
 
 /**
  * If a quota bounds requests or limits of CPU or memory, every container must specify them. Returns the
- * missing ones, or null.
+ * missing requests and limits, or null if there are none.
  */
 function missingOf({ of, object }: Charge, bound: readonly string[]): string | null {
   if (of.group !== '' || of.resource !== 'pods') return null;

@@ -49,7 +49,9 @@ async function chargeAll(
   }
 }
 
-/** Returns the same quota if it does not apply to the request. */
+/**
+ * Adds the request's usage to the quota. Returns the same object if the quota does not apply to the request.
+ */
 function charged(asked: Asked, charge: Charge, quota: ApiObject): ApiObject {
   const decision = decideCharge(quota as unknown as ResourceQuota, charge);
   switch (decision.kind) {

@@ -29,7 +29,7 @@ const user = {
 };
 
 interface Opening {
-  /** The client certificate that this server shows. Default: one that the extension server trusts. */
+  /** The client certificate that the API server shows. Default: one that the extension server trusts. */
   readonly identity?: ProxyIdentity;
   readonly insecure?: boolean;
   readonly authority?: string;

@@ -1,6 +1,6 @@
 /**
  * `/openapi/v2` merged with the documents of extension servers. The merged document is built on request, and
- * only if one of its parts has changed.
+ * only if one of the documents has changed.
  */
 import { gzipSync } from 'node:zlib';
 import { stringifyJson } from '../schemas/json-text.ts';
@@ -10,7 +10,8 @@ import type { RemoteVersion } from './remote-discovery.ts';
 
 /**
  * @param own returns this server's own document
- * @param ownVersion must change whenever the own document changes; not needed if that document never changes
+ * @param ownVersion must change whenever the document that `own` returns changes; not needed if it never
+ *   changes
  * @returns the merged document as gzipped JSON, or null if no extension server has a document
  */
 export type WholeSwagger = (own: () => unknown, ownVersion?: string) => Uint8Array | null;

@@ -14,7 +14,7 @@ import { accountUserName } from './service-account-name.ts';
  */
 export interface BoundReference {
   readonly name: string;
-  /** '' if the token has no UID for the object. This is valid only for the node of a pod. */
+  /** '' if the token has no UID for the object, which is valid only if the object is the node of a pod. */
   readonly uid: string;
 }
 

@@ -30,7 +30,8 @@ export function tokenOfProtocols(headers: Headers): PresentedToken {
     return malformed('invalid base64.bearer.authorization token encoding');
   const token = Buffer.from(encoded, 'base64url').toString();
   if (token === '') return none;
-  // There must be another protocol, because the server has to choose one for its response.
+  // The client must offer a protocol besides the token, because the server has to choose one for its
+  // response.
   return protocols.length === 1 ? malformed('missing additional subprotocol') : { kind: 'token', token };
 }
 

@@ -55,8 +55,8 @@ export function commonNameOf(leaf: X509Certificate): string {
 }
 
 /**
- * Whether a chain leads from the certificate to a trusted authority, where each certificate signs the one
- * before it.
+ * Whether the certificates form a chain to a trusted authority. In a chain, each certificate has signed the
+ * previous one.
  */
 function leadsToAuthority(
   leaf: X509Certificate,

@@ -1,6 +1,6 @@
 /**
- * Reads the headers in which a proxy names the user of a request. Also writes them, because this server is
- * such a proxy for extension servers. (k8s.io/apiserver/pkg/authentication/request/headerrequest) Pure.
+ * Reads the headers in which a proxy names the user of a request. Also writes these headers, because this
+ * server is a proxy for extension servers. (k8s.io/apiserver/pkg/authentication/request/headerrequest) Pure.
  */
 import { type Headers, toHeaderText } from './headers.ts';
 import type { UserInfo } from './user.ts';
@@ -43,7 +43,8 @@ export function writeProxyHeaders({ name, groups, extra }: UserInfo): readonly (
 }
 
 /**
- * Reads the headers with one of the prefixes into keys and values. Keys are in lower case, like header names.
+ * Reads extra values from the headers that begin with one of the prefixes. The rest of a header's name is the
+ * key, in lower case.
  */
 export function readExtra(
   headers: Headers,

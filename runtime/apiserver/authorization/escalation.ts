@@ -27,8 +27,8 @@ const everything: readonly PolicyRule[] = [
 ];
 
 /**
- * Returns the error if the user must not write this Role, ClusterRole, RoleBinding or ClusterRoleBinding, or
- * null.
+ * Returns null if the user may write this Role, ClusterRole, RoleBinding or ClusterRoleBinding, otherwise the
+ * error.
  * @param asked the namespace and the name in the path of the request. The namespace is '' for cluster-scoped
  *   objects. The name is '' if a POST creates the object.
  * @param old null for a new object
@@ -73,7 +73,8 @@ function checkRole(
 ): ApiError | null {
   const name = role.metadata.name ?? '';
   const resource = role.kind === 'Role' ? 'roles' : 'clusterroles';
-  // A rule for a named role does not allow a POST, because the path of a POST contains no name.
+  // `asked.name` is the name in the request's path. A POST has none, so a rule for a named role does not
+  // allow it.
   if (isAllowed(context, 'escalate', { ...asked, resource })) return null;
   const why = missingRights(context, asked.namespace, rulesOf(role));
   if (why !== null) return forbidden({ group, resource }, name, why);

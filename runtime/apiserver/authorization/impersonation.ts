@@ -18,7 +18,7 @@ export type Impersonation =
 
 const extraPrefix = 'impersonate-extra-';
 
-/** Reads the headers, and checks for each part whether `user` may impersonate it. */
+/** Reads the headers, and checks for each of their values whether `user` may impersonate it. */
 export function impersonate(user: UserInfo, headers: Headers, authorizer: Authorizer): Impersonation {
   const name = headers['impersonate-user']?.[0] ?? '';
   const uid = headers['impersonate-uid']?.[0] ?? '';

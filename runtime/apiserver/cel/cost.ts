@@ -112,8 +112,8 @@ function estimateOf(scope: Scope, node: Node): Found {
       const target = estimate(scope, node.target);
       const names = new Map(scope.names).set(node.name, local(target.extent, target.size));
       const body = estimate({ ...scope, names }, node.body);
-      // cel-go expands the macro to `hasValue()`, `value()` and a loop over an empty list that binds the
-      // name.
+      // cel-go expands the macro to `hasValue()`, `value()` and a loop over an empty list. The loop only
+      // declares the variable.
       return found(2 * target.cost + 2 + steps.list + body.cost + 1, { size: body.size });
     }
   }

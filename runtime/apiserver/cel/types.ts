@@ -7,7 +7,7 @@ export type Type =
   | { readonly kind: ScalarName }
   | { readonly kind: 'list'; readonly element: Type; readonly identity?: ListIdentity }
   | { readonly kind: 'map'; readonly key: Type; readonly value: Type }
-  /** The type of an object with a schema. Expressions can read only these fields. */
+  /** The type of an object with a schema. Expressions can read only the fields in `fields`. */
   | { readonly kind: 'object'; readonly name: string; readonly fields: ReadonlyMap<string, FieldType> }
   | { readonly kind: 'optional'; readonly of: Type }
   /** A type of a library; only the library's own functions read its values. */

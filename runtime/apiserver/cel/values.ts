@@ -83,7 +83,7 @@ export function map(entries: Iterable<readonly [Value, Value]>): MapValue {
   };
 }
 
-/** Equal numbers are the same key, whatever their types. */
+/** A text that identifies a map key. Equal numbers have the same text, whatever their types. */
 export function keyText(key: Value): string {
   const number = wholeNumber(key);
   if (number !== null) return `n${number}`;

@@ -56,8 +56,8 @@ const definitionsPrefix = '/registry/apiextensions.k8s.io/customresourcedefiniti
 interface Served {
   readonly definition: CustomResourceDefinition;
   /**
-   * Identifies the parts of the definition on which the kinds depend. If they change, the kinds are created
-   * anew.
+   * The fields of the definition on which the kinds depend, as JSON. If this text changes, the kinds are
+   * created anew.
    */
   readonly fingerprint: string;
   readonly resources: readonly Resource[];

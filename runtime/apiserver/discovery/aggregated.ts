@@ -92,8 +92,8 @@ function describeSubresource(resource: Resource, { name, kind, verbs }: Subresou
 }
 
 /**
- * Describes a kind that has the group and version of its resource. The kube-apiserver leaves group and
- * version empty for built-in resources.
+ * Describes a kind that has the group and version of its resource. For built-in resources, both are empty, as
+ * in kube-apiserver.
  */
 function ownKind({ group, version, isCustom }: Resource, kind: string): GroupVersionKind {
   return isCustom ? { group, version, kind } : { group: '', version: '', kind };

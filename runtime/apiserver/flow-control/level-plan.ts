@@ -78,8 +78,8 @@ export function maySeat(level: LevelLoad, others: readonly LevelLoad[], seats: n
   const all = [level, ...others];
   const total = all.reduce((sum, one) => sum + one.plan.seats, 0);
   const used = all.reduce((sum, one) => sum + one.inUse, 0);
-  // Other levels may still use seats of this level, because a lent seat comes back only when its request
-  // ends. Even then, a level without running requests may start one.
+  // Wait if other levels still use seats of this level: a lent seat comes back only when its request ends.
+  // But a level without running requests may always start one.
   if (wanted <= plan.seats) return used - inUse + wanted <= total || inUse === 0;
   if (wanted - plan.seats > plan.borrowable) return false;
   const offered = others.reduce(

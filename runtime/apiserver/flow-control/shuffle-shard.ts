@@ -1,6 +1,6 @@
 /**
  * Chooses a few queues of a priority level for a flow, by the flow's hash. If a flow fills its queues, most
- * other flows still have queues with free places. (k8s.io/apiserver/pkg/util/shufflesharding) Pure.
+ * other flows still have a queue that is not full. (k8s.io/apiserver/pkg/util/shufflesharding) Pure.
  */
 
 /** 64-bit FNV-1a of the schema and the distinguisher, with its bits mixed. */

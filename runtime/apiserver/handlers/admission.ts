@@ -40,7 +40,7 @@ export interface Admission {
   readonly mutate: (request: AdmissionRequest & { readonly object: ApiObject }) => Promise<ApiObject>;
   /**
    * Called after all other checks, directly before the object is stored or deleted, and again if another
-   * write came first.
+   * write has changed the object meanwhile.
    * @throws ApiError
    */
   readonly validate: (request: AdmissionRequest) => Promise<void>;

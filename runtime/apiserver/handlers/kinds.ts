@@ -20,7 +20,7 @@ export interface Kinds {
   readonly groupVersions: readonly GroupVersion[];
   /** Null if there is no such resource. */
   readonly resource: (name: ResourceName) => Resource | null;
-  /** Only for resources that are stored. */
+  /** Returns the `ServedKind` of a resource whose objects are stored. */
   readonly served: (resource: Resource) => ServedKind;
   /** The OpenAPI documents of resources that are not built in. */
   readonly openApi: () => readonly OpenApiDocument[];

@@ -136,7 +136,7 @@ t.test('a manager does not own fields that its write cannot set', async (t) => {
   t.ok('f:spec' in (ownedBy(written, 'maker') ?? {}), 'the first manager still owns the spec');
 });
 
-t.test('a manager that writes through a subresource owns only the fields in its `writesOnly`', async (t) => {
+t.test('a write through a subresource gives its manager only the fields in `writesOnly`', async (t) => {
   const take = (sent: ApiObject, old: ApiObject): ApiObject => ({ ...old, spec: sent.spec });
   const { create, patch } = await openKind(t, 'apps', 'deployments', true, {
     parts: { paused: { take, writesOnly: ['spec.paused'] } },

@@ -184,7 +184,7 @@ async function applyObject(
       );
       return { stored, isNew: true };
     } catch (error) {
-      // Another request has created the object meanwhile, so try again to change it.
+      // If another request has created the object meanwhile, try again to change it.
       if (!isReason(error, 'AlreadyExists')) throw error;
     }
   }

@@ -171,7 +171,7 @@ async function removeAll(service: Service, kind: ServedKind, request: Served): P
     const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
     await deleteObject(kind, { ...callerOf(request), ...options, ...target }, service.surroundings).catch(
       (error: unknown) => {
-        // Another request has deleted the object already.
+        // Ignore the error if another request has deleted the object already.
         if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
       },
     );

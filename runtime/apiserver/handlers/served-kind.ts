@@ -68,7 +68,8 @@ export interface Strategy {
   /**
    * Allocates unique values for the fields that were left out.
    * @param random from 0 to 1
-   * @param free claims that an earlier attempt has chosen, and that no other object has. They are used first.
+   * @param free claims that an earlier attempt has chosen, and that no other object has. These claims are
+   *   used first.
    */
   readonly allocate?: (object: ApiObject, random: () => number, free: ReadonlySet<string>) => ApiObject;
   /**

@@ -1,6 +1,6 @@
 /**
  * Replaces or patches an object. The new object is computed from the stored one, and computed again if
- * another write comes first. (k8s.io/apiserver/pkg/registry/rest/update.go)
+ * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
 import { checkMetadata, checkMetadataUpdate } from '../objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../objects/object-bytes.ts';
@@ -85,7 +85,7 @@ function read(kind: ServedKind, { explain }: UpdateRequest, sent: ApiObject): Ap
   }
 }
 
-/** Whether the object is marked as deleted and nothing keeps it any more. */
+/** Whether the object is marked as deleted, and neither a finalizer, a grace period nor `isHeld` keeps it. */
 function isOver({ strategy }: ServedKind, object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata;
   if (deletionTimestamp === undefined || deletionTimestamp === null) return false;

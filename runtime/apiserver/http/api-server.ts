@@ -128,7 +128,7 @@ function auditIdOf({ headers }: HttpRequest): string {
   return typeof given === 'string' && given !== '' ? given : crypto.randomUUID();
 }
 
-/** Adds the ID to the request, so that servers to which it is forwarded use the same one. */
+/** Adds the audit ID to the headers, so that a server to which the request is forwarded uses the same ID. */
 function withAuditId(rawHeaders: readonly string[], auditId: string): readonly string[] {
   const isName = (text: string, index: number): boolean =>
     index % 2 === 0 && text.toLowerCase() === 'audit-id';
@@ -296,7 +296,7 @@ async function answerResource(
   checkMethod(resource, request, info);
   const connect = options.connections?.[specialName(info)];
   if (connect !== undefined) {
-    // The handler passes the body on as a stream.
+    // Do not read the body here, because the handler forwards it as a stream.
     const unread = { ...request, readBody: async () => new Uint8Array() };
     const connecting = await toApiRequest(options, unread, info, by);
     return await connect({ service: options, kinds, request: connecting }, request);

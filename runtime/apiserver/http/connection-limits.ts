@@ -1,6 +1,6 @@
 /**
- * Limits for the connections of clients. They are those of kube-apiserver, so that existing clients and
- * proxies work. (k8s.io/apiserver/pkg/server/secure_serving.go, golang.org/x/net/http2/server.go)
+ * Limits for the connections of clients. These limits are the same as in kube-apiserver, so that existing
+ * clients and proxies work. (k8s.io/apiserver/pkg/server/secure_serving.go, golang.org/x/net/http2/server.go)
  */
 import { constants, type Http2Session, type SecureServerOptions, type ServerHttp2Session } from 'node:http2';
 

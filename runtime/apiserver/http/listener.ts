@@ -116,9 +116,9 @@ export async function openListener({
 
 /**
  * Handles requests to change the protocol of a connection. If `upgrades` returns false, the request is
- * answered normally, and its Upgrade header is ignored. The same applies to a request with a body, because
- * Node.js does not read the body of an upgrade request. Such requests come from clients that offer to change
- * to HTTP/2.
+ * answered normally, and its Upgrade header is ignored. An upgrade request with a body is also answered
+ * normally, because Node.js would not read the body. Clients that offer to change to HTTP/2 send such
+ * requests.
  */
 function upgrading(server: http2.Http2SecureServer, handle: HttpHandler, upgrades: MayUpgrade): void {
   const shouldUpgradeCallback = (incoming: IncomingMessage): boolean => {
@@ -141,7 +141,7 @@ function contextOf({ privateKey, certificate, caCertificate }: ServerCertificate
 const badRequest =
   'HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n400 Bad Request';
 
-/** The latest HTTP/1.1 answer of each connection. It may be finished already. */
+/** The latest HTTP/1.1 answer of each connection, which may be finished already. */
 const unanswered = new WeakMap<Duplex, Outgoing>();
 
 /**
@@ -162,7 +162,7 @@ const clientIsGone = new Error('the client is gone');
 
 async function serve(incoming: Incoming, outgoing: Outgoing, handle: HttpHandler): Promise<void> {
   const gone = new AbortController();
-  // All requests share one error. Without it, `abort` would create an error for each request, which is slow.
+  // Pass the same error for all requests: without an argument, `abort` creates a new error, which is slow.
   outgoing.once('close', () => gone.abort(clientIsGone));
   incoming.on('error', () => {});
   outgoing.on('error', () => {});

@@ -233,7 +233,9 @@ function pieces(
   return [own, ...others];
 }
 
-/** Returns the group and version of a kind, or an empty object if they are empty or those of `place`. */
+/**
+ * Returns the group and version of a kind, or an empty object if they are empty or the same as in `place`.
+ */
 function foreign(
   place: { readonly group: string; readonly version: string },
   { group, version }: { readonly group: string; readonly version: string },

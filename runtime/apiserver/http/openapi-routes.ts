@@ -85,8 +85,8 @@ let builtIn: Uint8Array | null = null;
 let made: { readonly of: string; readonly gzip: Uint8Array } | null = null;
 
 /**
- * Returns the v2 document with custom resources and the resources of other servers, as gzipped JSON. It is
- * cached, because building takes time.
+ * Returns the v2 document with custom resources and the resources of other servers, as gzipped JSON. The
+ * document is cached, because building it takes time.
  */
 function wholeVersionTwo(custom: readonly OpenApiDocument[], swagger: WholeSwagger | undefined): Uint8Array {
   const of = custom.map(({ name, hash }) => `${name} ${hash}`).join(' ');

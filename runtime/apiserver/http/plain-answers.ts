@@ -48,7 +48,7 @@ export function writtenAnswer(
   return { code, headers: { 'content-type': form.mediaType }, body };
 }
 
-/** An error as a Status. It is JSON if the client accepts none of the available forms. */
+/** Answers with an error as a Status, in JSON if the client accepts none of the available forms. */
 export function errorAnswer(
   registry: Registry,
   error: ApiError,

@@ -21,7 +21,7 @@ import { sendBytes } from './send-answer.ts';
 /** With this protocol, the messages of a log are Base64 text. */
 const base64Protocol = 'base64.binary.k8s.io';
 /**
- * Each protobuf event of a watch begins with its length, in this many bytes. They are removed, because a
+ * Each protobuf event of a watch begins with its length, in this many bytes. The length is removed, because a
  * WebSocket message has a length of its own.
  */
 const lengthBytes = 4;

@@ -25,7 +25,7 @@ export type Managers = ReadonlyMap<string, Manager>;
 const maxManagers = 1000;
 
 /**
- * The identity of a manager. It includes the apiVersion for updates, but not for applies. The text is the
+ * The identity of a manager, which includes the apiVersion for updates, but not for applies. The text is the
  * same JSON as in kube-apiserver, because `capUpdaters` sorts managers with equal times by it.
  */
 export function identify({ manager, operation, apiVersion, subresource }: ManagerName): string {

@@ -1,6 +1,6 @@
 /**
- * Supports the change from client-side to server-side apply. `kubectl` may change the fields in its
- * last-applied annotation without conflicts.
+ * Supports the change from client-side to server-side apply. `kubectl` gets no
+ * conflicts over the fields that its last-applied annotation lists, if nobody has changed them since.
  * (k8s.io/apimachinery/pkg/util/managedfields/internal/lastappliedmanager.go)
  */
 import { isObject, type JsonObject } from '../schemas/protobuf/json-value.ts';

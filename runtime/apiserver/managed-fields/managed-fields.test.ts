@@ -243,7 +243,7 @@ t.test(
   },
 );
 
-t.test('list items are merged by key, absent key fields get defaults, and applied order wins', async (t) => {
+t.test('list items are merged by key and sorted as applied; absent key fields get defaults', async (t) => {
   const pod = (...containers: JsonObject[]): JsonObject => deployment({ template: { spec: { containers } } });
   const names = (object: JsonObject): unknown =>
     (

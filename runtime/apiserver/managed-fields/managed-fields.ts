@@ -144,8 +144,9 @@ function firstManagers(kind: ManagedKind, live: JsonObject, isThere: boolean, wr
 }
 
 /**
- * Uses the managed fields of the request, so that clients can change them. Uses the stored ones if the
- * request has no valid ones, or writes a subresource.
+ * The managers of an object that is being updated. They come from the managed fields in the request, so that
+ * clients can change them. If the request has no valid managed fields, or writes a subresource, the managers
+ * come from the stored object.
  */
 function managersForUpdate(live: JsonObject | null, next: JsonObject, writer: Writer): Managers {
   if (writer.subresource !== '') return ownersOf(live);

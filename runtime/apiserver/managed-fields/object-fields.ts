@@ -59,8 +59,8 @@ interface Pair {
 function compareValues(shape: Shape, pair: Pair, path: Path, found: Found): void {
   const { before, after } = pair;
   const shapes = [resolve(shape, before ?? after), resolve(shape, after ?? before)];
-  // Without a schema, an object can be replaced by another type of value, or the reverse. Then the two values
-  // are compared both by field and as a whole.
+  // Without a schema, a value can change from an object to another type, or from another type to an object.
+  // The two values are then compared both by field and as a whole.
   const kinds = shapes[0]!.kind === shapes[1]!.kind ? shapes.slice(1) : shapes;
   const isLeaf = kinds.map((kind) => compareAs(kind, pair, path, found)).at(-1);
   if (isLeaf === true || path.length === 0) return;

@@ -84,7 +84,7 @@ function prune(shape: Shape, merged: JsonObject, before: FieldSet, managers: Man
   const bare = removeFields(shape, merged, all(before));
   const withOwned = removeFields(shape, merged, difference(mergedSet, union(remaining(bare), owned)));
   // Remove only what this manager had applied, with one exception: if no manager owns any field of a struct
-  // now, the whole struct goes, including fields that never had an owner.
+  // now, the whole struct is removed, including fields that never had an owner.
   const gone = intersection(difference(mergedSet, remaining(withOwned)), all(before));
   return removeFields(shape, merged, gone);
 }

@@ -1,5 +1,5 @@
 /**
- * The metrics of the controllers' work queues, named like those of the real controllers.
+ * The metrics of the controllers' work queues, named like those of Kubernetes' own controllers.
  * (k8s.io/component-base/metrics/prometheus/workqueue)
  */
 import { type Measure, openCounter, openGauge, openHistogram } from './measures.ts';

@@ -1,8 +1,8 @@
 /**
  * Encodes objects for the store as the JSON that most clients read, but without the resource version. The
- * store knows it already: it is the revision at which the object was stored. Kind, apiVersion and metadata
- * come first, as in kube-apiserver. The resource version can therefore be inserted at a known position, and
- * objects are sent without parsing them.
+ * store knows the resource version already: it is the revision at which the object was stored. Kind,
+ * apiVersion and metadata come first, as in kube-apiserver. The resource version can therefore be inserted at
+ * a known position, and objects are sent without parsing them.
  */
 
 import { parseJson, stringifyJson } from '../schemas/json-text.ts';

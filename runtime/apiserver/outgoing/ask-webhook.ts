@@ -74,7 +74,7 @@ interface Connection {
   readonly port: number;
   readonly servername: string;
   readonly ca: string | undefined;
-  /** False: a connection of its own, without a proxy. */
+  /** The agent of the proxy. False if the request needs no proxy, and gets a connection of its own. */
   readonly agent: https.Agent | false;
 }
 

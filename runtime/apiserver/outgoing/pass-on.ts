@@ -43,8 +43,8 @@ const keptBack: ReadonlySet<string> = new Set([...ofConnection, 'host', 'expect'
 const keptBackPrefixes = [':', 'x-remote-', 'impersonate-', 'x-forwarded-', 'x-trivet-'];
 
 /**
- * The request's headers for another server, as alternating names and values. `Host` is missing.
- * @param also headers in lower case that are passed on, although they usually are not
+ * The request's headers for another server, without `Host`, as alternating names and values.
+ * @param also further headers to pass on, which are usually left out; in lower case
  */
 export function headersToPassOn(
   { rawHeaders, headers, upgrade }: HttpRequest,

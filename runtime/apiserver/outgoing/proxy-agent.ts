@@ -19,8 +19,8 @@ export function proxyAgentFor(host: string, environment: Environment = process.e
 }
 
 /**
- * Whether the host is this machine, or is in the list: host names, which include their subdomains, addresses,
- * and networks. An asterisk stands for all hosts.
+ * Whether the host is this machine, or is in the list. The list has addresses, networks and host names. A
+ * host name includes its subdomains, and an asterisk stands for all hosts.
  */
 export function isReachedDirectly(host: string, list: string): boolean {
   const name = host.replace(/^\[|\]$/g, '').toLowerCase();

@@ -160,7 +160,7 @@ function remove(root: { [name: string]: MutableJson }, path: string): void {
   else delete parent[name];
 }
 
-/** Also sets a property named `__proto__`, which is an ordinary name in JSON. */
+/** Sets a property. Also works for the name `__proto__`, which is an ordinary name in JSON. */
 function define(parent: { [name: string]: MutableJson }, name: string, value: MutableJson): void {
   Object.defineProperty(parent, name, { value, enumerable: true, configurable: true, writable: true });
 }

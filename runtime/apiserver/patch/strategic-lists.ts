@@ -55,8 +55,8 @@ export function orderList(
 
 /**
  * The list that `orderList` passes to `inOrder` as `before`. The kube-apiserver reuses the array of the old
- * list: deleting items frees places at the end of the array, and new items fill these places. The result has
- * the items that this array then contains.
+ * list: deleted items leave free slots at the end of the array, and new items fill these slots. This function
+ * returns the items that the array then contains.
  */
 function serverOrder(before: List, merged: List, key: string | null): List {
   if (key === null) return before;

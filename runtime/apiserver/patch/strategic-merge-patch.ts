@@ -85,7 +85,7 @@ function mergeOrdered(
   const wanted = listOf(order);
   const field = fieldOf(holder, name);
   const merge = listMerge(field);
-  // The patch deletes the list, or there is no list.
+  // There is nothing to sort if the patch deletes the list, or if there is no list.
   if (patch.get(name) === null || (before === null && given === null)) return;
   patch.delete(name);
   after.set(name, orderList(before, given, wanted, merge, isMerged(field)));
@@ -172,8 +172,8 @@ function listMerge(field: Found): ListMerge {
 }
 
 /**
- * Removes directives, null fields, and inner objects that have a `$patch` from a value that is not merged.
- * They have an effect only in a merge.
+ * Removes directives, null fields, and inner objects that have a `$patch`. They have an effect only in a
+ * merge, but this value is not merged into an old one.
  */
 function withoutDirectives<T extends JsonValue>(value: T): T;
 function withoutDirectives(value: JsonValue): JsonValue {

@@ -67,7 +67,7 @@ interface MediaRange {
 
 const anything: MediaRange = { type: '*', subtype: '*', parameters: new Map(), quality: 1 };
 
-/** Sorted by quality, then by position. Invalid ranges are left out. */
+/** The media ranges of the header, sorted by quality, then by position. Invalid ranges are left out. */
 function parseAccept(header: string): readonly MediaRange[] {
   const ranges = header.split(',', rangesLimit).map(parseRange);
   return ranges

@@ -116,8 +116,8 @@ function readPlace(parts: readonly string[]): Place {
 }
 
 /**
- * Without a name in the path, a GET is a list, or a watch if the query says so, and a DELETE is a
- * `deletecollection`. If the field selector of a list or watch names a single object, `name` is the name of
+ * Without a name in the path, a DELETE is a `deletecollection`, and a GET is a list, or a watch if the query
+ * has `watch=true`. If the field selector of a list or watch names a single object, `name` is the name of
  * this object.
  */
 function refine(place: Place, verb: Verb, query: URLSearchParams): Place & { verb: Verb } {

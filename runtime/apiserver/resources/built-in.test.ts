@@ -65,7 +65,7 @@ t.test('reviews, bindings and component statuses are not stored', async (t) => {
   );
 });
 
-t.test('equivalents finds the other resources for the same objects', async (t) => {
+t.test('equivalents returns the other groups and versions that serve the same objects', async (t) => {
   const core = find('', 'v1', 'events');
   const own = find('events.k8s.io', 'v1', 'events');
   t.same(equivalents(builtInGroupVersions, core), [own]);

@@ -17,7 +17,7 @@ export function reviewSelf(object: ApiObject, user: UserInfo, now: string): ApiO
   return { ...object, metadata, status: { userInfo: writeUser(user) } };
 }
 
-/** Converts to `authentication/v1.UserInfo`, without empty fields. */
+/** Converts a user to `authentication/v1.UserInfo`, without empty fields. */
 export function writeUser({ name, uid, groups, extra }: UserInfo): Readonly<Record<string, unknown>> {
   return {
     ...(name === '' ? {} : { username: name }),

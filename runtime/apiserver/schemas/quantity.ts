@@ -93,7 +93,7 @@ function formatDecimal(
   const number = `${isNegative ? '-' : ''}${digits}`;
   if (format === 'decimalExponent') return exponent === 0 ? number : `${number}e${exponent}`;
   const suffix = Object.keys(decimalUnits).find((unit) => decimalUnits[unit] === exponent);
-  // No unit is large enough, so the quantity stays as it was written.
+  // If no unit is large enough, the quantity stays as it was written.
   return suffix === undefined ? text : `${number}${suffix}`;
 }
 
@@ -101,7 +101,7 @@ function formatDecimal(
 function roundedUp(amount: bigint, scale: number): readonly [bigint, number] {
   if (scale >= nano || amount === 0n) return [amount, Math.max(scale, nano)];
   const dropped = nano - scale;
-  // The amount is less than one nano.
+  // More digits are dropped than the amount has, so it is less than one nano.
   if (dropped > String(amount).length) return [1n, nano];
   const divisor = 10n ** BigInt(dropped);
   return [(amount + divisor - 1n) / divisor, nano];

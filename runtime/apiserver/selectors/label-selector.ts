@@ -65,7 +65,7 @@ export function parseLabelSelector(text: string): LabelSelector {
   }
 }
 
-/** Adds the words of kube-apiserver to errors within a requirement. */
+/** Parses a requirement. Errors get the same prefix as in kube-apiserver. */
 function requirementOf(reader: TokenReader): Requirement {
   try {
     return readRequirement(reader);

@@ -20,8 +20,9 @@ export function encodeContinue({ revision, start }: Continuation): string {
 }
 
 /**
- * The token for the page that begins after the object at `place`.
- * @param below the prefix of all places in the list. The token does not contain it.
+ * The token for the page that begins after an object.
+ * @param place the object's key without the resource's prefix
+ * @param below the namespace and a slash, or '' for all namespaces. The token does not contain it
  */
 export function continueAfter(place: string, below: string, revision: number): string {
   // The zero byte gives the smallest key after `place`.

@@ -35,8 +35,8 @@ export function mirrorObjects(store: Store, prefix: string, handlers: MirrorHand
       try {
         await followOnce({ store, prefix, handlers, known }, ready.resolve, closed.signal);
       } catch {
-        // Try again. The error is not logged here. Usually the store does not answer, and this is noticed
-        // anyway, because clients' requests fail too.
+        // Try again. Do not log the error: usually the store does not answer, and failed client requests show
+        // this already.
         await pause(retryMilliseconds, closed.signal);
       }
     }

@@ -100,7 +100,7 @@ export class ObjectStore {
     this.#prefix = prefix;
   }
 
-  /** @returns null if there is an object at this place already */
+  /** @returns null if the object exists already */
   async create(place: string, object: ApiObject): Promise<StoredObject | null> {
     return await this.#write(place, 0, object, []);
   }
@@ -135,7 +135,7 @@ export class ObjectStore {
   }
 
   /**
-   * Changes or deletes an object. If another write comes first, `decide` is called again.
+   * Changes or deletes an object. If another write changes the object meanwhile, `decide` is called again.
    * @param decide gets the stored object, and throws if it must not change
    * @returns null if there is no such object, or if another write has deleted it
    */

@@ -36,6 +36,6 @@ export function toEvent(change: Change, selects: Selects | null): ObjectEvent | 
   const wasSeen = !isNew && (selects === null || selects(before as Uint8Array));
   const isSeen = selects === null || selects(change.value);
   if (isSeen) return { type: wasSeen ? 'MODIFIED' : 'ADDED', bytes: change.value, revision };
-  // The object is reported in its last matching state, with the revision of the change.
+  // An object that no longer matches is reported in its last matching state, with the revision of the change.
   return wasSeen ? { type: 'DELETED', bytes: before as Uint8Array, revision } : null;
 }

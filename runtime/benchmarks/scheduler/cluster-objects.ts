@@ -78,7 +78,8 @@ export async function placedPods(
 ): Promise<{ readonly count: () => number; readonly close: () => void }> {
   const connection = new ApiConnection(target);
   let count = 0;
-  // A binding makes a pod match the selector. The watch then has one event for it, because nothing runs it.
+  // A pod matches the selector as soon as it is bound to a node. The watch reports each pod only once,
+  // because no machine runs the pods and changes them again.
   const selector = encodeURIComponent('spec.nodeName!=');
   await connection.watch(`${podsPath}?watch=1&fieldSelector=${selector}`, (lines) => {
     count += lines;

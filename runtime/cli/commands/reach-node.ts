@@ -24,7 +24,7 @@ export const nodeOptions: readonly Option[] = [
   ...remoteOptions,
 ];
 
-/** Null if the command is for the node on this machine. */
+/** Returns the options for a remote node. Null if the command is for the node on this machine. */
 export function remoteOf(input: Input, environment: NodeJS.ProcessEnv = process.env): RemoteOptions | null {
   const [cluster, fingerprint, keys] = ['cluster', 'fingerprint', 'keys'].map((name) => input.text(name));
   const usual = input.text('socket') === undefined ? environment.TRIVET_SERVER : undefined;

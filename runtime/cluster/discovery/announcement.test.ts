@@ -57,7 +57,7 @@ t.test('readAddresses returns the addresses of the node that a packet announces'
 
 t.test('readPacket reads what DNS-SD browsers ask about one node, or about all services', async (t) => {
   const ask = (of: string, type: 'SRV' | 'TXT' | 'A' | 'AAAA' | 'PTR' | 'ANY') =>
-    // The package's types lack ANY.
+    // The types of the package `dns-packet` lack the question type ANY.
     readPacket(encode({ type: 'query', questions: [{ name: of, type: type as 'A' }] }));
   for (const type of ['SRV', 'TXT', 'ANY'] as const) t.same(ask(name, type), { kind: 'lookup', id });
   for (const type of ['A', 'AAAA', 'ANY'] as const)

@@ -12,7 +12,10 @@ const service = '_trivet._tcp.local';
  * Browsers of DNS-SD services, such as avahi-browse, use this name to ask which services exist (RFC 6763, 9).
  */
 const serviceList = '_services._dns-sd._udp.local';
-/** Only other programs use this value. Trivet nodes use the times in `candidates.ts`. */
+/**
+ * The time to live of our DNS records. Only other programs use it. Trivet nodes use the times in
+ * `candidates.ts`.
+ */
 const timeToLiveSeconds = 120;
 /**
  * Longer packets are ignored. Our own have some 300 bytes, and a few hundred more on links with many
@@ -151,7 +154,10 @@ function decodePlausible(bytes: Uint8Array): Packet | null {
   }
 }
 
-/** Browsers ask for the port, the text and the addresses of a node one by one. */
+/**
+ * Reads a question about one node or about the list of services. DNS-SD browsers ask for a node's port, text
+ * and addresses one by one.
+ */
 function readLookup(questions: NonNullable<Packet['questions']>): HeardPacket | null {
   for (const { name, type } of questions) {
     if (name === serviceList && ['PTR', 'ANY'].includes(type)) return { kind: 'lookup', id: null };

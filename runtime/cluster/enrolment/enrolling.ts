@@ -157,7 +157,7 @@ function withoutRemoval(record: EnrolmentRecord): EnrolmentRecord {
   return record.closed === 'removal' ? { ...record, closed: null } : record;
 }
 
-/** The failure domain and the weight come with the first report of the member. */
+/** Returns the roster's entry for a new member. Its first report adds the failure domain and the weight. */
 function asMember({ id, name, address, version }: Entrant, spareOnly: boolean): Member {
   return { id, name, address, version, failureDomain: null, weight: 0, spareOnly };
 }

@@ -55,8 +55,9 @@ export class EnrolmentKeeper {
   }
 
   /**
-   * The keys with which this member proves to machines with the secret that it belongs to the cluster; null
-   * while it has none. The object stays the same until the keys or their source change.
+   * The keys that this member shares with machines that know the enrolment secret. It uses them to prove that
+   * it belongs to the cluster. Null while it has none. The object stays the same until the keys or their
+   * source change.
    */
   get keys(): SecretKeys | null {
     return this.#options.configured ?? this.#stored() ?? this.#told ?? this.#remembered;
@@ -73,8 +74,8 @@ export class EnrolmentKeeper {
     if (key === null) return;
     const told = keysOf(this.#options.clusterName, key);
     if (!isSame(told, this.#told)) this.#told = told;
-    // If the configured secret gives another key, it is new, and the cluster does not have it yet. Then do
-    // not call `onKept`, because this machine would forget the secret.
+    // If the configured secret gives another key, the secret is new, and the cluster does not have its key
+    // yet. Then do not call `onKept`, because this machine would forget the secret.
     const { configured } = this.#options;
     if (configured === null || isSame(configured, told)) this.#keep(isOpen);
   }

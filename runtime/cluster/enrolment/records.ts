@@ -93,7 +93,7 @@ export interface StoredToken extends z.infer<typeof tokenSchema> {
   readonly usedBy: NodeId | null;
 }
 
-/** The keys of all tokens. */
+/** The range of the datastore that contains all tokens. */
 export const allTokens = {
   key: text.encode(tokensPrefix),
   end: prefixEnd(text.encode(tokensPrefix)),

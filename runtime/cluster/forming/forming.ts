@@ -370,7 +370,7 @@ export class Forming {
         ]);
         return;
       } catch (error) {
-        // The whole cluster has decided: any other member would answer the same.
+        // Do not ask the other members if the whole cluster has decided, because they would answer the same.
         if (error instanceof RpcError && decided.has(error.code)) throw error;
         failure = error;
       }

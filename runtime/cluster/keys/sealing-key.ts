@@ -25,8 +25,9 @@ const everyMilliseconds = 1_000;
  */
 const roundsUntilForgotten = 20;
 /**
- * A node that was given the key will soon vote. On a slow machine, it may see its own vote only after half a
- * minute. If it had deleted the key by then, and were the only voter, nobody would have the key any more.
+ * A node that was just given the key keeps it for this many rounds, even if it does not vote yet. A slow
+ * machine may learn only after half a minute that it votes. If the only voter had deleted the key by then,
+ * the key would be lost.
  */
 const roundsUntilVote = 600;
 /** For this long after `give`, the other node certainly has the key. */

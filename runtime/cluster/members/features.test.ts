@@ -4,7 +4,7 @@ import { type FeatureReport, knownFeatures, knowsAll, planFeatures } from './fea
 const present: FeatureReport = { features: knownFeatures, isOnTrial: false };
 const earlier: FeatureReport = { features: [], isOnTrial: false };
 
-t.test('planFeatures returns a feature when every member knows it and none is on trial', async (t) => {
+t.test('planFeatures returns a feature if all members know it and no member is on trial', async (t) => {
   t.same(planFeatures([], [present, present, present]), knownFeatures);
   t.same(
     planFeatures([], [present, earlier, present]),

@@ -35,7 +35,7 @@ export class Liveness {
   }
 
   /**
-   * `LeaderDuties` calls this in every round.
+   * Records since when each node has been online. `LeaderDuties` calls this in every round.
    * @param status null if this node does not lead
    */
   update(ids: readonly NodeId[], status: RaftStatus | null, now: number): void {

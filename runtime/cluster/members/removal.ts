@@ -1,8 +1,8 @@
 /**
  * Removes a node for good. First the node loses its seat as a voter or standby. A standby that has caught up
  * takes the place of a voter. A voter keeps its seat while another node is catching up. The last voter keeps
- * its seat until another node can vote. Then the node is deleted from the roster, and every member refuses
- * its connections. With `force`, the node is deleted at once.
+ * its seat until another node can vote. When the removed node has no seat any more, it is deleted from the
+ * roster, and every member refuses its connections. With `force`, the node is deleted at once.
  */
 import * as z from 'zod';
 import { RpcError } from '../../peers/rpc.ts';

@@ -102,7 +102,10 @@ export class Reporter {
     };
   }
 
-  /** Measures at most once a second, because each measurement asks the kernel. */
+  /**
+   * Returns the load, addresses and networks of this machine. They are measured at most once a second,
+   * because each measurement asks the kernel.
+   */
   #measure(): { readonly load: Load; readonly hosts: string[]; readonly networks: string[] } {
     const at = performance.now();
     if (this.#measured === null || at - this.#measured.at >= everyMilliseconds) {

@@ -27,7 +27,10 @@ export function networksOf(
   return [...new Set(ranges.flatMap((text) => readAddressRange(text)?.text ?? []))].sort();
 }
 
-/** Returns nothing for the default route, because it names no network. */
+/**
+ * Returns the network in a line of /proc/net/route. The default route names no network, so the result is
+ * empty.
+ */
 function routedRange(line: string): readonly string[] {
   const [name = '', destination = '', , , , , , mask = ''] = line.trim().split(/\s+/);
   if ([loopback, nowhere, ''].includes(name) || isClusterLink(name)) return [];
@@ -37,8 +40,8 @@ function routedRange(line: string): readonly string[] {
 }
 
 /**
- * The kernel writes addresses as hexadecimal numbers of this machine's byte order. All our machines are
- * little endian.
+ * Reads an address or a mask in /proc/net/route: a hexadecimal number in the machine's byte order. All our
+ * machines are little-endian.
  */
 function numberOf(text: string): number {
   return Buffer.from(text.padStart(8, '0'), 'hex').readUInt32LE();

@@ -136,7 +136,10 @@ export class RangesDuty {
   }
 }
 
-/** Members with an earlier version report only their addresses, not their networks. */
+/**
+ * Returns the networks that a member has reported. Members with an earlier version report only their
+ * addresses.
+ */
 function networksOf({ name, networks, hosts }: Report): readonly MemberNetworks[] {
   return [{ name, networks: networks ?? hosts.map((host) => `${host}/32`) }];
 }

@@ -42,7 +42,7 @@ export function openRangesKeeper(
       // An earlier version can lead again for a while during an update. The ranges stay the same.
       if (told === undefined && latest !== null) return;
       const ranges = told ?? underEarlierVersion;
-      // The leader has not decided yet.
+      // Without ranges and without a problem, the leader has not decided yet.
       if (ranges.services === null && ranges.problem === '') return;
       const text = JSON.stringify(ranges);
       if (text === JSON.stringify(latest)) return;

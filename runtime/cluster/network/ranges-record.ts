@@ -10,8 +10,8 @@ const recordSchema = z.object({
   pods: rangeSchema,
   services: rangeSchema,
   /**
-   * Whether a member's machine has a network with addresses of the range for Services. Then nodes route only
-   * the addresses that Services have, and never the whole range. `isShared` never becomes false again,
+   * Whether a member's machine has a network with addresses of the range for Services. If so, nodes route
+   * only the addresses that Services have, and never the whole range. `isShared` never becomes false again,
    * because a machine that no longer reports the network is perhaps switched off, and can return.
    */
   isShared: z.boolean().default(false),

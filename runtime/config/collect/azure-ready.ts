@@ -51,7 +51,7 @@ async function report(server: MetadataServer): Promise<void> {
   if (answer === null) throw new MetadataError(`${server.name}: 404 for /machine`, true);
 }
 
-/** Null if the goal state does not name the machine. */
+/** Returns the report that this machine is ready. Null if the goal state does not name the machine. */
 function readyReport(goalState: string): string | null {
   // Names of this form need no escaping.
   const read = (element: string): string | undefined =>

@@ -94,7 +94,10 @@ const nothingFound: Collected = {
   tags: null,
 };
 
-/** A disk wins over the cloud, because somebody attached it to this very machine. */
+/**
+ * Returns the configuration disk, or else the cloud. The disk comes first, because somebody attached it to
+ * this very machine.
+ */
 function findPlatform(places: CollectPlaces): Platform | null {
   const disk = findConfigDisk(places.labels);
   if (disk !== null) return { kind: 'disk', disk };

@@ -116,8 +116,8 @@ function refuseMisnamed(directory: string): void {
 }
 
 /**
- * Null if the file does not exist. Refuses pipes, files above the limit, and links that lead out of the
- * directory.
+ * Reads a file of the disk; null if it does not exist. Refuses pipes, files above the limit, and links that
+ * lead out of the directory.
  */
 function readFileWithin(directory: string, name: string): Buffer | null {
   const refuse = (why: string): MetadataError => new MetadataError(`${name} on the disk ${why}`, false);

@@ -8,12 +8,12 @@ import { MetadataError } from './metadata-error.ts';
 
 const requestMilliseconds = 5_000;
 /**
- * The limit is short, because the server runs on the machine's own host. Also, a connection that was opened
- * before DHCP has finished never succeeds, so a new one is needed soon.
+ * Time limit for opening a connection. It is short, because the server runs on the machine's own host. Also,
+ * a connection that was opened before DHCP has finished never succeeds, so a new one is needed soon.
  */
 const connectMilliseconds = 1_500;
 const headerLimitBytes = 8 * 1024;
-/** Enough for user data of `userDataLimitBytes`, in base64 within JSON. */
+/** The largest accepted answer. It has room for user data of `userDataLimitBytes`, in base64 within JSON. */
 const answerLimitBytes = 256 * 1024;
 
 export interface MetadataServer {
@@ -74,7 +74,7 @@ function meaningOf(status: number): string {
   return status >= 500 ? ' (a fault of the server)' : '';
 }
 
-/** The body is null if it is too long. */
+/** Sends one request, and returns the answer with its body. The body is null if it is too long. */
 function exchange(
   base: string,
   { method = 'GET', path, headers = {}, body = '', fromPrivilegedPort = false }: Question,

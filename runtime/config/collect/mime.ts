@@ -13,7 +13,7 @@ export interface MimePart {
 const maxParts = 64;
 const maxDepth = 4;
 
-/** Null if the text is not in MIME format. */
+/** Returns the parts of the text. Null if the text is not in MIME format. */
 export function splitMime(text: string): readonly MimePart[] | null {
   if (!/^(content-type|mime-version|from [^\n:]*\n)/i.test(text)) return null;
   const parts: MimePart[] = [];

@@ -29,7 +29,10 @@ export type Tags = Readonly<z.infer<typeof tagsSchema>>;
 /** At most this many invalid addresses are named. */
 const maxNamedProblems = 3;
 
-/** Keeps the usable parts. `problems` explains the others, except an invalid zone. */
+/**
+ * Returns the valid peers, cluster name and zone. `problems` explains why other values are ignored, except an
+ * invalid zone.
+ */
 export function readTags(raw: RawTags, place: string): Tags {
   const words = (raw.peers ?? '').split(/[\s,;]+/).filter((word) => word !== '');
   const peers = [...new Set(words)].filter((word) => addressSchema.safeParse(word).success);

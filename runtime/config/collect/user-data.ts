@@ -48,7 +48,10 @@ function read(bytes: Uint8Array, assumed: Assumed): UserData {
     : { kind: 'other', what: `is not text that can be read (${fault})`, isUnderstood: false };
 }
 
-/** Null if the text is not in MIME format. Only one part may be for Trivet. */
+/**
+ * Finds the part for Trivet in a text in MIME format. Null if the text has another format. Only one part may
+ * be for Trivet.
+ */
 function readMime(text: string): UserData | null {
   const parts = splitMime(text);
   if (parts === null) return null;

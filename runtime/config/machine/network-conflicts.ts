@@ -1,6 +1,6 @@
 /**
- * Finds network settings that are valid by themselves but contradict each other. The builder refuses such a
- * recipe, and a machine such a `machine.yaml`. Pure.
+ * Finds network settings that are valid by themselves but contradict each other. The builder refuses a recipe
+ * with such settings, and a machine refuses a `machine.yaml` with them. Pure.
  */
 import { isIPv4 } from 'node:net';
 import type { Conflict } from '../conflicts.ts';

@@ -1,7 +1,7 @@
 /**
  * Writes network settings as files for systemd-networkd, systemd-resolved, systemd-timesyncd and
- * wpa_supplicant. The builder writes those of a recipe into the image. A machine writes those of its
- * `machine.yaml` below `/run`. Pure.
+ * wpa_supplicant. The builder writes the files for a recipe's settings into the image. A machine writes the
+ * files for its `machine.yaml` below `/run`. Pure.
  */
 import type { Network } from './network-schema.ts';
 import { isOnLink } from './on-link.ts';

@@ -90,7 +90,7 @@ export function proxyFiles(proxy: Proxy | undefined, { interfaces }: Network): r
   return [{ path: environmentFile, content: `${lines.join('\n')}\n`, mode: 0o600 }];
 }
 
-/** In this form, special characters in the password are encoded, so that systemd does not change them. */
+/** Encodes special characters in the password, so that systemd does not change them. */
 function normalUrl(text: string): string {
   return new URL(text).href.replace(/\/$/, '').replaceAll("'", '%27');
 }

@@ -96,7 +96,10 @@ function tryRead(text: string, place: string): ReadSettings | { readonly fault: 
   }
 }
 
-/** The agent waits for the data partition too, so this delays only the network. */
+/**
+ * Waits until the data partition is mounted. This delays only the network, because the agent waits for the
+ * partition too.
+ */
 async function waitForData({ isDataMounted }: MachinePlaces, limitMilliseconds: number): Promise<void> {
   const deadline = performance.now() + limitMilliseconds;
   while (!isDataMounted() && performance.now() < deadline) await pause(lookAgainMilliseconds);

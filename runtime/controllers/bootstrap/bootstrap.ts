@@ -53,7 +53,7 @@ export async function createNamespaces(options: BootstrapOptions, signal: AbortS
 }
 
 /**
- * Whether an earlier leader has created the defaults: then the object that is created last exists. False if
+ * Whether an earlier leader has created the defaults. Checks only the object that is created last. False if
  * the datastore does not answer.
  */
 export async function haveDefaults(client: ApiClient): Promise<boolean> {

@@ -1,7 +1,7 @@
 /**
  * Repairs the default flow schemas and priority levels. Mandatory ones always get their default spec.
- * Suggested ones get it too, unless their annotation `autoUpdate` is `false`. If a suggested object has no
- * such annotation, it is added: `false` if somebody has changed the spec, otherwise `true`.
+ * Suggested ones get it too, unless their annotation `autoUpdate` is `false`. If a suggested object lacks the
+ * annotation, the server adds it, with the value `false` if somebody has changed the spec, otherwise `true`.
  * (pkg/registry/flowcontrol/ensurer) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -45,14 +45,20 @@ export function repairedDefault(
   return { ...existing, metadata: { ...existing.metadata, annotations }, spec };
 }
 
-/** The default spec. The priority level `exempt` keeps its field `exempt`, which belongs to users. */
+/**
+ * Returns the default spec of an object. The priority level `exempt` keeps its field `exempt`, which belongs
+ * to users.
+ */
 function withUsersFields({ kind, metadata, spec }: ApiObject, existing: ApiObject): unknown {
   if (kind !== 'PriorityLevelConfiguration' || metadata.name !== 'exempt') return spec;
   const { exempt } = objectAt(existing, 'spec');
   return exempt === undefined ? spec : { ...(spec as object), exempt };
 }
 
-/** Without the annotation, the object is updated as long as nobody has changed its spec. */
+/**
+ * Whether the server keeps the spec of the object up to date, as its annotation says. Without the annotation,
+ * the server does so as long as nobody has changed the spec.
+ */
 function isKeptUpToDate({ metadata }: ApiObject): boolean {
   const word = stringAt(metadata, 'annotations', autoUpdate);
   if (word === 'true' || word === 'false') return word === 'true';

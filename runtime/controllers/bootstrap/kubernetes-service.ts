@@ -30,7 +30,10 @@ export interface ObservedService {
 
 export const kubernetesServicePlace = { namespace: 'default', name: 'kubernetes' } as const;
 
-/** An existing service is not changed: a user may have edited it, and pods know its address. */
+/**
+ * Plans the service and its endpoints. An existing service is not changed: a user may have edited it, and
+ * pods know its address.
+ */
 export function planKubernetesService({
   wanted,
   service,

@@ -180,7 +180,10 @@ function whyNoServing(contents: RequestContents, usages: readonly string[]): str
   return isNodeName(contents) ? '' : 'subject common name does not begin with system:node:';
 }
 
-/** `key encipherment` is only for RSA keys, so it is optional. */
+/**
+ * Returns why the requested key usages are not allowed; '' if they are. `key encipherment` is optional,
+ * because it is only for RSA keys.
+ */
 function whyNotUsages(usages: readonly string[], purpose: string): string {
   const wanted = ['digital signature', 'key encipherment', purpose].sort((a, b) => (a < b ? -1 : 1));
   const given = new Set(usages);

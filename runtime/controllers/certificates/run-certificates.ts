@@ -126,7 +126,9 @@ function requestOf(request: ApiObject): string {
   return Buffer.from(stringAt(request, 'spec', 'request'), 'base64').toString();
 }
 
-/** Null if there is no certificate, or if it is unreadable. */
+/**
+ * When the issued certificate expires (Unix time). Null if there is no certificate, or if it is unreadable.
+ */
 function expiryOf(request: ApiObject): number | null {
   const pem = Buffer.from(stringAt(request, 'status', 'certificate'), 'base64');
   try {

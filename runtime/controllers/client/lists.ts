@@ -19,7 +19,10 @@ export interface WatchEvent {
   readonly object: ApiObject;
 }
 
-/** Items of a typed list have no `kind` and `apiVersion`: add them. */
+/**
+ * Reads a page of a list. Adds `kind` and `apiVersion` to the items, because the items of a typed list lack
+ * them.
+ */
 export function readList(answer: HttpAnswer): ObjectList {
   const list = readAnswer(answer);
   const kind = stringAt(list, 'kind').replace(/List$/, '');

@@ -28,7 +28,10 @@ export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
   return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
 }
 
-/** Ordered by selector, then by role name. Each rule appears once. */
+/**
+ * Returns the rules of all roles that the selectors match, ordered by selector, then by role name. Each rule
+ * appears once.
+ */
 function gatherRules(role: ApiObject, all: readonly ApiObject[]): readonly unknown[] {
   const sorted = [...all].sort((a, b) => (String(a.metadata.name) < String(b.metadata.name) ? -1 : 1));
   const rules: unknown[] = [];

@@ -17,7 +17,7 @@ import { readSchedule } from './schedule.ts';
 export interface ObservedCronJob {
   /** null if it was deleted */
   readonly cronJob: ApiObject | null;
-  /** The jobs that it owns. */
+  /** The jobs that the cron job owns. */
   readonly jobs: readonly ApiObject[];
   readonly nowMs: number;
 }
@@ -191,7 +191,7 @@ function oldJobs(cronJob: ApiObject, jobs: readonly ApiObject[]): readonly CronA
   }));
 }
 
-/** By default, the pods of a deleted job stay, and continue to run. */
+/** Deletes a job together with its pods. By default, the pods would stay and continue to run. */
 function removalWithPods({ metadata }: ApiObject): Write {
   const { uid = '' } = metadata;
   return {

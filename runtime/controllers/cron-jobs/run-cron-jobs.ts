@@ -1,4 +1,4 @@
-/** The controller that starts the jobs of cron jobs. `plan-cron-job.ts` decides when. */
+/** The controller that starts the jobs of cron jobs. `plan-cron-job.ts` decides when a job starts. */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { keyOf, resources } from '../client/places.ts';
@@ -43,7 +43,7 @@ export function runCronJobs(context: ControllerContext): void {
       act: async ({ owner, write, event }) => {
         if (write !== undefined)
           await writes.send(keyOf(owner), write).catch((error: unknown) => {
-            // An earlier attempt has created the job already.
+            // Ignore the error if an earlier attempt has created the job already.
             if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
           });
         if (event !== undefined) record(owner, event);

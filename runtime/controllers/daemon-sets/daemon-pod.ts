@@ -50,7 +50,10 @@ function tolerationOf(problem: string, effect: string): Toleration {
   return { key: `node.kubernetes.io/${problem}`, operator: 'Exists', effect };
 }
 
-/** The required node affinity of the template is replaced, because `fitOf` has already checked it. */
+/**
+ * Binds the pod to a node by its required node affinity. This replaces the required node affinity of the
+ * template, which `fitOf` has already checked.
+ */
 function withNode(spec: PodSpec, nodeName: string): PodSpec {
   const term = { matchFields: [{ key: nodeNameField, operator: 'In', values: [nodeName] }] };
   const required = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } };

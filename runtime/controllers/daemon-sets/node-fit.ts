@@ -35,7 +35,10 @@ export function fitOf(spec: PodSpec, node: ApiObject): Fit {
   return refused.includes('NoSchedule') ? 'stay' : 'run';
 }
 
-/** All requirements of a term must match. A term without requirements matches nothing. */
+/**
+ * Whether a term matches the node. All requirements of the term must match. A term without requirements
+ * matches nothing.
+ */
 function matchesTerm(
   { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
   node: ApiObject,

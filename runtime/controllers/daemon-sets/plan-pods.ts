@@ -30,8 +30,8 @@ export interface PodChanges {
 }
 
 /**
- * Old pods are replaced only while every node has its pod. Otherwise, missing and replaced pods together
- * could exceed the limit.
+ * Plans the missing and surplus pods, and then the replacement of old pods. Old pods are replaced only while
+ * every node has its pod. Otherwise, missing and replaced pods together could exceed the limit.
  */
 export function planDaemonPods(facts: DaemonFacts): PodChanges {
   const { spec } = facts;
@@ -42,7 +42,7 @@ export function planDaemonPods(facts: DaemonFacts): PodChanges {
   return limits.surge > 0 ? planSurge(facts, limits.surge) : planReplacement(facts, limits.unavailable);
 }
 
-/** The oldest pod comes first. */
+/** Groups the pods by the names of their nodes. The oldest pod of a node comes first. */
 export function podsByNode(pods: readonly ApiObject[]): ReadonlyMap<string, readonly ApiObject[]> {
   const age = ({ metadata }: ApiObject): string =>
     `${stringAt(metadata, 'creationTimestamp')} ${metadata.name}`;
@@ -78,7 +78,10 @@ function planPlaces(facts: DaemonFacts): PodChanges {
   return { create, remove };
 }
 
-/** A node has one pod; with a surge, it may have an old and a new one until the new one is available. */
+/**
+ * Returns the pods of a node to delete, because the node has too many. A node has one pod. With a surge, it
+ * may have an old and a new pod until the new one is available.
+ */
 function surplusOn(facts: DaemonFacts, running: readonly ApiObject[]): readonly ApiObject[] {
   if (running.length <= 1) return [];
   if (limitsOf(facts).surge === 0) return running.slice(1);
@@ -140,7 +143,10 @@ function isAvailable({ spec, nowMs }: DaemonFacts, pod: ApiObject): boolean {
   return availableInMs(pod, spec.minReadySeconds ?? 0, nowMs) === 0;
 }
 
-/** Percentages count the nodes that need a pod, and are rounded up. */
+/**
+ * Returns `maxSurge` and `maxUnavailable` as numbers of pods. A percentage is a share of the nodes that need
+ * a pod, and is rounded up.
+ */
 function limitsOf({ spec, fits }: DaemonFacts): { readonly surge: number; readonly unavailable: number } {
   const { type, rollingUpdate } = spec.updateStrategy ?? {};
   const wanted = [...fits.values()].filter((fit) => fit === 'run').length;

@@ -1,4 +1,6 @@
-/** The controller that creates and deletes the pods of DaemonSets. `plan-daemon-set.ts` decides which. */
+/**
+ * The controller for the pods of DaemonSets. `plan-daemon-set.ts` decides which pods to create and delete.
+ */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { DaemonSet } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
@@ -123,7 +125,10 @@ function isRelevant({ old, next }: Change): boolean {
   return old === null || next === null || !isSame(partsOf(old), partsOf(next));
 }
 
-/** Milliseconds until a pod becomes available, or a failed pod may be replaced. */
+/**
+ * Milliseconds until the next pod becomes available, or a failed pod may be replaced; null if there is no
+ * such pod.
+ */
 function againAfter({ set, pods, waitUntilMs, nowMs }: ObservedDaemonSet): number | null {
   if (set === null) return null;
   const available = nextAvailableInMs(pods, numberAt(set, 'spec', 'minReadySeconds'), nowMs);

@@ -177,7 +177,10 @@ function sizedSet({ metadata, spec, status }: ReplicaSet): SizedSet {
   };
 }
 
-/** Old ReplicaSets keep their annotations and settings, because these belong to their revision. */
+/**
+ * Plans the creation or the update of one ReplicaSet. An old ReplicaSet keeps its annotations and settings,
+ * because these belong to its revision.
+ */
 function changeOf(step: Step, set: ReplicaSet, isNewest: boolean): readonly DeploymentAction[] {
   const { deployment, object, limits, sizes, revisions } = step;
   const { metadata, spec } = set;

@@ -83,14 +83,17 @@ function planShrinking(
 }
 
 /**
- * The status can be older than `replicas`: a ReplicaSet that was just scaled down may still report too many
- * available pods. So at most `replicas` of them count. Otherwise, the next step would remove too many pods.
+ * Returns the number of available pods, but at most `replicas`. The status can be older than `replicas`: a
+ * ReplicaSet that was just scaled down may still report too many available pods, and the next step would then
+ * remove too many.
  */
 function availableOf({ available, replicas }: SizedSet): number {
   return Math.min(available, replicas);
 }
 
-/** All old pods must have ended before the new ReplicaSet gets any. */
+/**
+ * Plans the sizes for the strategy Recreate: all old pods must have ended before the new ReplicaSet gets any.
+ */
 export function planRecreation(
   { replicas }: Limits,
   next: SizedSet,

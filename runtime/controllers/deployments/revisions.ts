@@ -38,8 +38,8 @@ export interface Revisions {
 }
 
 /**
- * If several ReplicaSets have the Deployment's template, the oldest is chosen, so that all controllers choose
- * the same one.
+ * Separates the ReplicaSet with the Deployment's current template from the old ones. If several have this
+ * template, the oldest is chosen, so that all controllers choose the same one.
  */
 export function findRevisions(deployment: Deployment, sets: readonly ReplicaSet[]): Revisions {
   const template = deployment.spec?.template ?? {};
@@ -56,7 +56,10 @@ export function byCreation(a: ReplicaSet, b: ReplicaSet): number {
   return first < second ? -1 : 1;
 }
 
-/** Revisions have 64 bits, which `number` cannot hold exactly. */
+/**
+ * Returns the revision of a ReplicaSet; 0 if it has none. It is a bigint, because `number` cannot hold 64
+ * bits exactly.
+ */
 function revisionOf({ metadata }: ReplicaSet): bigint {
   return readRevision(metadata?.annotations ?? {}) ?? 0n;
 }

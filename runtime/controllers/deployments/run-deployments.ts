@@ -1,5 +1,5 @@
 /**
- * The controller that creates and resizes the ReplicaSets of Deployments. `plan-deployment.ts` decides how.
+ * The controller for the ReplicaSets of Deployments. `plan-deployment.ts` decides which to create and resize.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Deployment, ReplicaSet } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
@@ -33,8 +33,8 @@ export function runDeployments(context: ControllerContext): void {
     return owner.kind === 'Deployment' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
   };
   /**
-   * A pod leads to a check of its Deployment only if the strategy is Recreate, which waits until all old pods
-   * have ended.
+   * Returns the Deployment to check when a pod changes. There is one only if its strategy is Recreate, which
+   * waits until all old pods have ended.
    */
   const keysOfPod = (pod: ApiObject): readonly string[] => {
     const owner = controllerOf(pod);

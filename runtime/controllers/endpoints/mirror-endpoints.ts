@@ -28,7 +28,10 @@ export const mirrorManager = 'endpointslicemirroring-controller.k8s.io';
 const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
 const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 
-/** The slices of deleted Endpoints are deleted by the garbage collector. */
+/**
+ * Plans the EndpointSlices for the Endpoints of a user. Does nothing if the Endpoints were deleted: the
+ * garbage collector then deletes their slices.
+ */
 export function planMirror({ service, endpoints, slices }: ObservedMirror): readonly Write[] {
   if (endpoints === null) return [];
   const { namespace, name, labels = {}, annotations } = endpoints.metadata;

@@ -34,7 +34,7 @@ export function packEndpoints(before: readonly Endpoints[], wanted: Endpoints): 
   return packed;
 }
 
-/** A pod whose address has changed is a new endpoint. */
+/** Identifies an endpoint by its pod and address: a pod whose address has changed is a new endpoint. */
 function idOf({ targetRef, addresses }: Endpoint): string {
   return `${targetRef?.uid} ${addresses[0]}`;
 }

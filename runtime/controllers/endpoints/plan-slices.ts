@@ -27,7 +27,10 @@ export interface ObservedSlices {
 /** The value of the label `managed-by` on the slices of this controller. */
 export const sliceManager = 'endpointslice-controller.k8s.io';
 
-/** The slices of a deleted Service are deleted by the garbage collector. */
+/**
+ * Plans the EndpointSlices of a Service. Does nothing if the Service was deleted: the garbage collector then
+ * deletes its slices.
+ */
 export function planSlices({ service, pods, slices, zones }: ObservedSlices): readonly Write[] {
   if (service === null || !hasSelector(service)) return [];
   const wanted = familiesOf(service).map((family) => {

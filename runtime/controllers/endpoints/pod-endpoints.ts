@@ -96,7 +96,8 @@ function addressesOf({ status }: Pod): readonly string[] {
 }
 
 /**
- * A named target port can have another number in each pod. A pod that lacks the name does not serve the port.
+ * Returns the ports of the Service that this pod serves. A named target port can have another number in each
+ * pod. A pod that lacks the name does not serve the port.
  */
 function portsOf(service: ApiObject, pod: ApiObject): readonly PodPort[] {
   const { ports = [] } = (service as unknown as Service).spec ?? {};

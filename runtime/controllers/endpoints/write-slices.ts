@@ -91,7 +91,8 @@ function planFamily(
   // A Service without pods has one empty slice, which shows that the control plane has seen the Service.
   const needed = filled.length > 0 ? filled : [{ slice: null, content: { ports: [], endpoints: [] } }];
   const unneeded = existing.filter((slice) => !needed.some((one) => one.slice === slice));
-  // New content replaces that of an unneeded slice, so that clients never see a Service without its slices.
+  // Reuse the slices that are no longer needed: write the new content into them. If they were deleted first,
+  // clients would see the Service without endpoints for a moment.
   const writes = needed.flatMap(({ slice, content }) => {
     const used = slice ?? unneeded.shift();
     return used === undefined ? [creationOf(owner, family, content)] : updateOf(owner, used, content);

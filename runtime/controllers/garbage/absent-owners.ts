@@ -24,7 +24,10 @@ export function absentOwners(): AbsentOwners {
   };
 }
 
-/** The key includes the place, because a reference can have the right UID and a wrong name. */
+/**
+ * Returns the key of an owner. It includes the owner's place, because a reference can have the right UID and
+ * a wrong name.
+ */
 function keyOf({ group, version, resource, namespace, name }: ObjectPlace, uid: string): string {
   return [group, version, resource, namespace, name, uid].join('/');
 }

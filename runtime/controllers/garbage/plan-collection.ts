@@ -133,7 +133,10 @@ function withoutFinalizer(of: ResourceName, object: ApiObject, name: string): Wr
   return metadataPatch(of, object, { finalizers });
 }
 
-/** The patch fails if the object was replaced or changed since it was read. */
+/**
+ * Returns a patch of the object's metadata. The patch fails if the object was replaced or changed since it
+ * was read.
+ */
 function metadataPatch(of: ResourceName, { metadata }: ApiObject, change: object): Write {
   const { uid, resourceVersion } = metadata;
   const body = { metadata: { uid, resourceVersion, ...change } };

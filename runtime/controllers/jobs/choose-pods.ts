@@ -57,7 +57,7 @@ export function choosePods(facts: ChoiceFacts): PodChoice {
   return { create: Array.from({ length: missing }, () => jobPod(job, null, 0)), remove: [], waitMs: null };
 }
 
-/** Creates pods for the lowest indexes that have neither ended nor a pod. */
+/** Creates pods for the lowest indexes that have no running pod, and have neither completed nor failed. */
 function chooseIndexes(facts: ChoiceFacts, running: readonly ApiObject[], missing: number): PodChoice {
   const { job, spec, counts, pods } = facts;
   const taken = new Set([...counts.completedIndexes, ...counts.failedIndexes, ...running.map(indexOf)]);

@@ -51,7 +51,7 @@ export function countPods(spec: Partial<JobSpec>, before: JobStatus, pods: reado
     if (counted.length >= maxUncounted) break;
     const index = isIndexed ? indexOf(pod) : null;
     if (hasSucceeded(pod)) {
-      // The index itself is the counter, so it can be written twice without harm.
+      // For an indexed job, the status lists the completed indexes, so adding an index twice does no harm.
       if (index !== null && index < (spec.completions ?? 0)) completed.add(index);
       if (!isIndexed) uncounted.succeeded.push(uid);
     } else if (isDropped && !hasEnded(pod) && isSet(pod.metadata, 'deletionTimestamp')) {

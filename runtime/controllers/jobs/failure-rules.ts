@@ -18,7 +18,10 @@ export interface FailureVerdict {
   readonly message: string;
 }
 
-/** The first rule that matches decides. Without one, the failure counts as usual. */
+/**
+ * Decides whether and how the failure of a pod counts. The first rule that matches decides. If no rule
+ * matches, the failure counts as usual.
+ */
 export function judgeFailure(pod: ApiObject, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
   for (const [index, rule] of (podFailurePolicy?.rules ?? []).entries()) {
     const what = matchRule(pod, rule);

@@ -1,6 +1,6 @@
 /** Reads and writes sets of indexes such as `1,3-5,7`. (pkg/controller/job/indexed_job_utils.go) Pure. */
 
-/** The server has checked the text. */
+/** Reads a set of indexes. The text is valid, because the server has checked it. */
 export function readIndexes(text: string | null | undefined): ReadonlySet<number> {
   const indexes = new Set<number>();
   for (const part of (text ?? '').split(',').filter((each) => each !== '')) {
@@ -10,7 +10,7 @@ export function readIndexes(text: string | null | undefined): ReadonlySet<number
   return indexes;
 }
 
-/** Three or more successive indexes become a range. */
+/** Writes a set of indexes. Three or more successive indexes become a range. */
 export function writeIndexes(indexes: Iterable<number>): string {
   const ranges: { readonly first: number; last: number }[] = [];
   for (const index of [...indexes].sort((a, b) => a - b)) {

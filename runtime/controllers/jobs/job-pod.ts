@@ -22,7 +22,7 @@ export function isTracked({ metadata }: ApiObject): boolean {
   return listAt(metadata, 'finalizers').includes(trackingFinalizer);
 }
 
-/** Null if the pod has no index. */
+/** The index of a pod of an indexed job. Null if the pod has no index. */
 export function indexOf(pod: ApiObject): number | null {
   const text = stringAt(pod.metadata, 'annotations', indexKey);
   return /^\d{1,9}$/.test(text) ? Number(text) : null;
@@ -47,9 +47,9 @@ export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobS
 }
 
 /**
- * When the pod ended, in milliseconds since 1970. A pod that its node refused to run has no container
- * statuses: then the time at which it was no longer ready counts, else that of its deletion, else that of its
- * creation.
+ * When the pod ended, in milliseconds since 1970. If no container status tells the time, for example because
+ * the node refused to run the pod, returns the first known of these times: when the pod was no longer ready,
+ * was deleted, was created.
  */
 export function endedAtMs(pod: ApiObject): number {
   const statuses = listAt(pod, 'status', 'containerStatuses') as readonly ContainerStatus[];

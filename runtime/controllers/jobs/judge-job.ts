@@ -23,7 +23,7 @@ export interface JudgedJob {
   readonly nowMs: number;
 }
 
-/** Null while the job goes on. */
+/** Returns whether the job has failed or succeeded, with the reason. Null while the job goes on. */
 export function judgeJob(job: JudgedJob): JobVerdict | null {
   const { status } = job;
   const known = (status.conditions ?? []).find(
@@ -67,7 +67,10 @@ function findFailure({ spec, status, counts, pods, active, nowMs }: JudgedJob): 
     : null;
 }
 
-/** Pods with `restartPolicy: OnFailure` do not end when they fail, so their restarts count. */
+/**
+ * Whether the pods have restarted too often. This applies only to pods with `restartPolicy: OnFailure`, which
+ * do not end when they fail.
+ */
 function hasTooManyRestarts(spec: Partial<JobSpec>, active: readonly ApiObject[], limit: number): boolean {
   if (spec.template?.spec?.restartPolicy !== 'OnFailure') return false;
   const running = active.filter((pod) => ['Running', 'Pending'].includes(stringAt(pod, 'status', 'phase')));

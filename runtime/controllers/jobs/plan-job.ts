@@ -73,7 +73,7 @@ export function isFinished({ conditions }: JobStatus): boolean {
   );
 }
 
-/** The start time is set when the job may run pods, and again when a suspended job continues. */
+/** Sets the start time if the job has none and may run pods, or if it was suspended and continues. */
 function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMs: number): JobStatus {
   const wasSuspended = conditionOf(status, 'Suspended')?.status === 'True';
   if (suspend === true || (status.startTime && !wasSuspended)) return status;

@@ -1,6 +1,6 @@
 /**
- * The controller that runs the pods of jobs. `plan-job.ts` decides which. A second one frees the pods of
- * deleted jobs, which would otherwise wait for ever until they are counted.
+ * The controller for the pods of jobs. `plan-job.ts` decides which pods to create and delete. A second
+ * controller removes the finalizer from the pods of deleted jobs, because no job will ever count these pods.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { keyOf, placeIn, resources } from '../client/places.ts';

@@ -111,7 +111,10 @@ function repeat<Observed, Action>(
   next();
 }
 
-/** Conflicts, missing objects and a server without a quorum are normal, so they are only debug messages. */
+/**
+ * Logs failed work as a warning. Conflicts, missing objects and a server without a quorum are normal, so they
+ * are only debug messages.
+ */
 function logFailure(log: Log, controller: string, key: string, error: unknown, retryInMs: number): void {
   const isUsual =
     error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
@@ -120,7 +123,10 @@ function logFailure(log: Log, controller: string, key: string, error: unknown, r
   else log.warn(fields, 'a controller could not do its work, and tries again');
 }
 
-/** An `ApiError` explains itself. Any other error is a bug, so its stack is needed. */
+/**
+ * Returns the text of an error for the log. An `ApiError` explains itself. Any other error is a bug, so the
+ * log needs its stack.
+ */
 function describe(error: unknown): string {
   if (error instanceof ApiError) return `${error.reason}: ${error.message}`;
   return error instanceof Error ? (error.stack ?? error.message) : String(error);

@@ -47,7 +47,10 @@ export interface Term {
   readonly renewed: () => Promise<void>;
 }
 
-/** A leader stops writing after this time without a renewal, and a renewal without an answer is repeated. */
+/**
+ * If a leader has not renewed its lease for this time, it stops writing. A renewal that gets no answer within
+ * this time is repeated.
+ */
 const renewMilliseconds = 5_000;
 /**
  * A leader stops its work after this time without a renewal. The lease itself is valid for longer, so there

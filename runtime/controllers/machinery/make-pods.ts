@@ -104,7 +104,10 @@ export function podMaker({ writes, record, signal }: PodMakerOptions): PodMaker 
   };
 }
 
-/** The server generates the rest of the pod's name. */
+/**
+ * Makes a pod from the template of its owner. The pod's name begins with the owner's name, and the server
+ * generates the end.
+ */
 export function podOf(owner: ApiObject, { metadata = {}, spec }: PodTemplateSpec): ApiObject {
   const { labels, annotations, finalizers } = metadata;
   const { name = '', namespace = '' } = owner.metadata;

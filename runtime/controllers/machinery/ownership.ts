@@ -74,7 +74,10 @@ function selectorOf(owner: ApiObject): LabelSelector | undefined {
   return (owner as { readonly spec?: { readonly selector?: LabelSelector } }).spec?.selector;
 }
 
-/** An empty selector matches nothing here, so that a mistake cannot adopt all objects of a namespace. */
+/**
+ * Returns a function that tells whether the selector matches an object. An empty selector matches nothing
+ * here, so that a mistake cannot adopt all objects of a namespace.
+ */
 export function matcherOf(selector: LabelSelector | undefined): (object: ApiObject) => boolean {
   if (isEmptySelector(selector)) return () => false;
   if ((selector?.matchExpressions ?? []).length > 0)
@@ -84,7 +87,10 @@ export function matcherOf(selector: LabelSelector | undefined): (object: ApiObje
   return ({ metadata: { labels = {} } }) => wanted.every(([key, value]) => labels[key] === value);
 }
 
-/** The UID in the patch prevents a change of a newer object with the same name. */
+/**
+ * Returns a patch that makes `owner` the owner of an object. The UID in the patch prevents a change of a
+ * newer object with the same name.
+ */
 function adoption(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {
   const body = { metadata: { uid: metadata.uid, ownerReferences: [referenceTo(owner)] } };
   return { kind: 'patch', place: placeIn(of, metadata), patch: { kind: 'strategic', body } };

@@ -4,7 +4,10 @@ import type { PodCondition } from '../../apiserver/schemas/generated/types/api-c
 import { placeIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
-/** The UID in the patch prevents a change of a newer pod with the same name. */
+/**
+ * Returns a patch that sets the condition. The UID in the patch prevents a change of a newer pod with the
+ * same name.
+ */
 export function conditionPatch({ metadata }: ApiObject, condition: PodCondition, now: string): Write {
   const conditions = [{ ...condition, lastTransitionTime: now }];
   const place = { ...placeIn(resources.pods, metadata), subresource: 'status' };

@@ -10,8 +10,8 @@ const maxAttempts = 6;
 const firstPauseMilliseconds = 100;
 
 /**
- * A repeated write may fail with 'AlreadyExists' or 'Conflict', because the first attempt was carried out
- * although its answer was lost.
+ * Returns a client that sends its requests through `client`. A repeated write may fail with 'AlreadyExists'
+ * or 'Conflict', because the first attempt may have been carried out although its answer was lost.
  */
 export function patientClient(client: ApiClient, clock: Clock, signal: AbortSignal): ApiClient {
   const patient =

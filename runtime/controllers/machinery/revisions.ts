@@ -83,9 +83,9 @@ function revisionObject(set: ApiObject, revision: number): ApiObject {
 }
 
 /**
- * `kubectl rollout undo` applies this patch to the DaemonSet. Before that, kubectl compares the patch with
- * the current template as text. So the patch has the field order and the null `creationTimestamp` that Go
- * writes.
+ * Returns the patch that a revision stores. `kubectl rollout undo` applies it to the DaemonSet. Before that,
+ * kubectl compares the patch with the current template as text. So the patch has the field order and the null
+ * `creationTimestamp` that Go writes.
  */
 function patchOf(template: PodTemplateSpec): object {
   const { metadata = {}, ...others } = canonical(template) as PodTemplateSpec;

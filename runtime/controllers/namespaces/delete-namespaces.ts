@@ -66,7 +66,10 @@ function isBeingDeleted({ metadata }: ApiObject): boolean {
   return metadata.deletionTimestamp !== undefined;
 }
 
-/** If a resource cannot be listed, the namespace has to wait, but its other objects are still deleted. */
+/**
+ * Lists the objects of one resource in the namespace; null if there are none. If they cannot be listed,
+ * returns the reason: the namespace then has to wait, but its other objects are still deleted.
+ */
 async function contentOf(client: ApiClient, of: ResourceName, namespace: string): Promise<Content | null> {
   try {
     const list = await client.list({ ...of, namespace, metadataOnly: true }, { limit: maxListedItems });

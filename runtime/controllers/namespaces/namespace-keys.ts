@@ -7,7 +7,7 @@ export function namespaceKeys({ metadata }: ApiObject): readonly string[] {
   return [metadata.name ?? ''];
 }
 
-/** False for a namespace that is being deleted: no objects can be created in it. */
+/** Whether objects can be created in the namespace. False while it is being deleted. */
 export function isActive(namespace: ApiObject): boolean {
   return (
     stringAt(namespace, 'status', 'phase') !== 'Terminating' &&

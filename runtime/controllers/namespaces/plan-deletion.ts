@@ -146,7 +146,9 @@ function conditionsOf({ contents, stale }: ObservedNamespace): readonly Namespac
   });
 }
 
-/** Each entry has the form `NAME in N resource instances`. */
+/**
+ * Counts the remaining objects with each finalizer. The entries have the form `NAME in N resource instances`.
+ */
 function finalizersOf(contents: readonly Content[]): string[] {
   const counts = new Map<string, number>();
   for (const { metadata } of contents.flatMap(({ items }) => items)) {

@@ -122,7 +122,7 @@ export function statusOf(observation: NodeObservation, before: readonly NodeCond
   };
 }
 
-/** Memory and storage are in Ki, as in a kubelet's report. */
+/** Writes the capacity as quantities. Memory and storage are in Ki, as in a kubelet's report. */
 export function quantitiesOf({
   cpus,
   memoryBytes,

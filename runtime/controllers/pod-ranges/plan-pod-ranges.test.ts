@@ -14,7 +14,7 @@ function planned(nodes: readonly ApiObject[], ipv4: string): readonly (readonly 
   });
 }
 
-t.test('planPodRanges gives each node without ranges the first free ones', async (t) => {
+t.test('planPodRanges gives each node without ranges the first free ranges', async (t) => {
   const nodes = [node('a', ['10.42.1.0/24', 'fd42:1:2:1::/64']), node('b'), node('c')];
   t.same(planned(nodes, '10.42.0.0/16'), [
     ['10.42.2.0/24', 'fd42:1:2:2::/64'],

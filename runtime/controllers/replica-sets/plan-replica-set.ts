@@ -93,7 +93,10 @@ function statusOf(
   };
 }
 
-/** A condition with the same reason stays as it is: its message names a pod, and would change each time. */
+/**
+ * Returns the conditions for the status, with `ReplicaFailure` if pods could not be created or deleted. A
+ * condition with the same reason stays as it is: its message names a pod, and would change each time.
+ */
 function conditionsOf(
   before: readonly ReplicaSetCondition[],
   failure: PodFailure | null,

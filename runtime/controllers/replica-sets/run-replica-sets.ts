@@ -1,6 +1,6 @@
 /**
  * The controllers that create and delete the pods of ReplicaSets and of ReplicationControllers, their
- * predecessors. `plan-replica-set.ts` decides which.
+ * predecessors. `plan-replica-set.ts` decides which pods to create and delete.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';

@@ -43,7 +43,7 @@ interface Facts extends ObservedStatefulSet {
   readonly wanted: readonly (ApiObject | null)[];
   /** Pods with other ordinals, the highest one first. */
   readonly surplus: readonly ApiObject[];
-  /** Whether each pod waits for the one before. */
+  /** Whether each pod waits for the pod with the next lower ordinal. */
   readonly isOrdered: boolean;
 }
 
@@ -164,14 +164,19 @@ function deletionOf(set: ApiObject, pod: ApiObject): SetAction {
   return { owner: set, write: removalOf(resources.pods, pod), event };
 }
 
-/** A pod below the partition keeps the old template, also when it is created again. */
+/**
+ * Returns the revision from which a missing pod is created. Below the partition, this is the old template.
+ */
 function revisionFor({ set, start, current, update }: Facts, ordinal: number): ApiObject {
   const { updateStrategy } = specOf(set);
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
   return updateStrategy?.type !== 'OnDelete' && ordinal < start + partition ? current : update;
 }
 
-/** If the set is scaled down, `whenScaled: Delete` makes the pod the owner of its claims. */
+/**
+ * Makes a surplus pod the owner of its claims if `whenScaled` is `Delete`, so that the claims are deleted
+ * together with the pod.
+ */
 function releaseClaims({ set, claims }: Facts, pod: ApiObject): readonly SetAction[] {
   if (specOf(set).persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return [];
   return claimsOf(set, pod.metadata.name ?? '').flatMap(({ metadata }) => {

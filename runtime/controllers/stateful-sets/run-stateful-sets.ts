@@ -1,4 +1,7 @@
-/** The controller that creates and deletes the pods of StatefulSets. `plan-stateful-set.ts` decides which. */
+/**
+ * The controller for the pods of StatefulSets. `plan-stateful-set.ts` decides which pods to create and
+ * delete.
+ */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
 import { ApiError } from '../../apiserver/status.ts';

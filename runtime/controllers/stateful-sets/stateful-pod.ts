@@ -78,7 +78,7 @@ export function claimsOf(set: ApiObject, podName: string): readonly ApiObject[] 
   });
 }
 
-/** The garbage collector deletes the claim after this owner. */
+/** Returns the owner reference for a claim. The garbage collector deletes the claim after this owner. */
 export function ownerOfClaim(owner: ApiObject): object {
   const { apiVersion, kind, name, uid } = referenceTo(owner);
   return { apiVersion, kind, name, uid };

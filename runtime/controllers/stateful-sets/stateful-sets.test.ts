@@ -42,7 +42,7 @@ async function start(t: Test, more: object = {}) {
       .map(({ metadata }) => metadata.name)
       .sort()
       .join(' ');
-  /** Makes every pod ready that is not. */
+  /** Reports all pods as ready. */
   const ready = async (): Promise<void> => {
     for (const pod of await pods()) {
       if (JSON.stringify(pod.status).includes('"Ready"')) continue;

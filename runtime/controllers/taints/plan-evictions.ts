@@ -81,7 +81,7 @@ export function isSilent(node: ApiObject): boolean {
   return conditions.some(({ type, status }) => type === 'Ready' && status === 'Unknown');
 }
 
-/** A pod that is being deleted or has ended needs nothing more. */
+/** Whether taints affect the pod. They do not if it has ended or is being deleted. */
 function isAffected(pod: ApiObject): boolean {
   return !isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod);
 }

@@ -2,8 +2,8 @@
 import type { Taint, Toleration } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 
 /**
- * An empty key matches all keys, an empty effect matches all effects, and the operator `Exists` matches all
- * values.
+ * Whether the toleration accepts the taint. An empty key matches all keys, an empty effect matches all
+ * effects, and the operator `Exists` matches all values.
  */
 export function tolerates(
   { key = '', operator = 'Equal', value = '', effect = '' }: Toleration,

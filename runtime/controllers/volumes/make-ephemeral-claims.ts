@@ -71,7 +71,7 @@ export function runEphemeralClaims(context: ControllerContext): void {
             object: claim,
           });
         } catch (error) {
-          // The informer shows the existing claim soon.
+          // If the claim exists already, the informer shows it soon.
           if (error instanceof ApiError && error.reason === 'AlreadyExists') return;
           warn(`The claim ${claim.metadata.name} cannot be created: ${messageOf(error)}`);
           throw error;

@@ -38,7 +38,7 @@ export function planBinding({ claim, volumes, storageClass, nodeName }: Observed
     if (volume === undefined)
       return stringAt(claim, 'status', 'phase') === 'Bound' ? [phaseOf(claim, 'Lost')] : [];
     const owner = claimOf(volume);
-    // Another claim has the volume.
+    // Do nothing if another claim has the volume.
     if (owner !== null && owner.uid !== claim.metadata.uid && owner.uid) return [];
     if (owner?.uid !== claim.metadata.uid) return [reserve(volume, claim)];
     return isShownAsBound(claim, volume) ? [] : [boundStatus(claim, volume)];
@@ -124,7 +124,10 @@ function referenceOf({ metadata }: ApiObject): ClaimReference {
   return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid, resourceVersion };
 }
 
-/** First the volume names the claim, then the claim the volume. So no volume gets two claims. */
+/**
+ * Writes the name of the claim into the volume. Only after this write does the claim name the volume, so that
+ * no volume gets two claims.
+ */
 function reserve(volume: ApiObject, claim: ApiObject): Write {
   const object = { ...volume, spec: { ...(volume.spec as object), claimRef: referenceOf(claim) } };
   return { kind: 'update', of: resources.persistentVolumes, object: object as ApiObject };

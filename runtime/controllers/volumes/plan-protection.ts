@@ -71,7 +71,8 @@ function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected):
 }
 
 /**
- * A pod that is not scheduled does not use the claim: a kubelet starts no pod whose claim is being deleted.
+ * Whether the pod uses the claim. A pod that is not scheduled does not use it, because a kubelet starts no
+ * pod whose claim is being deleted.
  */
 function usesClaim(pod: ApiObject, claim: ApiObject): boolean {
   if (stringAt(pod, 'spec', 'nodeName') === '') return false;

@@ -31,7 +31,7 @@ export function compactHistory(store: Store, clock: Clock, milliseconds = usualM
         (next) => {
           round = next;
         },
-        // A later round compacts this history too: keeping it for longer does no harm.
+        // Ignore the error: a later round compacts this history too.
         () => {},
       )
       .finally(() => {
@@ -57,7 +57,7 @@ async function compactOnce(store: Store, { version, revision }: Round): Promise<
   }
   if (revision > 0) {
     await store.compact(revision).catch((error: unknown) => {
-      // The store was already compacted further, for example by hand.
+      // Ignore the error `compacted`: the store was already compacted further, for example by hand.
       if (!(error instanceof StoreError) || error.code !== 'compacted') throw error;
     });
   }

@@ -22,7 +22,10 @@ export interface EtcdClientOptions {
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTlsFiles | undefined;
   readonly clock: Clock;
-  /** Time limit of a call. Default: 8 s, and 60 s for a write that was sent to an endpoint. */
+  /**
+   * Time limit of a call. Default: 8 s for a read. For a write, 8 s to find an endpoint, then 60 s for its
+   * response.
+   */
   readonly limitMilliseconds?: number;
 }
 

@@ -92,7 +92,10 @@ export class EtcdLeases {
     };
   }
 
-  /** Leaves out leases whose ids exceed a safe integer: other clients have granted them. */
+  /**
+   * Returns the ids of all leases that this store can use. Other clients may have granted leases whose ids
+   * exceed a safe integer: those are left out.
+   */
   async list(): Promise<readonly number[]> {
     const answer = await this.#client.call(listMethod, {}, true);
     const ids = answer.leases.map((lease) => toLeaseId(lease.id)).filter((id) => id !== null);

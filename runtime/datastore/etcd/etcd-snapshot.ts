@@ -33,8 +33,7 @@ interface Found {
 }
 
 /**
- * @param onPiece receives the pieces in order. It gets the next piece after the promise that it returned has
- * resolved.
+ * @param onPiece receives the pieces in order. It is called again only after its last promise has resolved.
  */
 export async function writeEtcdSnapshot(
   store: Store,
@@ -111,15 +110,15 @@ function encodeValue(item: KeyValue): Uint8Array {
 }
 
 /**
- * The sizes of an additional last entry: the deletion of a key that never existed. From its revision, the
- * restored store learns the newest revision.
+ * Sizes of an additional last entry: the deletion of a key that never existed. This entry has the newest
+ * revision, so that the restored store continues from there.
  */
 const endMark = { keyBytes: revisionBytes + 1, valueBytes: 0 };
 
 /**
- * Returns the keys under which the file stores the entries: `REVISION_POSITION`, both as 8 bytes, most
- * significant first. The position distinguishes entries of the same revision. The last key belongs to
- * `endMark`; its `t` marks a deletion.
+ * Returns the keys under which the file stores the entries. Each key consists of the revision, `_`, and the
+ * entry's position in that revision. Both numbers have 8 bytes, most significant first. The last key belongs
+ * to `endMark`; the `t` at its end marks a deletion.
  */
 function revisionKeys(found: readonly Found[], newest: number): readonly Uint8Array[] {
   let position = 0;

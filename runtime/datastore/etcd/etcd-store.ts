@@ -37,7 +37,7 @@ export interface EtcdStoreOptions {
 const rangeMethod = method('KV/Range', 'RangeRequest', 'RangeResponse');
 const transactionMethod = method('KV/Txn', 'TxnRequest', 'TxnResponse');
 const compactMethod = method('KV/Compact', 'CompactionRequest', 'HeaderResponse');
-/** A read of any single key returns the store's revision. */
+/** Used to find out the store's revision, which is part of every response. The key does not matter. */
 const probe: RangeQuery = { key: Uint8Array.of(1), countOnly: true };
 
 export class EtcdStore implements Store {

@@ -27,7 +27,10 @@ export class HeaderSource {
     this.#clock = clock;
   }
 
-  /** Returns at once. If the cached ids and term are too old, they are refreshed in the background. */
+  /**
+   * Returns the header for a response with this revision, without waiting. If the cached ids and term are too
+   * old, they are refreshed in the background.
+   */
   header(revision: number): Draft<'ResponseHeader'> {
     const now = this.#clock.now();
     if (now - this.#askedAt > freshMilliseconds) {

@@ -47,7 +47,10 @@ const gatewayPaths: Readonly<Record<string, string>> = {
 const maxBodyBytes = 4 * 1024 * 1024;
 const json = 'application/json';
 
-/** The HTTP status for a gRPC status. Any other gRPC status gives 500. (grpc-gateway, runtime/errors.go) */
+/**
+ * The HTTP status for each gRPC status. A gRPC status that is not listed here gives 500. (grpc-gateway,
+ * runtime/errors.go)
+ */
 const httpStatus: Readonly<Record<number, number>> = {
   [grpcCode.invalidArgument]: 400,
   [grpcCode.failedPrecondition]: 400,

@@ -135,7 +135,7 @@ function valueToJson(field: string, type: string, value: unknown): unknown {
   }
 }
 
-/** Converts without loss, because the ids of members use all 64 bits. */
+/** Converts with BigInt, because the ids of members use all 64 bits. */
 function unsigned(value: Long | number): string {
   if (typeof value === 'number') return String(value);
   return String((BigInt(value.high >>> 0) << 32n) | BigInt(value.low >>> 0));

@@ -62,7 +62,7 @@ export function kvService(store: Store, headers: HeaderSource): readonly (readon
       'KV/Compact',
       unary(codec('CompactionRequest'), codec('HeaderResponse'), async (request) => {
         const revision = toNumber(request.revision);
-        // A revision below 1 counts as compacted, as a negative one does in etcd.
+        // Refuse a revision below 1 as already compacted. etcd does the same for negative revisions.
         if (revision <= 0) throw new GrpcError(grpcCode.outOfRange, etcdText.compacted);
         return { header: headers.header((await store.compact(revision)).revision) };
       }),

@@ -25,7 +25,7 @@ export function leaseService(
         if (ttl > longestSeconds) throw new GrpcError(grpcCode.outOfRange, etcdText.leaseTooLong);
         const id = toLeaseId(request.id);
         if (id === null) throw new GrpcError(grpcCode.invalidArgument, unusableId);
-        // etcd has a minimum TTL too, and raises shorter ones.
+        // Like etcd, raise a TTL that is below the minimum.
         const granted = await store.grantLease(id, Math.max(1, ttl));
         return { header: await headers.newest(), id: granted.id, ttl: granted.seconds };
       }),

@@ -90,7 +90,8 @@ function mendCoded(bytes: Buffer): boolean {
     if (found === null || at + found.bits > bytes.length * 8) break;
     const isSlash = found.bits === 6 && found.code === slash;
     const isSpace = found.bits === 6 && found.code === space;
-    // Node allows some of the characters with longer codes, but replacing them does no harm.
+    // Also replace all characters whose codes have 10 bits or more. Node allows some of them, but replacing
+    // them does no harm.
     if (isSlash || isSpace || found.bits >= 10) forbidden.push({ at, bits: found.bits });
     hasSlash ||= isSlash;
     at += found.bits;

@@ -30,7 +30,7 @@ export function toLeaseId(value: Long | number): number | null {
 }
 
 /**
- * Exact if the value is a safe integer. Otherwise the result may be rounded, but is not a safe integer
+ * Converts safe integers exactly. Any other value may be rounded, but its result is not a safe integer
  * either.
  */
 function exactOrBeyond(value: Long): number {

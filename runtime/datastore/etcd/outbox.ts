@@ -33,8 +33,7 @@ export class Outbox {
   #waitingBytes = 0;
   #drained: PromiseWithResolvers<void> | null = null;
   /**
-   * Set while more than `roomBytes` are being written piece by piece. Later messages wait until all are
-   * written.
+   * Set while more than `roomBytes` are being written piece by piece. Later messages wait for this promise.
    */
   #long: Promise<void> | null = null;
 

@@ -15,8 +15,7 @@ export function isOwnKey(key: Uint8Array): boolean {
 /** The part of a range without the cluster's own keys. Returns an empty range if nothing remains. */
 export function hideOwnKeys<T extends KeyRange>(range: T): T {
   if (!isOwnKey(range.key)) return range;
-  // If the range is a single key, or ends before `firstForeignKey`, the result starts and ends at the same
-  // key, so it is empty.
+  // If the range has only own keys, the result starts and ends at `firstForeignKey`, so it is empty.
   const end = range.end === undefined || isBefore(range.end, firstForeignKey) ? firstForeignKey : range.end;
   return { ...range, key: firstForeignKey, end };
 }

@@ -1,8 +1,8 @@
 /**
  * Converts etcd's messages to our model: the requests that our server receives, and the responses that an
- * etcd sends to `EtcdStore`. Requests are validated by etcd's rules and refused with etcd's error texts
- * (except unknown relations and targets, which etcd does not refuse). A negative `limit` or `revision` of a
- * range request counts as 0, as in etcd.
+ * etcd sends to `EtcdStore`. Requests are validated by etcd's rules, and refused with etcd's error texts.
+ * Unlike etcd, this module also refuses comparisons with an unknown relation or target. A negative `limit` or
+ * `revision` of a range request counts as 0, as in etcd.
  */
 import {
   type Change,
@@ -73,7 +73,7 @@ export function putTo(message: Message<'PutRequest'>): Operation {
   if (message.ignoreValue && message.value.length > 0) throw invalid(etcdText.valueProvided);
   const lease = toLeaseId(message.lease);
   if (message.ignoreLease && lease !== 0) throw invalid(etcdText.leaseProvided);
-  // The id is out of range, so this store cannot have granted the lease.
+  // If the id is out of range, this store cannot have granted the lease.
   if (lease === null) throw new GrpcError(grpcCode.notFound, etcdText.leaseNotFound);
   return {
     operation: 'put',

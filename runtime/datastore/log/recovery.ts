@@ -161,7 +161,7 @@ class LogReader {
       this.#damage(`${path}: bad bytes at ${end}, before frame ${frame.number}`);
       this.#play(path, frame);
     }
-    // A segment gets its name only after its first frame is durable.
+    // A segment gets its name only after its first frame is durable, so an invalid first frame is damage.
     if (end === SEGMENT_HEADER_BYTES) this.#damage(`${path}: the first frame is damaged`);
     if (isLast && segment.subarray(end).some((byte) => byte !== 0))
       this.#truncatedTail = this.#damaged === null;

@@ -71,9 +71,9 @@ export class SegmentWriter {
 
   /**
    * Writes these records as one frame. `checkpoint` has the state of the log before these records. If these
-   * records need a new segment, that segment begins with the checkpoint. It can then be read even after the
-   * earlier segments were deleted. With `frees`, the frame may use the reserved end of a segment, so that
-   * compaction works even if the disk has no room for another segment.
+   * records need a new segment, that segment begins with the checkpoint. The new segment can then be read
+   * even after the earlier ones were deleted. With `frees`, the frame may use the reserved end of a segment,
+   * so that compaction works even if the disk has no room for another segment.
    */
   async write(
     records: readonly LogRecord[],

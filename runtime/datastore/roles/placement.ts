@@ -39,7 +39,7 @@ export function crowding(nodes: readonly Placed[]): number {
 
 /**
  * Chooses up to `count` candidates, one after the other, so that they fit best beside the nodes in `seated`,
- * which have a role already. Each choice takes the nodes chosen before into account.
+ * which have a role already. Each choice takes the earlier ones into account.
  */
 export function chooseBest<Node extends Placed>(
   seated: readonly Placed[],

@@ -72,8 +72,8 @@ class View {
   }
 
   /**
-   * The node is offline, about to stop or removed, so another node may take its seat. The leader counts as
-   * online.
+   * Whether the node is offline, about to stop or removed, so that another node may take its seat. The leader
+   * counts as online.
    */
   isLost(node: ObservedNode): boolean {
     return node.leaving || node.removing || !(node.online || node.id === this.observation.leader);

@@ -1,7 +1,7 @@
 /**
  * Calculates a checksum over all data that can be read up to a revision. It is the same on every replica, no
- * matter how much compacted history each has removed. `Hashing` works in steps, so that a large store does
- * not block other work.
+ * matter how much compacted history the replica has removed. `Hashing` works in steps, so that a large store
+ * does not block other work.
  */
 import { crc32 } from 'node:zlib';
 import type { StateView } from './reading.ts';

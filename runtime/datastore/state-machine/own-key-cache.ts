@@ -36,7 +36,10 @@ export class OwnKeyCache {
     return found;
   }
 
-  /** Call this before or after a change of this key, in the same turn of the event loop. */
+  /**
+   * Removes what is cached about this key. Call this before or after each change of the key, in the same turn
+   * of the event loop.
+   */
   forget(key: Uint8Array): void {
     if (isOwnKey(key)) this.clear();
   }
@@ -47,7 +50,10 @@ export class OwnKeyCache {
   }
 }
 
-/** Clients cannot read or write keys that begin with a zero byte. */
+/**
+ * Whether the key belongs to the cluster itself. Such keys begin with a zero byte, and clients cannot read or
+ * write them.
+ */
 export function isOwnKey(key: Uint8Array): boolean {
   return key.length > 0 && key[0] === 0;
 }

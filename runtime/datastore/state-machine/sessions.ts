@@ -24,7 +24,7 @@ interface Session {
   lastIndex: number;
   /** Whether the session has changed since its row was written. */
   changed: boolean;
-  /** Encoded results by sequence number. Empty if the result was too large to keep. */
+  /** Encoded results by sequence number. A result that was too large to keep has no bytes. */
   readonly answers: Map<number, Uint8Array>;
   /** Sequence numbers of the results that have no row yet. */
   unsaved: number[];
@@ -79,7 +79,7 @@ export class Sessions {
   meet(id: CommandId, index: LogIndex): Earlier {
     const session = this.#sessions.get(id.session);
     if (session === undefined) {
-      // The client has already received results in this session, but the session is unknown here: it has
+      // If the client has already received results in a session that is unknown here, the session has
       // expired.
       if (id.acknowledged > 1) return { kind: 'forgotten' };
       const news = { lastIndex: index, changed: true, answers: new Map(), unsaved: [] };

@@ -1,7 +1,7 @@
 /**
  * The second half of compaction: removes versions that no read can reach any more. It works in small steps,
- * so that it does not block other work. Each replica does this at its own pace, because the data that can be
- * read stays the same.
+ * so that it does not block other work. Each replica can do this at its own pace, because the removal does
+ * not change the result of any read.
  */
 import type { StateView } from './reading.ts';
 import { firstId, revisionOf } from './revision-ids.ts';

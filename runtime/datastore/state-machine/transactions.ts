@@ -65,7 +65,10 @@ function holds(view: StateView, comparison: Comparison): boolean {
   return items.every((item) => holdsFor(comparison, item));
 }
 
-/** For an absent key, every number is zero, and a comparison of its value is false. */
+/**
+ * Whether the comparison is true for this item. For an absent key, every number is zero, and a comparison of
+ * its value is false.
+ */
 function holdsFor(comparison: Comparison, item: KeyValue | null): boolean {
   if (comparison.target === 'value' && item === null) return false;
   const difference =

@@ -98,7 +98,7 @@ function openTable({ serviceRanges }: Surroundings, { family, nodeAddress }: Nod
 }
 
 interface View extends Viewpoint {
-  /** Changes when the view changes. */
+  /** A text that changes whenever the zone or the lost machines change. */
   readonly key: string;
 }
 

@@ -97,7 +97,8 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
         listen: (listener) => void listeners.push(listener),
       },
       ask: machine.ask,
-      // This process is outside of the machines' network. A node that never answers is not judged.
+      // This process is outside of the machines' network, so it cannot probe them. Nodes that have never
+      // answered a probe count as online.
       probe: async () => false,
       interfaces: () => machine.interfaces(),
       dns: {

@@ -37,8 +37,8 @@ export interface TunnelPlan {
 }
 
 /**
- * The route to a removed node stays. It leads to no peer any more, so connections fail at once. A new node
- * with the same range replaces it.
+ * Plans the tunnel for the present nodes. The route to a removed node stays, but leads to no peer any more,
+ * so connections fail at once. The route of a new node with the same range replaces it.
  */
 export function planTunnel(observed: ObservedTunnel): TunnelPlan {
   const { nodeName, key, ranges, serviceRanges, serviceNetworks, nodes } = observed;
@@ -55,8 +55,8 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
     ...rangesIn(own).map((range) => `route replace unreachable ${textOf(range)} metric 4096`),
     // The DNS server answers at the same address on every node.
     `address replace ${dnsListener} dev lo scope host`,
-    // Delete the routes to the whole range and to Services that were deleted, because machines outside of the
-    // cluster may have these addresses.
+    // If another network uses the Service range too, delete the routes to the whole range and to deleted
+    // Services: machines outside of the cluster may have these addresses.
     ...rangesIn(serviceRanges.filter((range) => !serviceNetworks.includes(range))).map(
       (range) => `route flush root ${textOf(range)} dev lo`,
     ),

@@ -143,8 +143,8 @@ const dialTcp: Dial = (host, port, signal) =>
   });
 
 /**
- * These headers are removed. Otherwise, a foreign website could read answers with the credentials of its
- * visitor's browser.
+ * These headers are removed from the server's answers. Otherwise, a foreign website could read answers with
+ * the credentials of its visitor's browser.
  */
 const crossOrigin = [
   'access-control-allow-credentials',

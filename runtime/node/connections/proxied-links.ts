@@ -16,7 +16,7 @@ export function proxiedLink(link: string, { prefix, hosts }: ProxiedPlace): stri
   const [, host = '', rest = ''] = /^(?:https?:)?\/\/([^/?#]*)(.*)$/is.exec(link) ?? [];
   if (host !== '' && !hosts.includes(host)) return link;
   const path = host === '' ? link : rest.startsWith('/') ? rest : `/${rest}`;
-  // After `//`, browsers expect a host, so this link is not a path of the server.
+  // A link that begins with `//` names a host, so it is not a path of the server.
   if (!path.startsWith('/') || path.startsWith('//')) return link;
   const isProxied = path.startsWith(prefix) && /^([/?#]|$)/.test(path.slice(prefix.length));
   return isProxied ? path : `${prefix}${path}`;

@@ -2,8 +2,8 @@
  * Answers `pods/proxy`, `services/proxy` and `nodes/proxy`: forwards requests to servers in pods and on
  * nodes. (pkg/registry/core: pod/rest/subresources.go, service/proxy.go, node/rest/proxy.go)
  *
- * Only the node that runs the pod connects to the server in it, as for `kubectl port-forward`. That node asks
- * its container engine for the pod's address. So a forged address in an API object is never used.
+ * Only the node that runs a pod connects to the servers in this pod, as for `kubectl port-forward`. That node
+ * asks its container engine for the pod's address. So a forged address in an API object is never used.
  */
 import {
   admitted,
@@ -41,7 +41,10 @@ export interface ProxiesOptions extends PodConnectionsOptions {
   readonly dial?: Dial;
 }
 
-/** The usual port of a kubelet. Trivet's node agent has no port, but answers proxy requests for this one. */
+/**
+ * The usual port of a kubelet. Trivet's node agent listens on no port, but answers proxy requests for this
+ * port.
+ */
 const kubeletPort = 10_250;
 
 export function proxies(options: ProxiesOptions): ConnectionHandlers {
@@ -157,7 +160,8 @@ async function chooseEndpoint(
     const pod = await findPod(asked, { namespace, name: endpoint.podName }).catch(() => null);
     if (pod === null || !hasAddress(pod, endpoint)) continue;
     const place = pod.spec?.nodeName ?? '';
-    // If another node chose this pod, it must run here. Otherwise, nodes could forward requests in circles.
+    // A pod that another node has chosen must run on this node. Otherwise, nodes could forward requests in
+    // circles.
     if (chosen === undefined ? isOnline(place) : place === nodeName()) return { pod, port: endpoint.port };
   }
   const why = 'none of its pods is ready: "kubectl get pods" shows their state';

@@ -14,7 +14,7 @@ export interface PodSurroundings {
   readonly hostAddresses: readonly string[];
   readonly podAddresses: readonly string[];
   /**
-   * The resources of the node that pods may use. A container without a limit reads these amounts as its
+   * How much of the node's resources pods may use. A container without a limit reads these amounts as its
    * limit.
    */
   readonly allocatable: Readonly<Record<string, string>>;

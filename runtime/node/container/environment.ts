@@ -49,7 +49,10 @@ export function environmentOf(
   return result;
 }
 
-/** Returns whether a variable can have this name. `envFrom` leaves out all other keys, like upstream. */
+/**
+ * Returns whether a variable can have this name. Like upstream, `envFrom` leaves out keys that are no valid
+ * names.
+ */
 function isName(text: string): boolean {
   return /^[\x20-\x3c\x3e-\x7e]+$/.test(text);
 }

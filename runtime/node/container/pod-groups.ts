@@ -46,7 +46,10 @@ export function groupsFor(
   ];
 }
 
-/** A pod has a limit only if each of its containers has one. */
+/**
+ * Returns the limits and the weight of a pod's cgroup. A pod has a limit only if each of its containers has
+ * one.
+ */
 function settingsOf(spec: PodSpec): Readonly<Record<string, string>> {
   const totals = totalsOf(spec);
   const all = [...(spec.initContainers ?? []), ...spec.containers];

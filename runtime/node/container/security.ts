@@ -2,7 +2,10 @@
 import type { Container, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from './config-error.ts';
 
-/** The user in an image's configuration: a UID, or a name whose UID only a file in the image contains. */
+/**
+ * The user in an image's configuration: a UID or a user name. Only a file in the image says which UID a name
+ * has.
+ */
 export interface ImageUser {
   readonly uid: number | null;
   readonly username: string;
@@ -66,8 +69,8 @@ export function securityOf(spec: PodSpec, container: Container, user: ImageUser,
 }
 
 /**
- * By default, the engine uses the image's user. But it refuses a group without a user, so a container with
- * `runAsGroup` gets the image's user explicitly.
+ * Returns the user and the group of a container. By default, the engine uses the image's user. But it refuses
+ * a group without a user, so a container with `runAsGroup` gets the image's user explicitly.
  */
 function userOf(
   uid: number | bigint | undefined,
@@ -101,7 +104,7 @@ export function supplementalGroupsOf({ securityContext = {} }: PodSpec): readonl
   return fsGroup === undefined ? supplementalGroups : [...supplementalGroups, fsGroup];
 }
 
-/** CRI expects the names without `CAP_`. */
+/** Removes the prefix `CAP_` from the names of capabilities, because CRI expects them without it. */
 function capabilityNames(names: readonly string[] = []): readonly string[] {
   return names.map((name) => name.replace(/^CAP_/i, ''));
 }

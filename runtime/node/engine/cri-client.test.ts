@@ -12,7 +12,7 @@ t.test('if containerd does not run, the error is "unavailable" and names the cal
   await t.rejects(client.version({}), { code: 'unavailable', message: /containerd, Version: .*nowhere/ });
 });
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }, async (t) => {
   const engine = await startEngine();
   t.teardown(() => engine.close());
   const { client, containerd } = engine;

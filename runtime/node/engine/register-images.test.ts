@@ -6,7 +6,7 @@ import { registerImages } from './register-images.ts';
 import { readRootImages } from './root-images.ts';
 import { isExited, readLog, startEngine, startPod, whyNoContainers } from './testing/engine.ts';
 
-t.test('images of the root file system', { skip: whyNoContainers() }, async (t) => {
+t.test('containerd runs images of the root file system', { skip: whyNoContainers() }, async (t) => {
   const engine = await startEngine();
   t.teardown(() => engine.close());
   const { client, containerd, images } = engine;

@@ -20,7 +20,7 @@ t.test('openStream fails if the stream server does not answer', async (t) => {
   await t.rejects(stream, { code: 'unavailable' });
 });
 
-t.test('streams of kubectl', { skip: whyNoContainers() }, async (t) => {
+t.test('kubectl streams work with a real containerd', { skip: whyNoContainers() }, async (t) => {
   const engine = await startEngine();
   t.teardown(() => engine.close());
   const command = [

@@ -8,7 +8,7 @@ import { openNode } from '../testing/open-node.ts';
 
 t.setTimeout(180_000);
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('the agent runs hooks with a real containerd', { skip: whyNoContainers() }, async (t) => {
   const node = await openNode(t);
   const command = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
 

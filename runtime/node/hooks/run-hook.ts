@@ -16,7 +16,7 @@ const requestMilliseconds = 60_000;
 const longestOutput = 1_024;
 
 /**
- * Never rejects.
+ * Runs a hook to its end. Never rejects.
  * @param signal cancels the hook, even during a command
  * @returns null if the hook succeeded, otherwise the reason
  */

@@ -65,8 +65,8 @@ function decode(text: string): string {
 }
 
 /**
- * Returns whether credentials for a place such as `registry.example.com/team` apply to an image. In the host,
- * `*` matches any text without a dot.
+ * Returns whether credentials for a path such as `registry.example.com/team` apply to an image. In the path's
+ * host name, `*` matches any text without a dot.
  */
 function covers(place: string, image: string): boolean {
   const [host = '', ...path] = place

@@ -85,7 +85,7 @@ async function openAfter(file: string, done: number): Promise<Part> {
     const number = fullFiles(file).find((one) => one > done) ?? null;
     const name = number === null ? file : `${file}.${number}`;
     const handle = await open(name, 'r').catch((error: NodeJS.ErrnoException) => {
-      // The file was renamed or removed in the meantime, so look again.
+      // If the file was renamed or removed in the meantime, look again.
       if (error.code === 'ENOENT' && fullFiles(file).some((one) => one > done)) return null;
       throw error;
     });

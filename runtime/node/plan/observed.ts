@@ -25,7 +25,7 @@ export interface ObservedContainer {
   /** The engine's reason for the end, for example `OOMKilled`; '' if there is none. */
   readonly reason: string;
   readonly message: string;
-  /** Wall-clock times; 0 if the container has not started or ended. */
+  /** The wall-clock times of the start and the end; 0 if the container has not started, or not ended. */
   readonly startedMs: number;
   readonly finishedMs: number;
   /** The duration of an ended run; 0 if the container's program is missing. */
@@ -70,7 +70,7 @@ export interface PodEnd {
 export interface ObservedPod {
   readonly pod: Pod;
   readonly sandboxes: readonly ObservedSandbox[];
-  /** All containers of the pod, including earlier runs and those of earlier sandboxes. */
+  /** All containers of the pod, also from earlier runs and earlier sandboxes. */
   readonly containers: readonly ObservedContainer[];
   /** Whether the pod has a directory on this node. */
   readonly hasFiles: boolean;

@@ -35,8 +35,8 @@ export function phaseOf(seen: ObservedPod): Phase {
   const result = isComplete && ended.every(({ exitCode }) => exitCode === 0) ? 'Succeeded' : 'Failed';
   if (hasStopped(seen)) {
     if (pod.metadata?.deletionTimestamp !== undefined) return result;
-    // The pod has lost its sandbox, for example by a power failure, and its policy forbids a restart. So it
-    // is finished, even if some containers have never started.
+    // If the pod has lost its sandbox, for example by a power failure, and its policy forbids a restart, the
+    // pod is finished, even if some containers have never started.
     if (policy === 'Never' && started.length > 0) return result;
   }
   if (!isComplete) return 'Pending';
@@ -44,7 +44,7 @@ export function phaseOf(seen: ObservedPod): Phase {
   return isRunning ? 'Running' : result;
 }
 
-/** Returns whether neither a sandbox nor a container of the pod runs. */
+/** Returns whether all sandboxes and containers of the pod have stopped. */
 function hasStopped({ sandboxes, containers }: ObservedPod): boolean {
   return !sandboxes.some(({ isReady }) => isReady) && !containers.some(({ state }) => state === 'running');
 }

@@ -53,7 +53,10 @@ function planRelief({ pod, hasVolumes, containers }: ObservedPod): readonly EndA
   ];
 }
 
-/** All containers except sidecars end at the same time. Then the sidecars end one by one. */
+/**
+ * Returns the containers to end next. All containers except sidecars end at the same time. Then the sidecars
+ * end one by one.
+ */
 function endsOf(
   running: readonly ObservedContainer[],
   { initContainers = [] }: PodSpec,

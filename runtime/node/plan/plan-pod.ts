@@ -94,7 +94,7 @@ function planContainers(seen: ObservedPod, spec: PodSpec, sandboxId: string): re
   return plans;
 }
 
-/** Plans a container that does not start again in a new sandbox if it has already finished. */
+/** Plans a container. If it has already finished, it does not start again, not even in a new sandbox. */
 function planOnce(seen: ObservedPod, container: Container, sandboxId: string, policy: string): PodPlan {
   const last = lastRun(seen.containers, container.name);
   const isDone = last?.state === 'exited' && !mayRestart(policy, last);

@@ -45,7 +45,10 @@ export function refusePod(pod: Pod, earlier: readonly Pod[]): PodEnd | null {
   return refusePorts(pod, earlier);
 }
 
-/** The scheduler keeps such pods apart, but a pod can name its node itself. */
+/**
+ * Refuses a pod whose host port is already in use. The scheduler keeps such pods apart, but a pod can name
+ * its node itself.
+ */
 function refusePorts({ spec = { containers: [] } }: Pod, earlier: readonly Pod[]): PodEnd | null {
   const wanted = hostPortsOf(spec);
   if (wanted.length === 0) return null;

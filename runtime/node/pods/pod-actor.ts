@@ -77,7 +77,10 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
   }
 }
 
-/** Looks in all possible places, because the QoS class is unknown if the pod has disappeared from the API. */
+/**
+ * Removes the pod's cgroup. Tries the paths of all QoS classes, because the class is unknown if the pod has
+ * disappeared from the API.
+ */
 async function removeGroup({ node, ask }: PodActorParts, { metadata }: Pod): Promise<void> {
   if (!node().machine.hasUnifiedGroups) return;
   for (const parent of ['/kubepods', '/kubepods/burstable', '/kubepods/besteffort'])

@@ -8,7 +8,7 @@ import { isOutage } from '../status/status-writer.ts';
 import type { FileSources, TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
-/** A token is renewed after this share of its lifetime, or after `longestMilliseconds`. */
+/** A token is renewed after this share of its lifetime, but at the latest after `longestMilliseconds`. */
 const renewShare = 0.8;
 const longestMilliseconds = 24 * 60 * 60 * 1000;
 /** The default lifetime of a token, as upstream. */
@@ -93,7 +93,7 @@ export class PodTokens {
 
 /**
  * Reads the objects that a container needs to start. If the API does not answer, the container starts with
- * the objects that were read for the last start in this pod.
+ * the objects that were read when a container of this pod last started.
  */
 export class StartSources {
   readonly #client: ApiClient;
@@ -123,7 +123,7 @@ export class StartSources {
   }
 }
 
-/** @param withVariables whether to read also the objects for environment variables */
+/** @param withVariables whether to also read the objects for environment variables */
 export async function readSources(
   client: ApiClient,
   tokens: PodTokens,

@@ -80,7 +80,8 @@ export async function startContainer(
       tell(pod, { type: 'Normal', reason: 'Started', message: `Started container ${name}`, container: name });
       parts.startHooks.start(pod, { containerId, container, host });
     } catch (error) {
-      // The container now counts as ended, with the reason `StartError`. So its restart policy applies.
+      // If the engine cannot start the container, the container counts as ended, with the reason
+      // `StartError`, and its restart policy applies. So only write an event, and throw all other errors.
       if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
       tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
     }

@@ -11,7 +11,7 @@ const blockBytes = 512;
  */
 const ignored = ['ENOENT', 'ENOTDIR', 'EACCES', 'ENAMETOOLONG'];
 
-/** Files that cannot be read count as empty. */
+/** Returns the disk space of a directory in bytes. Files that cannot be read count as empty. */
 export async function diskUse(directory: string): Promise<number> {
   let bytes = 0;
   for (const entry of await orElse(readdir(directory, { withFileTypes: true }), [])) {

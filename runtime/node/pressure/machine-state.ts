@@ -2,9 +2,9 @@
 import { readFileSync, statfsSync } from 'node:fs';
 
 export interface MachineState {
-  /** The machine's available memory. If the cgroup of all pods is nearly full: the available memory in it. */
+  /** The available memory of the machine, or of the cgroup of all pods if this cgroup is nearly full. */
   readonly availableMemoryBytes: number;
-  /** If less memory is available, a pod is evicted. */
+  /** If `availableMemoryBytes` is lower than this, a pod is evicted. */
   readonly leastMemoryBytes: number;
   /** The used share of the disk, from 0 to 1. */
   readonly usedDisk: number;

@@ -12,7 +12,7 @@ import type { MachineState } from './machine-state.ts';
 
 t.setTimeout(180_000);
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('the agent ends pods with a real containerd', { skip: whyNoContainers() }, async (t) => {
   let state: MachineState = {
     availableMemoryBytes: 1e9,
     leastMemoryBytes: 1e8,

@@ -13,7 +13,8 @@ export type ProbeResult =
   { readonly kind: 'passed' | 'skipped' } | { readonly kind: 'failed'; readonly why: string };
 
 /**
- * Never rejects. A probe with an invalid request counts as failed, for example if no port has the given name.
+ * Runs a probe once. Never rejects. A probe with an invalid request counts as failed, for example if no port
+ * has the given name.
  */
 export async function askProbe(engine: CriClient, probe: Probe, probed: Probed): Promise<ProbeResult> {
   try {

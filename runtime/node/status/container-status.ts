@@ -47,7 +47,7 @@ function statesOf(
   const lastState = previous === null ? {} : { terminated: terminated(previous) };
   if (run === null || run.state === 'created') {
     const { reason = waitingFor, message } = problem ?? {};
-    // The pod is ending, so this container will not start any more. Its exit code is unknown.
+    // If the pod is ending, this container will not start any more, and its exit code is unknown.
     if (isOver(seen) && problem === undefined) return { state: unseenEnd, lastState };
     return { state: { waiting: { reason, message } }, lastState };
   }

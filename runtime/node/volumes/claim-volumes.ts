@@ -1,6 +1,6 @@
 /**
  * Gives a pod the volumes of its claims. A local volume is a directory of this node, which outlives the pod.
- * For the rest of the agent it looks like an `emptyDir` at another place.
+ * The rest of the agent treats it like an `emptyDir` with another path.
  */
 import path from 'node:path';
 import type {
@@ -60,7 +60,7 @@ export async function withClaimVolumes(
   };
 }
 
-/** Null if the volume is not a claim. */
+/** The name of the claim that a volume uses. Null if the volume is not a claim. */
 function nameOfClaim(pod: Pod, { name, persistentVolumeClaim, ephemeral }: Volume): string | null {
   if (persistentVolumeClaim) return persistentVolumeClaim.claimName;
   return ephemeral ? `${pod.metadata?.name}-${name}` : null;
@@ -73,7 +73,7 @@ async function findVolume(api: ApiClient, namespace: string, name: string): Prom
     name,
   })) as unknown as PersistentVolumeClaim | null;
   const volumeName = claim?.spec?.volumeName;
-  // The controller binds the claim within seconds, and the agent tries again.
+  // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
   if (claim?.status?.phase !== 'Bound' || !volumeName)
     throw new StartError('CreateContainerConfigError', `the claim "${name}" is not bound to a volume yet`);
   const place = { ...resources.persistentVolumes, namespace: '', name: volumeName };

@@ -9,7 +9,7 @@ import { openNode } from '../testing/open-node.ts';
 
 t.setTimeout(180_000);
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('the agent mounts volumes with a real containerd', { skip: whyNoContainers() }, async (t) => {
   const node = await openNode(t);
   // Use the umask of the agent's systemd unit. containerd already runs, and keeps the default umask.
   const before = process.umask(0o077);

@@ -69,7 +69,7 @@ export function checkPolicyTypes(
 
 /**
  * Returns up to `maxKinds` of the kinds that the rules select, sorted. Skips a rule if one of its groups or
- * versions has a wildcard. In other rules, skips subresources and resources with a wildcard.
+ * versions has a wildcard. In other rules, skips every subresource, and every resource with a wildcard.
  */
 function kindsToCheck(rules: readonly RuleWithOperations[], kindsOf: KindsOf): readonly GroupVersionKind[] {
   const found = new Map<string, GroupVersionKind>();

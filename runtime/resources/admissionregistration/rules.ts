@@ -86,10 +86,7 @@ function checkResources(resources: readonly string[], field: string): FieldError
   ];
 }
 
-/**
- * Returns the wildcards that include a subresource. For `pods/status`, these are all subresources of pods and
- * the status of all resources.
- */
+// Returns the wildcards that include a subresource. For `pods/status`, these are `pods/*` and `*/status`.
 function coversOf(resource: string): readonly string[] {
   const slash = resource.indexOf('/');
   if (slash < 0) return [];

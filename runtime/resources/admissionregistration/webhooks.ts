@@ -89,7 +89,10 @@ function checkWebhook(webhook: Webhook, field: string): FieldError[] {
   ];
 }
 
-/** Only webhooks without side effects on dry runs are allowed, because dry runs call them too. */
+/**
+ * Checks `sideEffects`. Only webhooks without side effects on dry runs are allowed, because dry runs call
+ * them too.
+ */
 function checkSideEffects(effects: string | undefined | null, field: string): readonly FieldError[] {
   if (effects === undefined || effects === null) {
     return [required(field, `must specify one of ${sideEffectClasses.join(', ')}`)];

@@ -8,7 +8,7 @@ import type { FieldError } from '../../apiserver/status.ts';
 import { invalidValue, required } from '../field-errors.ts';
 
 /**
- * An update may keep a fault that the old definition had.
+ * Refuses a missing or invalid approval. An update may keep a fault that the old definition had.
  * @param old null if the definition is being created
  */
 export function checkApproval(

@@ -140,8 +140,8 @@ function checkLimits(schema: Schema, field: string, skips: 'anyOf' | 'allOf' | n
 }
 
 /**
- * Fields that are not allowed inside `allOf`, `anyOf`, `oneOf` and `not`, with the word for "not set" in the
- * error.
+ * Fields that must not be set inside `allOf`, `anyOf`, `oneOf` and `not`. The error says that the field must
+ * be "empty", "undefined" or "false".
  */
 const forbiddenInLimits = [
   ['type', 'empty'],

@@ -39,7 +39,10 @@ export const apiServices = kindStrategy<APIService>({
     ),
 });
 
-/** Group-versions that this server itself serves are available from the beginning. */
+/**
+ * Sets the condition `Available` of an API service whose group-version this server itself serves. Such API
+ * services are available from the beginning.
+ */
 function withAvailable(object: APIService): APIService {
   const time = object.metadata?.creationTimestamp;
   const condition = {

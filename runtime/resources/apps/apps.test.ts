@@ -202,7 +202,7 @@ t.test(
   },
 );
 
-t.test('a controller revision needs data that never changes, and no negative `revision`', async (t) => {
+t.test('a controller revision needs immutable data and a `revision` of at least 0', async (t) => {
   const revision = {
     kind: 'ControllerRevision',
     apiVersion: 'apps/v1',

@@ -24,7 +24,7 @@ export function checkReplicaStatus<T extends object>(
   ];
 }
 
-/** There must not be more available replicas than ready ones. */
+/** Checks that there are not more available replicas than ready ones. */
 export function checkAvailable(
   status:
     | { readonly availableReplicas?: number | undefined; readonly readyReplicas?: number | undefined }
@@ -38,7 +38,9 @@ export function checkAvailable(
   );
 }
 
-/** The collision count makes the names of new objects unique, so it must never decrease. */
+/**
+ * Checks that the collision count does not decrease, because the count makes the names of new objects unique.
+ */
 export function checkCollisions(next: Collisions | undefined, old: Collisions | undefined): FieldError[] {
   const { collisionCount } = next ?? {};
   if ((old?.collisionCount ?? null) === null || (collisionCount ?? 0) >= (old?.collisionCount ?? 0))

@@ -79,8 +79,8 @@ function checkScheduleField(schedule: string): FieldError[] {
 }
 
 /**
- * An update may keep an unknown `timeZone`. It may use TZ in `schedule` only if the old schedule did so and
- * `timeZone` is not set.
+ * Checks the time zone of a cron job. An update may keep an unknown `timeZone`. It may use TZ in `schedule`
+ * only if the old schedule did so and `timeZone` is not set.
  * @param old undefined if the object is being created
  */
 function checkZones(
@@ -110,7 +110,7 @@ function checkConcurrency(policy: string): FieldError[] {
   return when(!known.includes(policy), notSupported(field, policy, known));
 }
 
-/** The template must not have a selector, because each job gets its own. */
+/** Checks the job template. It must not have a selector, because each job gets its own. */
 function checkJobTemplate(spec: JobSpec): FieldError[] {
   const field = 'spec.jobTemplate.spec';
   const { selector, manualSelector } = spec;

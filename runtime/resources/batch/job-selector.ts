@@ -13,7 +13,10 @@ import { selects } from '../meta/selection.ts';
 
 const uidLabel = 'batch.kubernetes.io/controller-uid';
 
-/** Each label has a name with a domain, and an older name without one, which is still in use. */
+/**
+ * Returns the labels with the job's name and UID. Each value has two labels: one whose key has a domain, and
+ * an older one without a domain, which is still in use.
+ */
 function ownLabels({ metadata }: Job): Readonly<Record<string, string>> {
   const { uid = '', name = '' } = metadata ?? {};
   const legacy = { 'controller-uid': uid, 'job-name': name };

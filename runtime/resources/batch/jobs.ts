@@ -66,8 +66,8 @@ function checkJob(job: Job): FieldError[] {
 }
 
 /**
- * The host name of an indexed pod is the job's name and the index. With the largest index it must still be a
- * DNS label.
+ * Checks the host names of the pods of an indexed job. A host name is the job's name and the index. With the
+ * largest index, it must still be a DNS label.
  */
 function checkHostNames({ metadata, spec }: Job): FieldError[] {
   const { completions = 0, completionMode } = spec ?? {};

@@ -63,7 +63,7 @@ function checkOperator(requirement: NodeSelectorRequirement, field: string): rea
   }
 }
 
-/** The only field by which nodes can be selected is `metadata.name`. */
+/** Checks a requirement for a field of the node. Only the field `metadata.name` is allowed. */
 function checkFieldRequirement(requirement: NodeSelectorRequirement, field: string): readonly FieldError[] {
   const { key, operator, values = [] } = requirement;
   const why = "must be only one value when `operator` is 'In' or 'NotIn' for node field selector";

@@ -53,7 +53,10 @@ function addAddresses(
   }
 }
 
-/** The key includes the pod, because a new pod can get the address of a deleted one. */
+/**
+ * Returns a key by which equal addresses are found. It includes the pod, because a new pod can get the
+ * address of a deleted one.
+ */
 function keyOf({ ip, targetRef }: EndpointAddress): string {
   return `${ip}\0${targetRef?.uid ?? ''}`;
 }

@@ -44,7 +44,7 @@ function checkAgainstLimits(requests: Quantities, limits: Quantities, field: str
   });
 }
 
-/** The amount must be a multiple of the page size. */
+/** Checks that each amount of huge pages is a multiple of the page size. */
 function checkHugePages(quantities: Quantities, field: string): FieldError[] {
   return Object.entries(quantities).flatMap(([name, quantity]) => {
     if (!isHugePages(name)) return [];

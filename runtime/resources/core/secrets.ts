@@ -117,8 +117,8 @@ const faultPlaces: readonly (readonly [begin: RegExp, place: string])[] = [
 ];
 
 /**
- * V8's message may quote the secret, so it is not passed on. Only the wrong character is shown, as in Go's
- * message.
+ * Returns Go's message for text that is not JSON. V8's message may quote the secret, so it is not passed on.
+ * Only the wrong character is shown, as in Go.
  */
 function describeJsonFault(text: string, message: string): string {
   const position = / at position (\d+)( \(.*\))?$/.exec(message)?.[1];

@@ -86,7 +86,8 @@ export function sumInNanos(quantities: readonly unknown[]): bigint {
 
 function scaled(digits: bigint, exponent: number): bigint {
   if (exponent >= 0) return digits * 10n ** BigInt(Math.min(exponent, maxExponent));
-  // The amount is less than a billionth, because the text can have no more than 200 digits. Round it up.
+  // With a lower exponent, the amount is less than a billionth, because the text can have no more than 200
+  // digits. Round it up.
   if (exponent < -220) return digits === 0n ? 0n : 1n;
   const divisor = 10n ** BigInt(-exponent);
   return (digits + divisor - 1n) / divisor;

@@ -33,8 +33,8 @@ export const ingresses = kindStrategy<Ingress>({
 });
 
 /**
- * The annotation `kubernetes.io/ingress.class` is older than the field `ingressClassName`. An ingress may
- * have both, because some clients know only one of them. In a new ingress, they must be equal.
+ * Checks that the annotation `kubernetes.io/ingress.class` and the field `ingressClassName` of a new ingress
+ * are equal. An ingress may have both, because some clients know only the annotation, which is older.
  */
 function checkClassNames({ metadata, spec }: Ingress): readonly FieldError[] {
   const annotation = metadata?.annotations?.[classAnnotation];

@@ -111,7 +111,7 @@ export function podIsInScope(
   }
 }
 
-/** An empty priority class means that the pod has none. */
+/** Whether a quota selects pods with this priority class. '' means that the pod has no priority class. */
 function isSelected(priorityClass: string, operator: string, values: readonly string[]): boolean {
   switch (operator) {
     case 'In':

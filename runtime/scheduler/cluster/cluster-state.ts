@@ -167,7 +167,7 @@ function count(record: NodeRecord, pod: PodFacts, sign: 1 | -1): void {
       : record.hostPorts.filter((port) => !pod.hostPorts.includes(port));
 }
 
-/** Entries that become 0 are deleted. */
+/** Adds `amount` to the sum with this name. Deletes the sum if it becomes 0. */
 function change(sums: Map<string, number>, name: string, amount: number): void {
   const sum = (sums.get(name) ?? 0) + amount;
   if (sum === 0) sums.delete(name);

@@ -1,6 +1,6 @@
 /**
- * Applies topology spread constraints with `DoNotSchedule`: the number of pods in a topology may exceed the
- * lowest such number by at most `maxSkew`. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
+ * Applies topology spread constraints with `DoNotSchedule`: a topology may have at most `maxSkew` more pods
+ * than the topology with the fewest pods. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
  */
 import type { TopologySpreadConstraint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';

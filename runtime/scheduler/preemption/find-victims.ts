@@ -24,7 +24,10 @@ export interface VictimsOptions {
   readonly startedMs: (pod: PodFacts) => number;
 }
 
-/** More nodes are not compared, because this takes long and a good node is among the first. */
+/**
+ * At most this many nodes are compared, because a comparison takes long, and the first nodes usually include
+ * a good one.
+ */
 const maxNodes = 100;
 
 interface Candidate extends Victims {
@@ -80,7 +83,8 @@ function victimsOn(
 }
 
 /**
- * Returns the pods whose removal would break a disruption budget, if all pods before them are removed too.
+ * Returns the pods whose removal would break a disruption budget, if all pods before them in the list are
+ * removed too.
  */
 function beyondBudgets(pods: readonly PodFacts[], { budgetsIn }: VictimsOptions): readonly PodFacts[] {
   const left = new Map<ApiObject, number>();
@@ -89,7 +93,7 @@ function beyondBudgets(pods: readonly PodFacts[], { budgetsIn }: VictimsOptions)
     for (const budget of budgetsIn(namespace)) {
       const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {};
       const isCovered = selector !== undefined && selects(selector, labels) === true;
-      // This pod was evicted already, and the budget has counted it.
+      // If the pod is in `disruptedPods`, it was already evicted, and the budget has counted it.
       if (!isCovered || Object.hasOwn(objectAt(budget, 'status', 'disruptedPods'), name)) continue;
       const allowed = (left.get(budget) ?? numberAt(budget, 'status', 'disruptionsAllowed')) - 1;
       left.set(budget, allowed);
@@ -109,7 +113,8 @@ function rankOf(
   return [
     victims.filter((one) => protectedPods.has(one)).length,
     highest,
-    // Priorities may be negative. The addend makes each further pod count.
+    // Priorities may be negative. Adding 2^31 makes each summand positive, so that more victims give a higher
+    // sum.
     victims.reduce((sum, { priority }) => sum + priority + 2 ** 31, 0),
     victims.length,
     // Prefer to remove pods that have started lately.

@@ -1,6 +1,7 @@
 /**
- * Remembers for which pods others were removed, and on which node. Until such a pod runs, pods with a lower
- * priority must not take the room. (pkg/scheduler/backend/queue/nominator.go)
+ * Remembers the nominated pods: those for which other pods were removed from a node. Until a nominated pod
+ * runs, pods with a lower priority must not take its room on this node.
+ * (pkg/scheduler/backend/queue/nominator.go)
  */
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';

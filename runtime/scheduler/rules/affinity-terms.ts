@@ -12,7 +12,7 @@ export interface Selectable {
 
 export interface SelectedPods {
   readonly includes: (pod: Selectable) => boolean;
-  /** All groups of which `includes` is true. */
+  /** All groups for which `includes` returns true. */
   readonly groups: () => readonly PodGroup[];
 }
 

@@ -17,7 +17,7 @@ interface Expression {
   readonly values?: readonly string[] | undefined;
 }
 
-/** The operator must be valid. The API server has checked it. */
+/** Converts one expression of a selector. Its operator is valid, because the API server has checked it. */
 export function requirementOf({ key, operator, values = [] }: Expression): Requirement {
   return { key, operator: operators[operator] ?? 'in', values: values ?? [] };
 }
@@ -29,7 +29,10 @@ export function labelAt(labels: Labels, key: string): string | undefined {
 
 export type LabelMatch = (labels: Labels) => boolean;
 
-/** A missing selector selects nothing, and an empty selector selects everything. */
+/**
+ * Returns a function that tells whether the selector selects an object with these labels. A missing selector
+ * selects nothing, and an empty selector selects everything.
+ */
 export function labelMatch(selector: LabelSelector | undefined): LabelMatch {
   if (!selector) return () => false;
   const requirements = [

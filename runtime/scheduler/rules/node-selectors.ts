@@ -21,7 +21,7 @@ export function requiredNodes({ nodeSelector = {}, affinity }: PodSpec): NodeMat
     matchesLabels(equal, node.labels) && (terms === null || terms.some((matches) => matches(node)));
 }
 
-/** An empty term selects no node. */
+/** Returns a function that tells whether a term selects a node. An empty term selects no node. */
 export function matchTerm({ matchExpressions, matchFields }: NodeSelectorTerm): NodeMatch {
   const labels = (matchExpressions ?? []).map(requirementOf);
   const fields = (matchFields ?? []).map(requirementOf);

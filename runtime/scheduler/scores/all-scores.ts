@@ -1,6 +1,6 @@
 /**
- * The scores with their weights. A user's preferences count most. Then come separate machines for the pods of
- * one owner: on a site with few machines, this is worth more than equal load.
+ * The scores with their weights. A user's preferences count most. The next most important score keeps the
+ * pods of one owner on separate machines: on a site with few machines, this is worth more than equal load.
  */
 import { balancedAllocation, leastAllocated } from './free-resources.ts';
 import { imageLocality } from './image-locality.ts';

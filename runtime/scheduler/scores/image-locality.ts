@@ -23,7 +23,10 @@ export const imageLocality: Score = ({ spec }, nodes, cluster) => {
   });
 };
 
-/** Nodes list their images with tags. A colon before the last slash belongs to a port. */
+/**
+ * Adds the tag `latest` to the name of an image without a tag, because nodes list their images with tags. A
+ * colon before the last slash belongs to a port, not to a tag.
+ */
 function withTag(image: string): string {
   return image.includes(':', image.lastIndexOf('/') + 1) ? image : `${image}:latest`;
 }

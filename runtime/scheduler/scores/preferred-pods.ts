@@ -38,7 +38,10 @@ function termsOf({ podAffinity, podAntiAffinity }: Affinity): readonly WeightedP
   ];
 }
 
-/** The required affinity of a running pod also attracts new pods, but with a small weight. */
+/**
+ * Returns the required affinity terms of a running pod as preferences with a small weight, because they also
+ * attract new pods.
+ */
 function requiredTermsOf({ podAffinity }: Affinity): readonly WeightedPodAffinityTerm[] {
   const required = podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   return required.map((podAffinityTerm) => ({ weight: 1, podAffinityTerm }));

@@ -117,7 +117,7 @@ export class ControlNodes {
     };
   }
 
-  /** Call this at the end of the run. */
+  /** Ends all processes and watches. Call this at the end of the run. */
   close(): void {
     for (const node of this.nodes) this.crash(node);
     for (const { stop } of this.#started) stop();
@@ -146,7 +146,10 @@ export class ControlNodes {
     if (process?.runs) this.#lost.delete(process.identity);
   }
 
-  /** A warning with a stack comes from a bug in a controller or in the scheduler. */
+  /**
+   * Fails the run if the log has a warning with a stack: it comes from a bug in a controller or in the
+   * scheduler.
+   */
   #noteLog(line: string): void {
     if (/warning:|error:/.test(line) && /\bat .*\.ts:\d+/.test(line))
       this.#options.world.fail('no crash', line);

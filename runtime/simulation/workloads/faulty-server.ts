@@ -1,6 +1,6 @@
 /**
- * The way from a participant to the API: answers take time, requests fail before or after they were carried
- * out, and watches are late and break off.
+ * Simulates a participant's connection to the API: answers take time, requests fail before or after they were
+ * carried out, and watches are late and break off.
  */
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { HttpAnswer, Stream } from '../../apiserver/http/exchange.ts';
@@ -17,18 +17,18 @@ export interface Link {
   readonly isConnected: () => boolean;
   /** The share of requests that fail, from 0 to 1. */
   readonly errorShare: () => number;
-  /** The average time of a request's way to the server, in milliseconds. */
+  /** The average time that a message takes in one direction, in milliseconds. */
   readonly milliseconds: () => number;
 }
 
 const noAnswerMilliseconds = 5_000;
 const longestWatchMilliseconds = 120_000;
-/** The API server sends bookmarks too, but by the real clock. */
+/** Interval between bookmarks in virtual time. The API server's own bookmarks follow the real clock. */
 const bookmarkMilliseconds = 20_000;
 const settledMilliseconds = 1_000;
 
 export function faultyServer({ time, random, server, revision }: World, label: string, link: Link): Server {
-  /** Resolves after the time of one way. Never resolves if the participant has ended. */
+  /** Waits for as long as a message takes in one direction. Never resolves if the participant has ended. */
   const travel = (milliseconds = link.milliseconds() * 2 * random()): Promise<void> =>
     new Promise((resolve) => time.after(milliseconds, label, () => link.runs() && resolve()));
   const unavailable = (): HttpAnswer => refusal(new ApiError('ServiceUnavailable', 'the request was lost'));
@@ -46,7 +46,7 @@ export function faultyServer({ time, random, server, revision }: World, label: s
         return refusal(new ApiError('Conflict', 'the object has been modified'));
       const answer = await server.handleAs(user, request);
       await travel();
-      // The request was carried out, but the client does not know it.
+      // Lose the answer of some writes: the request was carried out, but the client does not know it.
       if (isWrite && fate > 1 - link.errorShare()) return unavailable();
       const { body } = answer;
       if (typeof body !== 'function') return answer;
@@ -74,7 +74,7 @@ export function faultyServer({ time, random, server, revision }: World, label: s
     };
     const mark = (): void => {
       const resourceVersion = String(revision());
-      // By then, the watch has passed on all changes up to this revision.
+      // Send the bookmark a little later, when the watch has passed on all changes up to this revision.
       time.after(settledMilliseconds, label, () => send(bookmark(resourceVersion)));
       if (!broken.signal.aborted) time.after(bookmarkMilliseconds, label, mark);
     };

@@ -154,7 +154,10 @@ export class Machines {
     });
   }
 
-  /** The machines report regularly that they are ready, if the API shows something else. */
+  /**
+   * Regularly checks all machines that can reach the API. Each one reports that it is ready if the API shows
+   * something else.
+   */
   #report(): void {
     this.#world.time.after(reportMilliseconds, 'machines', () => {
       this.#report();
@@ -198,7 +201,8 @@ export class Machines {
     else if (['Succeeded', 'Failed'].includes(stringAt(current, 'status', 'phase'))) return;
     else if (!isRunning) this.#start(machine, current);
     else if (machine.running.get(uid)?.isReady && !isReady(current))
-      // The cluster has marked the pods of a lost machine as not ready.
+      // While the machine counted as lost, the cluster has marked its pods as not ready. Report them as ready
+      // again.
       this.#step(machine, uid, reportMilliseconds, () => this.#writeReady(current, true));
   }
 
@@ -242,7 +246,9 @@ export class Machines {
     });
   }
 
-  /** Does `work` later, once for a pod. Then looks at the pod again. */
+  /**
+   * Does `work` later, and then plans the pod's next step. Until then, no other step is planned for the pod.
+   */
   #step(machine: Machine, uid: string, milliseconds: number, work: () => Promise<void>): void {
     this.#busy.add(uid);
     const { time, random } = this.#world;

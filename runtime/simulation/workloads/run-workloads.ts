@@ -21,12 +21,15 @@ const busyMilliseconds = 300_000;
 const actionMilliseconds = 12_000;
 const faultMilliseconds = 15_000;
 const repairMilliseconds = 100_000;
-/** The cluster must have the wanted state this long after the last fault. */
+/** The cluster must reach the wanted state within this time after the last fault. */
 const recoveryMilliseconds = 1_200_000;
 const checkMilliseconds = 5_000;
-/** After its recovery, the cluster may write for this time, and then only leases. */
+/**
+ * For this time after its recovery, the cluster may still write all kinds of objects. After that, it may
+ * write only leases.
+ */
 const calmMilliseconds = 60_000;
-/** Longer than the interval of every regular check. */
+/** How long the idle cluster is observed. This is longer than the interval of every regular check. */
 const quietMilliseconds = 130_000;
 const maxLeaseWrites = 4;
 const errorShare = 0.03;

@@ -82,7 +82,7 @@ export class Users {
     const replicas = 1 + Math.floor(random() * 4);
     await client.create(of, this.#objectOf(of, name, replicas));
     const selector = { app: name };
-    // Without an address of its own, because only the agent's API server assigns addresses.
+    // Make the Service headless, because only the agent's API server assigns addresses.
     const spec = { clusterIP: 'None', selector, ports: [{ port: 80 }] };
     await client.create(resources.services, {
       kind: 'Service',

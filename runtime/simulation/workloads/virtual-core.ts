@@ -136,7 +136,7 @@ export class VirtualCore implements StoreCore {
   }
 }
 
-/** The API server, the controllers and the scheduler do not use these operations. */
+/** Rejects an operation that the API server, the controllers and the scheduler do not use. */
 function missing(): Promise<never> {
   return Promise.reject(new StoreError('invalid', 'the virtual datastore does not have this operation'));
 }

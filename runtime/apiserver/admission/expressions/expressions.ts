@@ -30,8 +30,8 @@ const variables: Readonly<Record<string, Type>> = {
 };
 
 /**
- * The cache keeps at most this many compiled expressions. After that, each new one replaces the oldest. A
- * cluster uses only a few.
+ * The cache keeps at most this many compiled expressions. Above this number, the oldest expression is
+ * removed. A cluster uses only a few expressions.
  */
 const maxCompiled = 1_000;
 

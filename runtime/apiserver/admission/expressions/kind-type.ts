@@ -1,6 +1,7 @@
 /**
- * The CEL types of the fields of built-in kinds. With them an expression can be checked before an object
- * exists. (k8s.io/apiserver/pkg/cel/openapi/resolver, k8s.io/apiserver/pkg/cel/common/schemas.go) Pure.
+ * The CEL types of the fields of built-in kinds. With these types, an expression can be checked before an
+ * object exists. (k8s.io/apiserver/pkg/cel/openapi/resolver, k8s.io/apiserver/pkg/cel/common/schemas.go)
+ * Pure.
  */
 import { escapeProperty } from '../../cel/escape.ts';
 import { bool, dyn, type FieldType, int, listOf, mapOf, string, type Type } from '../../cel/types.ts';
@@ -63,7 +64,7 @@ const anyObject: Type = { kind: 'object', name: 'object', fields: new Map() };
 
 /**
  * The CEL types for the `SpecialType`s of `types-file.ts`, which have their own JSON form. Null if the
- * OpenAPI schema gives such a field no type: expressions cannot see the field.
+ * OpenAPI schema gives such a field no type. Expressions cannot read the field then.
  */
 const specials: Readonly<Record<SpecialType, Type | null>> = {
   time: { kind: 'timestamp' },

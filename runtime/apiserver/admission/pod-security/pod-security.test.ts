@@ -140,7 +140,7 @@ t.test('violationsOf finds violations of the restricted level', async (t) => {
   t.match(said('restricted', windows, 24), /allowPrivilegeEscalation/);
 });
 
-t.test('policyOf reads the levels from labels, and replaces missing and invalid ones', async (t) => {
+t.test('policyOf reads the levels from labels, and replaces missing and invalid levels', async (t) => {
   const read = (labels: Record<string, string>) => {
     const { of } = policyOf(
       Object.fromEntries(Object.entries(labels).map(([key, value]) => [prefix + key, value])),

@@ -44,7 +44,7 @@ async function checkPod(reads: Reads, asked: Asked, object: ApiObject): Promise<
   warn(asked, policy, pod);
 }
 
-/** Called for refused pods too, so that the audit log has every violation. */
+/** Adds violations of the `audit` level to the audit event. Call this for refused pods too. */
 function annotateViolations(asked: Asked, { of: { audit } }: Policy, pod: CheckedPod): void {
   const violations = violationsOf(pod, audit);
   if (violations.length === 0) return;

@@ -28,7 +28,7 @@ export const restrictedChecks: readonly Check[] = [
   },
 ];
 
-/** Skips the check for Windows pods since version 1.25, because Windows does not have the setting. */
+/** From Kubernetes 1.25 on, skips the check for Windows pods, because Windows does not have the setting. */
 function unlessWindows(
   spec: PodSpec,
   version: number,

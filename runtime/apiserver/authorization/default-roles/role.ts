@@ -11,8 +11,8 @@ export interface DefaultRole {
   /** The aggregated role (admin, edit or view) that includes this role's rules; null for none. */
   readonly aggregatesTo: AggregatedRole | null;
   /**
-   * The name of this role if it is an aggregated role. It then collects the rules of all roles that have this
-   * name in `aggregatesTo`. Null for a role with rules of its own.
+   * For an aggregated role, its name: the role collects the rules of all roles that have this name in
+   * `aggregatesTo`. Null for a role with rules of its own.
    */
   readonly gathers: AggregatedRole | null;
 }
@@ -28,7 +28,7 @@ export interface DefaultBinding {
 }
 
 /**
- * Each parameter is a list of words with spaces between them. The lists are sorted, as in Kubernetes. The
+ * Creates a rule. Each parameter is a list of names with spaces between them, sorted as in Kubernetes. The
  * group '-' is the core group.
  */
 export function rule(verbs: string, groups: string, resources: string, names = ''): PolicyRule {

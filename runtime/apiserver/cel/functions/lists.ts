@@ -29,8 +29,8 @@ const isSorted: Run = ([given], budget) => {
 };
 
 /**
- * Like `compare`, but returns 0 for values without an order, such as NaN. As in kube-apiserver, a sorted list
- * can therefore have such values at any place.
+ * Like `compare`, but returns 0 for values without an order, such as NaN. As in kube-apiserver, these values
+ * can therefore be anywhere in a sorted list.
  */
 function orderOf(a: Value, b: Value, budget: Budget): number {
   try {

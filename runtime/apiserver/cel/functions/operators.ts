@@ -184,7 +184,7 @@ function spendForTexts(value: Value, budget: Parameters<Run>[1]): void {
   if (typeof value === 'string' || value instanceof Uint8Array) spendFor(budget, value.length);
 }
 
-/** Counts code points, as everywhere in CEL. */
+/** The length of a text in code points, as everywhere in CEL. */
 export function lengthOf(text: string): number {
   let length = 0;
   for (const _ of text) length += 1;

@@ -1,7 +1,8 @@
 /**
  * Converts objects between the versions of a definition: by changing the apiVersion only, or by a webhook.
- * The webhook must return the same objects in the same order. It may change their labels and annotations.
- * Changes to other metadata are ignored or refused. (k8s.io/apiextensions-apiserver/pkg/apiserver/conversion)
+ * The webhook must return the same objects in the same order. The webhook may change their labels and
+ * annotations. Changes to other metadata are ignored or refused.
+ * (k8s.io/apiextensions-apiserver/pkg/apiserver/conversion)
  */
 
 import { messageOf } from '../../../message-of.ts';

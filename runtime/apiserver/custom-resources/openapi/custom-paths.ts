@@ -119,7 +119,9 @@ function describeOperation(operation: Operation, context: Context): object {
   };
 }
 
-/** Whether kube-apiserver lists the parameter for custom resources. It accepts some that it does not list. */
+/**
+ * Whether kube-apiserver lists the parameter for custom resources. It also accepts some unlisted parameters.
+ */
 function hasParameter(action: string, name: string): boolean {
   if (action === 'patch') return name !== 'force';
   const ofDeleting = ['dryRun', 'gracePeriodSeconds', 'orphanDependents', 'propagationPolicy'];

@@ -1,7 +1,7 @@
 /**
  * Evaluates the rules of a schema for an object. All rules share one budget. If an update does not change a
- * value that breaks a rule, the client gets only a warning. Rules that read `oldSelf` always cause an error.
- * (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
+ * value that breaks a rule, the client gets only a warning. A broken rule that reads `oldSelf` always causes
+ * an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
  */
 import type { Budget } from '../../cel/budget.ts';
 import { fromJson } from '../../cel/json-values.ts';

@@ -10,7 +10,7 @@ import { extentOfSchema } from './schema-extent.ts';
 import { typeOfSchema } from './schema-type.ts';
 
 export interface RuleCost {
-  /** The costs of one evaluation. */
+  /** The cost of one evaluation of the rule. `message` is the cost of its message expression. */
   readonly rule: number;
   readonly message: number;
 }

@@ -75,8 +75,8 @@ function withValue(
 }
 
 /**
- * Checks the replicas in the part that is being written. If this is `status`, also checks the selector. So
- * the `scale` subresource never returns invalid values.
+ * Checks the number of replicas in `spec` or `status`, whichever a request writes. In `status`, also checks
+ * the selector. This prevents invalid values in the `scale` subresource.
  */
 export function checkScale(
   scale: CustomResourceSubresourceScale,

@@ -48,8 +48,8 @@ export class Decoder implements Decoding {
   }
 
   /**
-   * Returns the values by the index of their field. A field that is no list or map can occur several times
-   * too. Then its last scalar counts, but messages are merged.
+   * Returns the values by the index of their field. If a field that is no list or map occurs several times,
+   * the last scalar counts, but messages are merged.
    */
   #readFields(type: ApiType, bytes: Buffer): readonly Found[] {
     const reader = new Reader(bytes);

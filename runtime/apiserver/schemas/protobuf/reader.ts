@@ -91,7 +91,7 @@ export class Reader {
   }
 
   #length(): number {
-    // A length beyond 2⁵³ is inexact, but then it is beyond the end in any case.
+    // `Number` rounds lengths beyond 2⁵³, but such a length is invalid anyway: no message is that long.
     return this.#smallVarint() ?? Number(this.varint());
   }
 

@@ -8,7 +8,7 @@ const two = { id: '22222222', key: '22'.repeat(32) };
 const place = Buffer.from('/registry/secrets/shop/door');
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-t.test('a sealed value can be opened only at its own place, whatever the order of the keys', async (t) => {
+t.test('a value is decrypted only at its own path, whatever the order of the encryption keys', async (t) => {
   const byFirst = new ValueCipher([one, two]);
   const bySecond = new ValueCipher([two, one]);
   const property = fc.property(

@@ -53,7 +53,7 @@ export function readAzureCompute(bytes: Uint8Array): PlatformData {
   };
 }
 
-/** Includes the region, because each region numbers its own zones. */
+/** Returns the zone's name. It begins with the region, because each region numbers its own zones. */
 function zoneOf({ location, zone }: z.infer<typeof computeSchema>): string | null {
   return zone === undefined || zone === '' ? null : `${location ?? ''}-${zone}`;
 }

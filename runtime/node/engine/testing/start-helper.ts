@@ -14,8 +14,8 @@ export interface StartedHelper {
 }
 
 /**
- * The helper may change files only below the directory `pods`. For `mountTmpfs`, it creates an ordinary
- * directory, because an agent outside of the private host could not see the mounted file system.
+ * Starts the helper. It may change files only below the directory `pods`. For `mountTmpfs`, it creates an
+ * ordinary directory, because an agent outside of the private host could not see the mounted file system.
  */
 export async function startHelper({ containerd: { directory, host } }: Engine): Promise<StartedHelper> {
   const own = path.join(directory, 'helper.sock');

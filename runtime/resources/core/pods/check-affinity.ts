@@ -88,7 +88,7 @@ function checkKeys(
 
 /**
  * Refuses a selector that has a key from `matchLabelKeys` twice. The server itself adds one expression for
- * each of these keys, so the client must have written the other one.
+ * each of these keys, so a second expression comes from the client.
  */
 function checkKeysInSelector(term: PodAffinityTerm, field: string): readonly FieldError[] {
   const { labelSelector, matchLabelKeys = [] } = term;

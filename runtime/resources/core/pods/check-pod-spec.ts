@@ -91,8 +91,9 @@ function checkRest(spec: PodSpec, field: string): readonly FieldError[] {
 }
 
 /**
- * A pod in the node's network uses its container ports on the node, so `hostPort` must equal `containerPort`.
- * A template may omit `hostPort`, because the server fills it in for the pods.
+ * Checks the host ports of a pod in the node's network. Such a pod uses its container ports on the node, so
+ * `hostPort` must equal `containerPort`. A template may omit `hostPort`, because the server fills it in for
+ * the pods.
  */
 function checkHostNetwork(spec: PodSpec, field: string, isPod: boolean): readonly FieldError[] {
   if (spec.hostNetwork !== true) return [];
@@ -128,7 +129,10 @@ function checkDns({ dnsPolicy, dnsConfig }: PodSpec, field: string): readonly Fi
   return dnsConfig === undefined ? [] : checkDnsConfig(dnsConfig, field);
 }
 
-/** The limits are those of kube-apiserver. The C library also uses at most three nameservers. */
+/**
+ * Checks the DNS settings of a pod. The limits are those of kube-apiserver. The C library also uses at most
+ * three nameservers.
+ */
 function checkDnsConfig(config: PodDNSConfig, field: string): readonly FieldError[] {
   const { nameservers = [], searches = [], options } = config;
   const at = `${field}.searches`;

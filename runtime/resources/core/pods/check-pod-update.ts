@@ -135,8 +135,9 @@ function checkGatesKept(next: PodSpec, old: PodSpec): readonly FieldError[] {
 }
 
 /**
- * While a pod has scheduling gates, an update can change its node selector and node affinity. It can only
- * make the selector and the required affinity stricter; the preferred affinity can change freely.
+ * Checks changes of the node selector and the node affinity, which are allowed while a pod has scheduling
+ * gates. An update can only make the selector and the required affinity stricter. The preferred affinity can
+ * change freely.
  */
 function checkGatedChanges(next: PodSpec, old: PodSpec): readonly FieldError[] {
   const selector = next.nodeSelector ?? {};

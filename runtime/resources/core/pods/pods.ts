@@ -82,7 +82,10 @@ function fillInStatus(object: ApiObject): PodStatus {
   return first === undefined ? status : { ...status, podIP: first.ip };
 }
 
-/** The QoS class was decided when the pod was created. Keep it, because some kubelets remove it. */
+/**
+ * Prepares an update of the status. Keeps the QoS class, which was decided when the pod was created, because
+ * some kubelets remove it.
+ */
 function prepareStatusUpdate(next: ApiObject, old: ApiObject): ApiObject {
   const status = removeDisabledStatus((next as unknown as Pod).status ?? {});
   const qosClass = status.qosClass || (old as unknown as Pod).status?.qosClass;

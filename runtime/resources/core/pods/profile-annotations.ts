@@ -65,8 +65,8 @@ export function checkPodAnnotations(annotations: Texts, spec: PodSpec, field: st
 }
 
 /**
- * Checks that the annotations and the fields name the same profiles. Only new pods and templates need this
- * check.
+ * Checks that the annotations and the fields name the same profiles. This check is for new pods and for
+ * templates, not for updates of pods.
  */
 export function checkProfilesMatch(annotations: Texts, spec: PodSpec, field: string): readonly FieldError[] {
   const ofPod = spec.securityContext;

@@ -28,7 +28,7 @@ function amountOf(quantities: Quantities | undefined, name: string): bigint {
   return nanosOf(quantityOrZero(quantities, name));
 }
 
-/** Negative quantities count as 0. */
+/** Returns the quantity with this name; '0' if it is missing or negative. */
 function quantityOrZero(quantities: Quantities | undefined, name: string): string {
   const quantity = quantities?.[name] ?? '0';
   return nanosOf(quantity) > 0n ? quantity : '0';

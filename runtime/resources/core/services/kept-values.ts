@@ -24,7 +24,7 @@ function withBothAddressFields(spec: ServiceSpec): ServiceSpec {
 
 /**
  * If an update changes `clusterIP` but not `clusterIPs`, replaces `clusterIPs` too, because older clients do
- * not know this field.
+ * not know `clusterIPs`.
  */
 function alignAddresses(next: ServiceSpec, before: ServiceSpec): ServiceSpec {
   const isTouched = (next.clusterIP ?? '') !== (before.clusterIP ?? '');

@@ -18,8 +18,8 @@ import { keepValues, needsHealthCheck } from './kept-values.ts';
 import { fillInService } from './service-defaults.ts';
 
 /**
- * @param range returns the addresses for Services in this cluster. It may throw an `ApiError` while there are
- *   none
+ * @param range returns the addresses for Services in this cluster. It may throw an `ApiError` while the
+ *   cluster has not chosen the addresses yet
  */
 export function servicesIn(range: () => AddressRange): Strategy {
   return {

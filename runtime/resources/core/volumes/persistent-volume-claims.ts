@@ -69,8 +69,8 @@ function prepareUpdate(next: ApiObject, old: ApiObject): ApiObject {
 }
 
 /**
- * Removes `volumeAttributesClassName`, and a `dataSourceRef` with a namespace, unless the old claim already
- * has the field. Both belong to features that are off by default.
+ * Removes two fields of features that are off by default: `volumeAttributesClassName`, and a `dataSourceRef`
+ * with a namespace. Keeps each field that the old claim already has.
  */
 function withoutDisabledFields(
   spec: PersistentVolumeClaimSpec,

@@ -23,7 +23,7 @@ const everyMilliseconds = 100;
 const renewMilliseconds = 5_000;
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** The nodes that exist already are cordoned. */
+/** Adds the nodes, and cordons the nodes that exist already. */
 export async function addFakeNodes(
   t: Test,
   { ask, patch }: Pick<Cluster, 'ask' | 'patch'>,
@@ -92,7 +92,8 @@ async function run(
       if (!names.includes(spec.nodeName)) continue;
       const path = `${core}/namespaces/${metadata.namespace}/pods/${metadata.name}`;
       if (metadata.deletionTimestamp) {
-        // The pod of a job stays until the job has counted it, so its last phase matters.
+        // A job's pod has a finalizer until the job controller has counted the pod. The controller reads the
+        // phase, so end the pod as a kubelet does.
         if (metadata.finalizers && status.phase === 'Running')
           await patch(`${path}/status`, { status: { phase: 'Failed' } }, strategic);
         await ask('DELETE', path, { body: { gracePeriodSeconds: 0 } });
