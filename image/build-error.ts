@@ -18,6 +18,8 @@ export type BuildErrorCode =
   | 'interrupted'
   | 'licenses'
   | 'keys'
+  | 'publish'
+  | 'directory'
   | 'factory'
   | 'verification';
 

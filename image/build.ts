@@ -17,10 +17,12 @@ import type { Progress } from './progress.ts';
 import { publishImage } from './publish.ts';
 import { readRecipe } from './recipe/parse.ts';
 import { resolveRecipe } from './recipe/resolve.ts';
+import type { Recipe } from './recipe/schema.ts';
 import { requireOperators, warnAbout } from './recipe/warnings.ts';
 import type { BuildReport } from './report.ts';
 import { addOperator } from './signing/add-operator.ts';
-import { chooseSigner, chosenKeyDirectory } from './signing/choose-signer.ts';
+import { addUpdateRoot } from './signing/add-update-root.ts';
+import { chooseSigner, chosenKeyDirectory, type KeyChoice } from './signing/choose-signer.ts';
 import type { Signer } from './signing/signer.ts';
 
 export interface BuildOptions {
@@ -36,7 +38,7 @@ export interface BuildOptions {
    */
   readonly keysDirectory: string | null;
   /**
-   * Signs the image instead of a signer made from the keys directory. A rebuild for verification sets this
+   * The signer to use instead of one made from the keys directory. A rebuild for verification sets this
    * field, because it has no private keys.
    */
   readonly signer?: Signer | undefined;
@@ -59,13 +61,12 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   for (const warning of warnAbout(resolved.recipe)) progress.warn(warning);
   const { keys, formats } = resolved.recipe;
   const choice = { option: options.keysDirectory, recipe: keys, recipeFile };
-  const signer = options.signer ?? (await chooseSigner(choice));
+  const say = (text: string): void => progress.warn(text);
+  const signer = options.signer ?? (await makeSigner(resolved.recipe, choice, say));
   // Add no operator key in a rebuild for verification: the recipe beside the image already names the
   // operators.
   const parsed =
-    options.signer === undefined
-      ? addOperator(resolved, chosenKeyDirectory(choice), (text) => progress.warn(text))
-      : resolved;
+    options.signer === undefined ? addOperator(resolved, chosenKeyDirectory(choice), say) : resolved;
   requireOperators(parsed.recipe);
   if (signer.kind === 'development') {
     progress.warn(developmentKeysWarning);
@@ -103,4 +104,13 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     outputDirectory: options.outputDirectory,
     formats: options.formats ?? extraFormats.filter((name) => formats.includes(name)),
   });
+}
+
+async function makeSigner(
+  { update }: Recipe,
+  choice: KeyChoice,
+  say: (text: string) => void,
+): Promise<Signer> {
+  const signer = await chooseSigner(choice);
+  return update.source === undefined ? signer : addUpdateRoot(signer, chosenKeyDirectory(choice), say);
 }

@@ -20,7 +20,10 @@ t.test('trivet prints its version and its commands', async (t) => {
 t.test('trivet answers a wrong command line with one line and exit code 2', async (t) => {
   for (const [words, message] of [
     [['frobnicate'], /^trivet: There is no command "frobnicate"\. See: trivet --help\n$/],
-    [['keys', 'lose'], /^trivet: trivet keys lose: there is no such action; use create or show\.\n$/],
+    [
+      ['keys', 'lose'],
+      /^trivet: trivet keys lose: there is no such action; use create, show or replace\.\n$/,
+    ],
     [
       ['verify', 'a.raw', '--keys', 'k', '--public-key', 'p'],
       /^trivet: The directory of --keys already contains the public key/,
@@ -65,12 +68,12 @@ t.test(
     t.equal(made.status, 0);
     t.match(
       made.stdout,
-      /PK\.key, PK\.crt[\s\S]*Back up the whole directory[\s\S]* {2}image {2}[0-9A-F:]{95}\n\nThe operator's key, SHA256:[0-9a-f]{64}, .*:\n {2}MFkw\S{120}\n$/,
+      /PK\.key, PK\.crt[\s\S]*Back up the whole directory[\s\S]* {2}image {2}[0-9A-F:]{95}\n {2}index {2}[0-9A-F:]{95}\n {2}root {3}[0-9A-F:]{95}\n\nThe operator's key, SHA256:[0-9a-f]{64}, .*:\n {2}MFkw\S{120}\n$/,
     );
     const development = trivet(t, 'keys', 'show', '--development', '--json');
     t.match(JSON.parse(development.stdout), {
       kind: 'development',
-      keys: [{ name: 'PK' }, {}, {}, { name: 'image' }],
+      keys: [{ name: 'PK' }, {}, {}, { name: 'image' }, { name: 'index' }, { name: 'root' }],
     });
     const absent = trivet(t, 'keys', 'show');
     t.equal(absent.status, 1);

@@ -30,6 +30,7 @@ import { packedPrograms } from './root/engine.ts';
 import { readPackageFacts } from './sbom/package-facts.ts';
 import { type FileRecord, recordFiles, recordImageFiles } from './sbom/provenance.ts';
 import { billNames, writeBills } from './sbom/write.ts';
+import { digestOfRoot } from './signing/root-documents.ts';
 import { signSums } from './signing/sign-sums.ts';
 import type { Signer } from './signing/signer.ts';
 import { type UpdateSource, writeUpdate } from './updates/write-update.ts';
@@ -53,8 +54,8 @@ type Files = BuildReport['files'];
 type Digests = BuildReport['sha256'];
 
 /**
- * The report and the digests describe a complete image. So old ones are removed first, and new ones are
- * written last.
+ * Writes all output files, and returns the report. The report and the digests describe a complete image. So
+ * old ones are removed first, and new ones are written last.
  */
 export async function publishImage(options: PublishOptions): Promise<BuildReport> {
   const { plan, parts, formats, signer, outputDirectory: out } = options;
@@ -198,6 +199,7 @@ async function reportOf(options: PublishOptions, files: Files, sha256: Digests):
     operators: (options.parsed.recipe.operators ?? []).map(({ name, key }) => {
       return { name, fingerprint: operatorFingerprint(key) };
     }),
+    updates: updatesOf(options),
     recipe: { name: path.basename(recipeFile), sha256: await sha256OfFile(recipeFile) },
     commit: commitOf(checkout),
     rootHash: parts.root.rootHash,
@@ -220,6 +222,12 @@ async function reportOf(options: PublishOptions, files: Files, sha256: Digests):
     stages: progress.times,
     seconds: progress.totalSeconds,
   };
+}
+
+function updatesOf({ plan, signer }: PublishOptions): BuildReport['updates'] {
+  const { source, channel } = plan.updates;
+  if (source === null || signer.updateRoot === undefined) return null;
+  return { source, channel, root: digestOfRoot(signer.updateRoot) };
 }
 
 function outputNames(plan: ImagePlan, formats: readonly ExtraFormat[]): Files {

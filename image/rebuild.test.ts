@@ -21,7 +21,11 @@ import { readKeyDirectory } from './signing/key-directory.ts';
 import { signSums } from './signing/sign-sums.ts';
 import { signerOf } from './signing/signer.ts';
 
-const recipe = path.join(checkout, 'recipes/cloud-x86_64.yaml');
+/** An image with an update source also contains a signed document, which a rebuild cannot sign again. */
+const recipe = `extends: cloud-x86_64
+name: edge
+update: { source: "https://updates.example/edge/" }
+`;
 const program = path.join(checkout, 'image/main.ts');
 
 t.test(
@@ -30,11 +34,12 @@ t.test(
   async (t) => {
     const directory = t.testdir();
     const at = (name: string): string => path.join(directory, name);
+    writeFileSync(at('edge.yaml'), recipe);
     execFileSync(process.execPath, [program, 'keys', 'create', '--dir', at('keys')]);
     const built = JSON.parse(
       execFileSync(
         process.execPath,
-        [program, 'build', recipe, '--out', at('out'), '--json', '--keys', at('keys')],
+        [program, 'build', at('edge.yaml'), '--out', at('out'), '--json', '--keys', at('keys')],
         { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] },
       ),
     ) as BuildReport;

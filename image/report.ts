@@ -32,6 +32,11 @@ export interface BuildReport {
    * outside the cluster.
    */
   readonly operators: readonly { readonly name: string; readonly fingerprint: string }[];
+  /**
+   * Where machines with this image look for updates, and the SHA-256 of the root document that they trust.
+   * Null: nowhere.
+   */
+  readonly updates: { readonly source: string; readonly channel: string; readonly root: string } | null;
   /** The name of the recipe's file, and the digest of that file. */
   readonly recipe: { readonly name: string; readonly sha256: string };
   /** The commit of Trivet from which the image was built. */

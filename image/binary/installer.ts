@@ -31,7 +31,7 @@ export async function addInstaller(options: InstallerOptions): Promise<void> {
     sourceDateEpoch: 1,
     cache,
   });
-  if (image === undefined) throw new Error('the image of every pod was not made');
+  if (image === undefined) throw new Error('makeImages did not return the pause image');
   const sources = [
     ...unitNames.map((name) => [name, path.join(checkout, 'image/units/system', name)] as const),
     ...['containerd.toml', 'containers.sysctl'].map(

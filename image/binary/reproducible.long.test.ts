@@ -36,5 +36,5 @@ t.test('buildExecutable makes the same bytes in another directory', { timeout: 1
   for (const name of readdirSync(here.objects)) {
     t.equal(digestOf(path.join(there.objects, name)), digestOf(path.join(here.objects, name)), name);
   }
-  t.equal(digestOf(there.file), digestOf(here.file), 'the executable');
+  t.equal(digestOf(there.file), digestOf(here.file), 'both executables have the same digest');
 });

@@ -8,7 +8,7 @@ import { acceptComponents } from './licenses/accept.ts';
 import { addSchemas } from './schemas.ts';
 
 t.test(
-  'addSchemas copies the schemas beside bundles that read them, and returns their licence',
+  'addSchemas copies the schemas beside each bundle that reads them, and returns the schemas’ licence',
   async (t) => {
     const bundleDirectory = t.testdir();
     const reader = path.join(checkout, 'runtime/apiserver/schemas/generated-files.ts');

@@ -79,11 +79,11 @@ t.test('cached keeps a new result, even if the date of its directory is old', as
   const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
   const result = await cached(cache, 'stage', 'key', async (directory) => {
     writeFileSync(path.join(directory, 'file'), '');
-    // dpkg-deb also sets the date of the directory.
+    // Set an old date, as dpkg-deb does when it unpacks a package.
     utimesSync(directory, 1000, 1000);
     await sweepCache(cache);
   });
-  t.same(readdirSync(result), ['file'], 'the sweep of another build keeps the unfinished result');
+  t.same(readdirSync(result), ['file'], 'a sweep of the cache keeps the unfinished result');
   t.ok(
     Date.now() - statSync(result).mtimeMs < 60_000,
     'the date of the directory is the time of its last use',

@@ -11,6 +11,7 @@ const workDirectories = [
   'flashing',
   'inspecting',
   'packaging',
+  'patching',
   'verifying',
 ];
 /**

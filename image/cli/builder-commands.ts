@@ -5,8 +5,8 @@ import { buildCommand } from './build.ts';
 import { factoryCommand } from './factory.ts';
 import type { GivenSettings } from './given-settings.ts';
 import { inspectCommand } from './inspect.ts';
-import { keysCommand } from './keys.ts';
 import { recipeCommand } from './recipe.ts';
+import { sourceCommands } from './source-commands.ts';
 import { verifyCommand } from './verify.ts';
 
 const json = ['--json', 'Print JSON'] as const;
@@ -217,30 +217,11 @@ export const builderCommands: readonly Command[] = [
       });
     },
   },
-  {
-    name: 'keys',
-    takes: '<operation>',
-    summary: 'Create or show the keys for signing images',
-    operations: { create: 'Create new keys', show: 'Show the keys that exist' },
-    options: [
-      ['--dir <directory>', 'Directory of the keys (default: ./keys)'],
-      ['--development', 'Show the development keys'],
-      json,
-    ],
-    examples: ['trivet keys create'],
-    place: 'workstation',
-    run: (input) =>
-      keysCommand({
-        action: input.args[0] ?? '',
-        directory: input.text('dir'),
-        development: input.flag('development'),
-        json: input.flag('json'),
-      }),
-  },
+  ...sourceCommands,
   {
     name: 'inspect',
     takes: '<image>',
-    summary: 'Show what is in an image',
+    summary: 'Show what is in an image, an update or a patch',
     options: [['--files', 'Show every file of the root file system with its origin'], json],
     examples: ['trivet inspect image.raw.zst --files'],
     place: 'workstation',

@@ -101,7 +101,7 @@ t.test(
 );
 
 t.test(
-  "trivet flash refuses a card without room for a machine's data, and makes a new file large enough for it",
+  "trivet flash refuses a card without room for a machine's data, and makes a new file large enough for the data",
   async (t) => {
     const directory = t.testdir();
     const { raw } = await smallDisk(directory);

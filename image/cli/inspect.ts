@@ -1,6 +1,7 @@
-/** `trivet inspect IMAGE`: shows the contents of a finished image. */
+/** `trivet inspect FILE`: shows the contents of a finished image, an update or a patch. */
 import { openCache } from '../cache/cache.ts';
 import { type Inspection, inspectFiles, inspectImage } from '../inspect/inspect.ts';
+import { type InspectedUpdate, inspectUpdate } from '../inspect/inspect-update.ts';
 import type { FileRecord } from '../sbom/provenance.ts';
 
 export interface InspectCommandOptions {
@@ -16,8 +17,46 @@ export async function inspectCommand(file: string, options: InspectCommandOption
     process.stdout.write(options.json ? asJson(records) : records.map(formatRecord).join(''));
     return;
   }
+  const update = await inspectUpdate(file);
+  if (update !== null) {
+    process.stdout.write(options.json ? asJson(update) : formatUpdate(file, update));
+    return;
+  }
   const inspection = await inspectImage(file, cache);
   process.stdout.write(options.json ? asJson(inspection) : format(file, inspection));
+}
+
+function formatUpdate(file: string, update: InspectedUpdate): string {
+  const { from, version, parts } = update;
+  const signer =
+    update.signedBy === null
+      ? 'NOT signed with the development keys, nor with an image.pub beside the file'
+      : `signed with ${update.signedBy}`;
+  const width = Math.max(8, ...parts.map(({ name }) => name.length));
+  const kind =
+    from === null
+      ? [`a full update to version ${version}, for machines with an older version`]
+      : [
+          `a patch from version ${from.version} to ${version}; machines with another version need the full update`,
+          `  root hash of ${from.version}: ${from.rootHash}`,
+        ];
+  return [
+    `${file} ${mebibytes(update.sizeBytes)}`,
+    ...kind,
+    `  root hash of ${version}: ${update.rootHash}`,
+    `  for the image ${update.name}, ${update.architecture}, target ${update.target}`,
+    `  ${signer}`,
+    `\n  ${'part'.padEnd(width)} ${'size'.padStart(12)} ${'in the file'.padStart(12)}`,
+    ...parts.map(
+      ({ name, sizeBytes, storedBytes }) =>
+        `  ${name.padEnd(width)} ${mebibytes(sizeBytes)} ${mebibytes(storedBytes)}`,
+    ),
+    '',
+  ].join('\n');
+}
+
+function mebibytes(bytes: number): string {
+  return `${(bytes / (1024 * 1024)).toFixed(1).padStart(8)} MiB`;
 }
 
 function formatRecord(record: FileRecord): string {
@@ -45,25 +84,24 @@ function formatKeys({ keys, signatures }: Inspection): string[] {
 }
 
 function format(file: string, inspection: Inspection): string {
-  const size = (bytes: number): string => `${(bytes / (1024 * 1024)).toFixed(1).padStart(8)} MiB`;
   const partitions = inspection.partitions.map(
     ({ name, guid, offsetBytes, sizeBytes }) =>
-      `  ${name.padEnd(10)}${size(offsetBytes)} ${size(sizeBytes)}   ${guid}`,
+      `  ${name.padEnd(10)}${mebibytes(offsetBytes)} ${mebibytes(sizeBytes)}   ${guid}`,
   );
   const images = inspection.kernelImages.flatMap(({ name, sizeBytes, sections, commandLine }) => [
-    `\n${name} ${size(sizeBytes)}`,
+    `\n${name} ${mebibytes(sizeBytes)}`,
     `  ${sections.map((section) => `${section.name} ${section.sizeBytes}`).join(', ')}`,
     `  ${commandLine}`,
   ]);
   const packages = inspection.packages?.map(({ name, version }) => `  ${name} ${version}`);
   return [
-    `${file} ${size(inspection.sizeBytes)}`,
+    `${file} ${mebibytes(inspection.sizeBytes)}`,
     `  ${'partition'.padEnd(10)}${'from'.padStart(12)} ${'size'.padStart(12)}   GUID`,
     ...partitions,
     ...images,
     ...formatKeys(inspection),
     '\nfiles beside the image',
-    ...inspection.filesBeside.map(({ name, sizeBytes }) => `  ${size(sizeBytes)}  ${name}`),
+    ...inspection.filesBeside.map(({ name, sizeBytes }) => `  ${mebibytes(sizeBytes)}  ${name}`),
     '',
     ...(packages
       ? [

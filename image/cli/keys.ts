@@ -1,6 +1,7 @@
-/** `trivet keys create` and `trivet keys show`: the keys with which an operator signs images. */
+/** `trivet keys`: makes, shows and replaces the keys with which an operator signs images and updates. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { toPem } from '../../runtime/fleet/signed-document.ts';
 import {
   type OperatorKey,
   operatorFingerprint,
@@ -8,56 +9,108 @@ import {
   readOperatorKey,
 } from '../../runtime/operator/operator-key.ts';
 import { BuildError } from '../build-error.ts';
-import { developmentKeys } from '../signing/development-keys.ts';
+import { developmentKeys, developmentSource } from '../signing/development-keys.ts';
 import { enrolmentNames } from '../signing/enrolment.ts';
 import { fingerprintOf, type ImageKeys } from '../signing/image-keys.ts';
 import { createKeyDirectory, readKeyDirectory } from '../signing/key-directory.ts';
+import { type Replacement, replaceKey } from '../signing/replace-key.ts';
+import {
+  newestRoot,
+  type RootDocuments,
+  readRoots,
+  type SourceKeyName,
+  sourceKeyNames,
+} from '../signing/root-documents.ts';
 
 export interface KeysCommandOptions {
   readonly action: string;
+  /** The key that `replace` replaces. */
+  readonly key: string | undefined;
   /** The directory of the keys; default: ./keys. */
   readonly directory: string | undefined;
   readonly development: boolean;
   readonly json: boolean;
 }
 
-const defaultDirectory = 'keys';
+export const defaultDirectory = 'keys';
 
 export async function keysCommand(options: KeysCommandOptions): Promise<void> {
+  const { action, key, development, json } = options;
   const directory = options.directory ?? defaultDirectory;
-  if (options.action === 'create') {
-    const keys = await createKeyDirectory(directory, new Date());
-    const operator = readOperatorKey(directory);
-    process.stdout.write(
-      options.json ? formatJson(keys, operator) : formatCreated(directory, keys, operator),
-    );
-    return;
+  if (key !== undefined && action !== 'replace')
+    throw new BuildError('usage', `trivet keys ${action} takes no "${key}".`);
+  switch (action) {
+    case 'create': {
+      const keys = await createKeyDirectory(directory, new Date());
+      const shown = { keys, operator: readOperatorKey(directory), roots: await readRoots(directory) };
+      process.stdout.write(json ? formatJson(shown) : formatCreated(directory, shown));
+      return;
+    }
+    case 'show': {
+      const shown = development ? await developmentOnes() : await keysOf(directory);
+      const title = development ? 'The development keys, which everybody has' : `The keys of ${directory}`;
+      process.stdout.write(json ? formatJson(shown) : `${title}:\n\n${formatFingerprints(shown)}`);
+      return;
+    }
+    case 'replace': {
+      const name = sourceKeyNames.find((one) => one === key);
+      if (name === undefined) {
+        const problem = key === undefined ? 'no key is named' : `"${key}" cannot be replaced`;
+        throw new BuildError('usage', `trivet keys replace: ${problem}; use index, image or root.`);
+      }
+      const replacement = await replaceKey(directory, name);
+      process.stdout.write(
+        json
+          ? `${JSON.stringify({ key: name, ...replacement }, null, 2)}\n`
+          : formatReplaced(directory, name, replacement),
+      );
+      return;
+    }
+    default:
+      throw new BuildError(
+        'usage',
+        `trivet keys ${action}: there is no such action; use create, show or replace.`,
+      );
   }
-  if (options.action !== 'show') {
-    throw new BuildError(
-      'usage',
-      `trivet keys ${options.action}: there is no such action; use create or show.`,
-    );
-  }
-  const keys = options.development ? await developmentKeys() : await readKeyDirectory(directory, new Date());
-  const operator = options.development ? null : operatorOf(directory);
-  const title = options.development
-    ? 'The development keys, which everybody has'
-    : `The keys of ${directory}`;
-  process.stdout.write(
-    options.json ? formatJson(keys, operator) : `${title}:\n\n${formatFingerprints(keys, operator)}`,
-  );
 }
 
-/**
- * Returns null for a key directory from an older version of Trivet, which has no operator key yet. The next
- * build adds one.
- */
-function operatorOf(directory: string): OperatorKey | null {
-  return existsSync(path.join(directory, operatorKeyFile)) ? readOperatorKey(directory) : null;
+interface ShownKeys {
+  readonly keys: ImageKeys;
+  /** Null for a directory from an older version of Trivet. The next build adds the operator's key. */
+  readonly operator: OperatorKey | null;
+  /** Null for a directory from an older version of Trivet. */
+  readonly roots: RootDocuments | null;
 }
 
-function formatCreated(directory: string, keys: ImageKeys, operator: OperatorKey): string {
+async function developmentOnes(): Promise<ShownKeys> {
+  return { keys: await developmentKeys(), operator: null, roots: developmentSource().roots };
+}
+
+async function keysOf(directory: string): Promise<ShownKeys> {
+  const keys = await readKeyDirectory(directory, new Date());
+  const hasOperator = existsSync(path.join(directory, operatorKeyFile));
+  const operator = hasOperator ? readOperatorKey(directory) : null;
+  return { keys, operator, roots: await readRoots(directory) };
+}
+
+const effects: Readonly<Record<SourceKeyName, string>> = {
+  index: 'Machines will accept only indexes with the signature of the new key.',
+  image:
+    'Machines will accept only updates with the signature of the new key. So the versions that are published now will be removed. Build an image with a higher version, and publish it too.',
+  root: 'The new key is needed to replace the next key. Keep a copy of it offline.',
+};
+
+function formatReplaced(directory: string, name: SourceKeyName, replacement: Replacement): string {
+  const { number, oldKeyFile } = replacement;
+  return [
+    `${path.join(directory, `${name}.key`)} is new.${oldKeyFile === null ? '' : ` The old key is in ${oldKeyFile}.`}`,
+    effects[name],
+    `Machines learn this from root document ${number}. To publish it: trivet publish DIRECTORY --keys ${directory}`,
+    '',
+  ].join('\n');
+}
+
+function formatCreated(directory: string, shown: ShownKeys): string {
   return [
     `Keys were made in ${directory}:`,
     '',
@@ -66,6 +119,8 @@ function formatCreated(directory: string, keys: ImageKeys, operator: OperatorKey
     '  db.key, db.crt      signs boot loader and kernel images: a machine starts only programs with such a signature',
     '  image.key           signs SHA256SUMS and updates (Ed25519)',
     '  image.pub           the public key for image.key: every image contains it, and anybody may have it',
+    '  index.key           signs the list of updates that trivet publish writes',
+    '  root.key            signs root/1.json, which names the keys for updates; only needed to replace a key',
     '  operator.key        lets you control machines over the network (trivet status --server, trivet kubeconfig);',
     '                      images contain its public key, operator.pub',
     '',
@@ -73,12 +128,13 @@ function formatCreated(directory: string, keys: ImageKeys, operator: OperatorKey
     'updated. Anybody who has these two can make updates that your machines accept. Keep all .key files secret.',
     'To sign with these keys: trivet build RECIPE --keys DIR, or "keys:" in the recipe.',
     '',
-    formatFingerprints(keys, operator),
+    formatFingerprints(shown),
   ].join('\n');
 }
 
-function formatFingerprints(keys: ImageKeys, operator: OperatorKey | null): string {
-  const lines = entriesOf(keys).map(
+function formatFingerprints(shown: ShownKeys): string {
+  const { operator } = shown;
+  const lines = entriesOf(shown).map(
     ({ name, fingerprint, validTo }) =>
       `  ${name.padEnd(6)} ${fingerprint}${validTo === null ? '' : `  until ${validTo}`}`,
   );
@@ -89,10 +145,11 @@ function formatFingerprints(keys: ImageKeys, operator: OperatorKey | null): stri
   return `SHA-256 fingerprints\n${lines.join('\n')}\n${own}`;
 }
 
-function formatJson(keys: ImageKeys, operator: OperatorKey | null): string {
+function formatJson(all: ShownKeys): string {
+  const { keys, operator } = all;
   const shown = {
     kind: keys.kind,
-    keys: entriesOf(keys),
+    keys: entriesOf(all),
     publicKey: keys.publicKeyPem,
     operator: operator?.publicKey ?? null,
   };
@@ -105,10 +162,19 @@ interface KeyEntry {
   readonly validTo: string | null;
 }
 
-function entriesOf(keys: ImageKeys): readonly KeyEntry[] {
+function entriesOf({ keys, roots }: ShownKeys): readonly KeyEntry[] {
   const certificates = enrolmentNames.map((name) => {
     const { certificate } = keys.secureBoot[name];
     return { name, fingerprint: fingerprintOf(certificate), validTo: certificate.validTo };
   });
-  return [...certificates, { name: 'image', fingerprint: fingerprintOf(keys.publicKeyPem), validTo: null }];
+  const others: [name: string, publicKeyPem: string][] = [['image', keys.publicKeyPem]];
+  if (roots !== null) {
+    const { index, root } = newestRoot(roots).content;
+    for (const key of index.keys) others.push(['index', toPem(key)]);
+    for (const key of root.keys) others.push(['root', toPem(key)]);
+  }
+  return [
+    ...certificates,
+    ...others.map(([name, key]) => ({ name, fingerprint: fingerprintOf(key), validTo: null })),
+  ];
 }

@@ -222,7 +222,7 @@ t.test(
     );
     t.ok(
       part(disk, 53, mebibyte).equals(part(image, 53, mebibyte)),
-      'the map contains the space behind the last partition, with the backup table',
+      'the map contains the space after the last partition, with the backup table',
     );
     writeFileSync(path.join(directory, 'esp.out'), part(disk, 1, 34 * mebibyte));
     t.match(runForeign('fsck.fat', '-n', path.join(directory, 'esp.out')), /1 files/);
@@ -252,7 +252,7 @@ t.test(
       rmSync(output, { force: true });
       runForeign('bmaptool', 'copy', '--bmap', map, source, output);
       runForeign('cmp', raw, output);
-      t.pass(`equal: ${path.basename(source)}`);
+      t.pass(`the copy of ${path.basename(source)} equals the raw image`);
     }
     const text = readFileSync(map, 'utf8');
     writeFileSync(map, text.replace(/<ImageSize> \d/, '<ImageSize> 9'));

@@ -56,13 +56,13 @@ async function flash(
 }
 
 /**
- * Checks the space behind the image: zeros where old signatures could be found again, unchanged data
+ * Checks the space after the image: zeros where programs could find old signatures, and unchanged data
  * elsewhere.
  */
 function checkRest(t: Test, card: Buffer, imageBytes: number): void {
   t.ok(
     card.subarray(imageBytes, imageBytes + 16 * mebibyte).equals(Buffer.alloc(16 * mebibyte)),
-    'the start of the space behind the image is zero',
+    'the start of the space after the image is zero',
   );
   t.ok(
     card.subarray(-mebibyte).equals(Buffer.alloc(mebibyte)),

@@ -45,22 +45,25 @@ t.test(
   },
 );
 
-t.test('findValueFault names the value and the right form, without the value', async (t) => {
-  const cases: readonly (readonly [MachineValues, string, RegExp])[] = [
-    [{ name: 'Küche' }, 'name', /lower-case letters/],
-    [{ address: '192.0.2.11' }, 'address', /such as 192\.0\.2\.11\/24/],
-    [{ address: '' }, 'address', /has no address/],
-    [{ address: '192.0.2.0/24' }, 'address', /is the address of the network/],
-    [{ gateway: '192.0.2.1' }, 'gateway', /give the address too/],
-    [{ address: '192.0.2.11/24', gateway: '192.0.2.11' }, 'gateway', /address of the machine itself/],
-    [{ dns: 'dns.example.net' }, 'dns', /must be an IP address/],
-    [{ ntp: 'a_b' }, 'ntp', /host name/],
-    [{ wifi: 'x'.repeat(33) }, 'wifi', /1 to 32 bytes/],
-    [{ wifi: 'shop', wifiPassword: 'short' }, 'wifiPassword', /^must be 8 to 63/],
-    [{ wifi: 'shop', wifiCountry: 'Germany' }, 'wifiCountry', /two capital letters/],
-    [{ wifiPassword: 'long enough' }, 'wifi', /is missing/],
-    [{ proxy: 'proxy:3128' }, 'proxy', /must be the URL of a proxy/],
-  ];
-  for (const [values, name, message] of cases)
-    t.match(findValueFault(values), { name, message }, JSON.stringify(values));
-});
+t.test(
+  'findValueFault names the invalid setting and its correct form, but does not repeat its value',
+  async (t) => {
+    const cases: readonly (readonly [MachineValues, string, RegExp])[] = [
+      [{ name: 'Küche' }, 'name', /lower-case letters/],
+      [{ address: '192.0.2.11' }, 'address', /such as 192\.0\.2\.11\/24/],
+      [{ address: '' }, 'address', /has no address/],
+      [{ address: '192.0.2.0/24' }, 'address', /is the address of the network/],
+      [{ gateway: '192.0.2.1' }, 'gateway', /give the address too/],
+      [{ address: '192.0.2.11/24', gateway: '192.0.2.11' }, 'gateway', /address of the machine itself/],
+      [{ dns: 'dns.example.net' }, 'dns', /must be an IP address/],
+      [{ ntp: 'a_b' }, 'ntp', /host name/],
+      [{ wifi: 'x'.repeat(33) }, 'wifi', /1 to 32 bytes/],
+      [{ wifi: 'shop', wifiPassword: 'short' }, 'wifiPassword', /^must be 8 to 63/],
+      [{ wifi: 'shop', wifiCountry: 'Germany' }, 'wifiCountry', /two capital letters/],
+      [{ wifiPassword: 'long enough' }, 'wifi', /is missing/],
+      [{ proxy: 'proxy:3128' }, 'proxy', /must be the URL of a proxy/],
+    ];
+    for (const [values, name, message] of cases)
+      t.match(findValueFault(values), { name, message }, JSON.stringify(values));
+  },
+);

@@ -4,7 +4,7 @@ import { cut, imageRanges, sizeOf, zeroRanges } from './ranges.ts';
 
 const mebibyte = 2 ** 20;
 
-t.test('zeroRanges covers the space directly behind the image and the end of the disk', async (t) => {
+t.test('zeroRanges covers the space directly after the image and the end of the disk', async (t) => {
   t.same(zeroRanges(100 * mebibyte, 1000 * mebibyte), [
     { from: 100 * mebibyte, to: 116 * mebibyte },
     { from: 999 * mebibyte, to: 1000 * mebibyte },
@@ -12,12 +12,12 @@ t.test('zeroRanges covers the space directly behind the image and the end of the
   t.same(
     zeroRanges(100 * mebibyte, 110 * mebibyte),
     [{ from: 100 * mebibyte, to: 110 * mebibyte }],
-    'a small space behind the image is covered completely',
+    'a small space after the image is covered completely',
   );
   t.same(zeroRanges(100 * mebibyte, 100 * mebibyte + 512), [
     { from: 100 * mebibyte, to: 100 * mebibyte + 512 },
   ]);
-  t.same(zeroRanges(100 * mebibyte, 100 * mebibyte), [], 'there is no space behind the image');
+  t.same(zeroRanges(100 * mebibyte, 100 * mebibyte), [], 'there is no space after the image');
 });
 
 t.test(

@@ -8,9 +8,9 @@ import { allCommands, formatReference, referenceFile } from './command-reference
 
 const top = path.resolve(import.meta.dirname, '../..');
 
-t.test('docs/commands.md is current', async (t) => {
+t.test('docs/commands.md describes the current commands', async (t) => {
   const isCurrent = readFileSync(referenceFile, 'utf8') === formatReference();
-  t.ok(isCurrent, 'if not, run: node image/host/command-reference.ts');
+  t.ok(isCurrent, 'docs/commands.md is up to date. If it is not, run: node image/host/command-reference.ts');
 });
 
 /** The command lines `trivet …` in code blocks, and in spans of code that have more than one word. */
@@ -61,7 +61,7 @@ t.test('the parser accepts every command in the documentation', async (t) => {
       const operations = Object.keys(command.operations ?? {}).map((usage) => usage.split(' ')[0]);
       const [first = ''] = cli.args;
       if (operations.length > 0 && /^[a-z-]+$/.test(first))
-        t.ok(operations.includes(first), `${document}: ${line}: there is such an operation`);
+        t.ok(operations.includes(first), `${document}: ${line}: the command has the operation ${first}`);
     }
   }
   t.ok(count > 50, `${count} commands were found`);

@@ -19,6 +19,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/cli/command-error.ts',
     'runtime/cli/support-bundle.ts',
     'runtime/cli/words',
+    'runtime/fleet',
     // A support bundle is a tar archive.
     'image/formats',
     'runtime/agent',
@@ -39,7 +40,28 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/peers',
     'runtime/cluster',
   ],
+  // Like the controllers, the rollout is a client of the API.
+  'runtime/rollout': [
+    'runtime/admin',
+    'runtime/fleet',
+    'runtime/updates',
+    'runtime/controllers',
+    'runtime/apiserver',
+    'runtime/apiserver/schemas',
+    'runtime/logging',
+  ],
+  // Like the rollout, this controller is a client of the API. It compares the versions of the machines.
+  'runtime/manifests': [
+    'runtime/rollout',
+    'runtime/updates',
+    'runtime/controllers',
+    'runtime/apiserver',
+    'runtime/apiserver/schemas',
+    'runtime/logging',
+  ],
   'runtime/agent': [
+    'runtime/manifests',
+    'runtime/rollout',
     'runtime/network',
     'runtime/node',
     'runtime/cluster',
@@ -73,7 +95,9 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   'runtime/operator/operator-key.ts': [],
   'runtime/recovery': ['runtime/files', 'runtime/operator/operator-key.ts', 'runtime/updates'],
-  'runtime/updates': ['runtime/admin', 'runtime/files'],
+  'runtime/updates': ['runtime/admin', 'runtime/files', 'runtime/fleet'],
+  // The builder writes the files of an update source, and the clusters read them.
+  'runtime/fleet': ['runtime/updates'],
   'runtime/cluster': [
     'runtime/datastore',
     'runtime/peers',
@@ -205,6 +229,9 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'image/native',
     'runtime/cli/words',
     'runtime/config',
+    // Keys and update sources must survive a power cut.
+    'runtime/files',
+    'runtime/fleet',
     // The executable contains the files of an installation.
     'runtime/install',
     'runtime/licenses',
@@ -224,6 +251,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/cli',
     'runtime/cli/commands',
     'runtime/cli/words',
+    'runtime/fleet',
     'runtime/operator',
     'runtime/operator/operator-key.ts',
     'runtime/vouchers',

@@ -107,8 +107,8 @@ function formatSections(fields: Readonly<Record<string, Field>>, required: reado
 }
 
 /**
- * Returns the fields below a map or list of maps. Empty if they have no descriptions: then they belong to a
- * format of Kubernetes.
+ * Returns the fields below a map or list of maps. Returns none if no field has a description, because such
+ * fields belong to a format of Kubernetes.
  */
 function innerRows({ name, field }: Row): readonly Row[] {
   const isList = field.items !== undefined;
@@ -142,7 +142,7 @@ function formatType(field: Field): string {
   if (choices.length > 0) return choices.map((choice) => `\`${choice}\``).join(', ');
   if (field.type === 'array') {
     const item = formatType(field.items ?? {});
-    return `list of ${item === 'map' || item === 'string' ? `${item}s` : item}`;
+    return `list of ${item.replaceAll(/(?<!`)\b(map|string)\b/g, '$1s')}`;
   }
   if (field.type === 'integer' || field.type === 'number') return `${field.type}${formatLimits(field)}`;
   return field.type === 'object' ? 'map' : (field.type ?? 'any');

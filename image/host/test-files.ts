@@ -33,6 +33,7 @@ interface FileResult {
 /**
  * Runs the files of all lanes, and passes their results to `run.progress` in the order in which the files
  * end. Each lane runs one file at a time. A lane that has no files left takes over files of the longest lane.
+ * Rejects after SIGTERM or SIGINT, when the running files have ended.
  */
 export async function runTestFiles(lanes: readonly (readonly string[])[], run: TestRun): Promise<void> {
   const children = new Set<ChildProcess>();
@@ -53,6 +54,7 @@ export async function runTestFiles(lanes: readonly (readonly string[])[], run: T
   await Promise.all(waiting.map(work));
   process.removeListener('SIGTERM', stop);
   process.removeListener('SIGINT', stop);
+  if (stopping) throw new Error('it was stopped');
 }
 
 function runFile(

@@ -29,7 +29,13 @@ export interface ImageFile {
  * decompressed.
  */
 export async function openImageFile(file: string, workDirectory: string): Promise<ImageFile> {
-  const form = /\.(qcow2|vmdk|vhd|gce\.tar\.gz|update)$/.exec(file)?.[1];
+  const form = /\.(qcow2|vmdk|vhd|gce\.tar\.gz|update|patch)$/.exec(file)?.[1];
+  if (form === 'patch') {
+    throw new BuildError(
+      'not-an-image',
+      `${file}: this command reads only .raw and .raw.zst files. Machines check a patch before they install it. To see what it is for: trivet inspect ${file}`,
+    );
+  }
   if (form !== undefined) {
     throw new BuildError(
       'not-an-image',

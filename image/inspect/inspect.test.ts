@@ -45,7 +45,7 @@ t.test('inspectImage says why a file is not an image', async (t) => {
 });
 
 t.test(
-  'inspectFiles returns the list beside the image, and says when it is missing or damaged',
+  'inspectFiles returns the list of files beside the image, or says that the list is missing or damaged',
   async (t) => {
     const record = { path: '/a', type: 'file', mode: '0644', sizeBytes: 1, origin: { kind: 'recipe' } };
     const directory = t.testdir({

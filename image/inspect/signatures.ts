@@ -6,7 +6,7 @@ import { readProgramSignature } from '../signing/authenticode.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { readEnrolmentFile } from '../signing/enrolment.ts';
 import { fingerprintOf, isSignedBy, type KeyKind } from '../signing/image-keys.ts';
-import { publicKeyFile } from '../signing/key-directory.ts';
+import { publicKeyFile } from '../signing/key-files.ts';
 import { signatureName } from '../signing/sign-sums.ts';
 import type { BootPartition } from './boot-partition.ts';
 import { type ImageFile, readOptional } from './image-file.ts';

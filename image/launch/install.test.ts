@@ -18,7 +18,7 @@ import { hostArchitecture } from '../tools/tools.ts';
 import { installPackage } from './testing/installation.ts';
 
 t.setTimeout(600_000);
-const title = 'an installed trivet builds images, with the same executable as a checkout';
+const title = 'an installed trivet and a checkout build images that contain the same executable';
 t.test(title, async (t) => {
   const { directory, package: installed, run } = installPackage(t);
   t.match(run('trivet', ['--version']), /^trivet \S+\n +commit +files-[0-9a-f]{12}\n/);
@@ -43,7 +43,7 @@ t.test(title, async (t) => {
   const dropIn = 'dev-disk-by\\x2dpartlabel-data.device.d/trivet.conf';
   t.ok(
     records.has(`/usr/lib/systemd/system/${dropIn}`),
-    'a directory that has another name in the package, because npm packs no backslash, has its real name in the image',
+    'the image contains the drop-in file, although npm cannot pack a path with a backslash',
   );
   t.same(
     readdirSync(installed, { recursive: true, encoding: 'utf8' }),

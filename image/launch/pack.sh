@@ -1,6 +1,6 @@
 #!/bin/sh
 # `npm run pack`: makes the npm package of the last commit, trivet-VERSION.tgz. It packs an archive from git,
-# because only the archive names the commit. `npm pack` packs the checkout as it is. `trivet --version` then
+# because only the archive names the commit. If `npm pack` packs the checkout itself, `trivet --version`
 # prints a digest of the sources instead of the commit.
 set -eu
 cd "$(dirname "$0")/../.."

@@ -54,7 +54,7 @@ t.test('checkLockAgainst names an npm package whose locked version the checkout 
   const both = { ...lock, npm: [...changed.npm, ...lock.npm] };
   t.doesNotThrow(
     () => checkLockAgainst(lock, both, 'l.json'),
-    'one matching version among several is enough',
+    'if the checkout has several versions of a package, one of them must match',
   );
 });
 

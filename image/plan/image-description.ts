@@ -2,11 +2,14 @@
  * Makes the description of an image that the image itself contains, in `/usr/lib/trivet/image.json`
  * (docs/updates.md, "How an image describes itself").
  */
+import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
 import type { ImagePlan } from './plan.ts';
 
 export interface KeyDescription {
   readonly kind: 'development' | 'operator';
   readonly publicKeyPem: string;
+  /** Only for images with an update source. */
+  readonly updateRoot?: SignedDocument;
 }
 
 export function describeImage(plan: ImagePlan, keys: KeyDescription): string {
@@ -20,7 +23,9 @@ export function describeImage(plan: ImagePlan, keys: KeyDescription): string {
     keys: keys.kind,
     publicKey: keys.publicKeyPem,
     health: { seconds: updates.healthSeconds },
-    ...(updates.source === null ? {} : { updateSource: updates.source }),
+    ...(updates.source === null
+      ? {}
+      : { updateSource: updates.source, updateRoot: keys.updateRoot, updateChannel: updates.channel }),
   };
   return `${JSON.stringify(description, null, 2)}\n`;
 }

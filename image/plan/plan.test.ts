@@ -2,6 +2,7 @@ import t from 'tap';
 import { parse } from 'yaml';
 import { configSchema } from '../../runtime/config/schema.ts';
 import { parseRecipe } from '../recipe/parse.ts';
+import { describeImage } from './image-description.ts';
 import { derivedUuid, planImage } from './plan.ts';
 
 const operatorKey =
@@ -154,4 +155,20 @@ t.test('planImage adds packages and operators for encrypted data only if the rec
   const list = encrypted.settings.find(({ path }) => path === '/usr/lib/trivet/recovery-operators.json');
   t.same(JSON.parse(list!.content), [{ name: 'ada', key: operatorKey }]);
   t.equal(encrypted.settings.length, plain.settings.length + 1);
+});
+
+t.test('describeImage names the update source only if the recipe has one', async (t) => {
+  const updateRoot = { signed: '{}', signatures: [{ key: 'ab', signature: 'cd' }] };
+  const keys = { kind: 'operator', publicKeyPem: 'PEM', updateRoot } as const;
+  const describe = (more: string): Record<string, unknown> =>
+    JSON.parse(describeImage(planImage(parseRecipe(`${recipe}${more}`, 'r.yaml'), '9.9'), keys));
+  const updateFields = (more: string): unknown[] => {
+    const { updateSource, updateRoot, updateChannel } = describe(more);
+    return [updateSource, updateRoot, updateChannel];
+  };
+  t.same(updateFields(''), [undefined, undefined, undefined]);
+  const source = 'https://updates.example/kitchen/';
+  t.same(updateFields(`update: { source: "${source}" }\n`), [source, updateRoot, 'stable']);
+  t.equal(updateFields(`update: { source: "${source}", channel: beta }\n`)[2], 'beta');
+  t.throws(() => describe('update: { channel: Beta }\n'), { message: /lower-case letters/ });
 });

@@ -44,7 +44,11 @@ export interface ImagePlan {
   readonly links: readonly PlannedLink[];
   /** Paths of PEM files, relative to the recipe. */
   readonly certificates: readonly string[];
-  readonly updates: { readonly source: string | null; readonly healthSeconds: number };
+  readonly updates: {
+    readonly source: string | null;
+    readonly channel: string;
+    readonly healthSeconds: number;
+  };
   readonly files: readonly RecipeFile[];
   /** Container images that are part of the appliance image, besides the built-in ones. */
   readonly images: readonly RecipeImage[];
@@ -112,7 +116,7 @@ export function planImage(
     settings: settings(recipe),
     links: wifi ? wifiParts.links : [],
     certificates: recipe.certificates,
-    updates: { source: recipe.update.source ?? null, healthSeconds: recipe.update.healthSeconds },
+    updates: { ...recipe.update, source: recipe.update.source ?? null },
     files: recipe.files,
     images: recipe.images,
     extraModules: [...recipe.kernel.modules, ...(wifi ? wifiParts.modules : [])],
@@ -177,6 +181,10 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
     const content = `${JSON.stringify(recipe.operators ?? [])}\n`;
     files.push({ path: '/usr/lib/trivet/recovery-operators.json', content });
   }
+  // `resolveRecipe` has put all manifests into one text.
+  const [manifests] = recipe.manifests;
+  if (typeof manifests === 'object')
+    files.push({ path: '/usr/lib/trivet/manifests.json', content: manifests.content, mode: 0o600 });
   return files;
 }
 

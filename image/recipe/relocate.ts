@@ -4,7 +4,7 @@ import path from 'node:path';
 type Written = Readonly<Record<string, unknown>>;
 
 /** Fields that contain a path or a list of paths. */
-const pathFields = ['certificates', 'keys'];
+const pathFields = ['certificates', 'keys', 'manifests'];
 
 export function relocate(written: Written, from: string, to: string): Written {
   const move = (value: unknown): unknown => {

@@ -12,6 +12,7 @@ import type { RecipeFile } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
 import { readInput } from './read-input.ts';
+import { readManifests } from './read-manifests.ts';
 
 /**
  * @param file the recipe's file. Paths in the recipe are relative to it.
@@ -22,12 +23,14 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
   const images = await Promise.all(recipe.images.map((one) => resolveImage(one, directory)));
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
+  const manifests = await readManifests(recipe.manifests, directory);
   // Leave out `keys`, because its directory may exist only where the image was built. Leave out `extends`,
   // because the extended recipe is merged already.
   const { keys: _keys, extends: _extends, ...rest } = written;
   const lists = {
     ...(files.length === 0 ? {} : { files }),
     ...(certificates.length === 0 ? {} : { certificates }),
+    ...(manifests === null ? {} : { manifests: [{ content: manifests }] }),
   };
   // An archive is too large for the text. It must be beside the recipe when the image is built again.
   const portable = images.map((image) =>

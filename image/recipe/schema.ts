@@ -7,11 +7,13 @@ import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts'
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
+import { channelSchema } from '../../runtime/fleet/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
 import { extraFormats } from '../formats/names.ts';
 import { type TargetName, targetNames } from '../targets.ts';
 import { fileSchema } from './file-schema.ts';
 import { imageSchema } from './images-schema.ts';
+import { manifestsSchema } from './manifests-schema.ts';
 import { packageName } from './package-name.ts';
 
 const mebibyte = 1024 * 1024;
@@ -44,6 +46,7 @@ const agentSchema = z
     admin: configSchema.shape.admin,
     roles: configSchema.shape.roles,
     datastore: configSchema.shape.datastore,
+    updates: configSchema.shape.updates,
   })
   .partial();
 
@@ -113,6 +116,7 @@ export const recipeFields = z.strictObject({
     .array(imageSchema)
     .default([])
     .describe('Container images that are part of the appliance image. Pods can use them without a registry.'),
+  manifests: manifestsSchema,
   kernel: z
     .strictObject({
       commandLine: z
@@ -174,7 +178,7 @@ export const recipeFields = z.strictObject({
         .literal('tpm2')
         .optional()
         .describe(
-          '`tpm2`: the partition is encrypted. It can be opened only with the machine’s TPM 2.0 or with the recovery key. Without it, there is no encryption.',
+          '`tpm2`: the partition is encrypted, and can be opened only with the machine’s TPM 2.0 or with the recovery key. By default, it is not encrypted.',
         ),
     })
     .prefault({})
@@ -184,7 +188,12 @@ export const recipeFields = z.strictObject({
       source: z
         .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
         .optional()
-        .describe('The URL at which devices will look for updates. This version does not use it yet.'),
+        .describe(
+          'The URL of a directory that `trivet publish` has filled. Machines get their updates from there.',
+        ),
+      channel: channelSchema
+        .default('stable')
+        .describe('The channel of the update source from which machines get their updates.'),
       healthSeconds: z
         .int()
         .min(20)

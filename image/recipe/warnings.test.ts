@@ -4,19 +4,14 @@ import { checkout } from '../checkout.ts';
 import { readRecipe } from './parse.ts';
 import { requireOperators, warnAbout } from './warnings.ts';
 
-t.test(
-  'warnAbout warns of the published secret, a voucher in the recipe, and an update source',
-  async (t) => {
-    const { recipe } = await readRecipe(path.join(checkout, 'recipes/cloud-x86_64.yaml'));
-    t.match(warnAbout(recipe), [/everybody knows/]);
-    const cluster = { ...recipe.cluster!, secret: 'one of my own, long enough' };
-    t.same(warnAbout({ ...recipe, cluster }), []);
-    const voucher = `v1.e30.${'A'.repeat(86)}.${'A'.repeat(43)}`;
-    t.match(warnAbout({ ...recipe, cluster: { ...cluster, voucher } }), [/admits one machine/]);
-    const update = { ...recipe.update, source: 'https://updates.example/edge' };
-    t.match(warnAbout({ ...recipe, cluster, update }), [/fetches no updates by itself/]);
-  },
-);
+t.test('warnAbout warns of the published secret, and of a voucher in the recipe', async (t) => {
+  const { recipe } = await readRecipe(path.join(checkout, 'recipes/cloud-x86_64.yaml'));
+  t.match(warnAbout(recipe), [/everybody knows/]);
+  const cluster = { ...recipe.cluster!, secret: 'one of my own, long enough' };
+  t.same(warnAbout({ ...recipe, cluster }), []);
+  const voucher = `v1.e30.${'A'.repeat(86)}.${'A'.repeat(43)}`;
+  t.match(warnAbout({ ...recipe, cluster: { ...cluster, voucher } }), [/admits one machine/]);
+});
 
 t.test('requireOperators refuses encrypted data that nobody could recover', async (t) => {
   const { recipe } = await readRecipe(path.join(checkout, 'recipes/cloud-x86_64.yaml'));

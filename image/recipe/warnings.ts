@@ -21,16 +21,12 @@ export function warnAbout(recipe: Recipe): string[] {
       'cluster.voucher admits one machine, but every machine with this image would have it: leave it out here, and put it onto the boot partition of that one machine (trivet flash --config)',
     );
   }
-  if (recipe.update.source !== undefined) {
-    warnings.push(
-      'update.source is written into the image, but this version of Trivet fetches no updates by itself: it installs them from a disk with a partition "trivet-update"',
-    );
-  }
   return warnings;
 }
 
 /**
- * Encrypted data needs an operator who can open it if the TPM is lost.
+ * Refuses a recipe with encrypted data but without an operator, because only operators can open the data if
+ * the TPM is lost.
  * @throws BuildError `recipe` when there is none.
  */
 export function requireOperators({ data, operators }: Pick<Recipe, 'data' | 'operators'>): void {

@@ -68,7 +68,7 @@ t.test(
         t.ok(stages.always.indexOf('erofs') > 0, `${where}: checksum modules are loaded before erofs`);
         t.equal(stages.watchdog.at(-1), 'softdog', `${where}: the software watchdog comes last`);
         t.ok(stages.watchdog.length > 1, `${where}: there is a hardware watchdog`);
-        t.ok(stages.disks.length > 0, `${where}: disks`);
+        t.ok(stages.disks.length > 0, `${where}: there are modules for disks`);
         for (const name of ['vfat', 'virtio_net']) t.ok(names.includes(name), `${where}: ${name}`);
         for (const name of Object.values(stages).flat())
           t.ok(names.includes(name), `${where}: ${name} of the initrd is also in the root`);

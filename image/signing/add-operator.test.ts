@@ -16,7 +16,7 @@ const recipe = (more: string) =>
   );
 
 t.test(
-  'addOperator makes a key only if there is none, and the resolved recipe gives the same plan without the key',
+  'addOperator makes a key only if there is none, and the resolved recipe gives the same configuration even if the key file is missing',
   async (t) => {
     const keys = path.join(t.testdir({}), 'keys');
     const printed: string[] = [];

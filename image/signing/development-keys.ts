@@ -3,10 +3,13 @@
  * same bytes for everybody. They are derived from a public text in this file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
+import { signDocument } from '../../runtime/fleet/signed-document.ts';
 import { makeCertificate } from './certificate.ts';
 import type { EnrolmentName } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';
+import { makeRootContent, type SourceKeyName } from './root-documents.ts';
 import type { SigningIdentity } from './signed-data.ts';
+import type { SourceKeys } from './source-keys.ts';
 
 const seed = 'Trivet development keys, version 1: known to everybody, protect nothing';
 const validity = { notBefore: new Date('2026-01-01T00:00:00Z'), notAfter: new Date('2066-01-01T00:00:00Z') };
@@ -49,18 +52,33 @@ export function developmentKeys(): Promise<ImageKeys> {
 
 async function makeKeys(): Promise<ImageKeys> {
   const [PK, KEK, db] = await Promise.all([makeIdentity('PK'), makeIdentity('KEK'), makeIdentity('db')]);
-  const secret = createHash('sha256').update(`${seed} image`).digest();
-  const filePrivateKey = createPrivateKey({
-    key: Buffer.concat([ed25519Prefix, secret]),
-    format: 'der',
-    type: 'pkcs8',
-  });
+  const filePrivateKey = makeEd25519Key('image');
   return {
     kind: 'development',
     secureBoot: { PK, KEK, db },
     filePrivateKey,
     publicKeyPem: publicKeyPemOf(filePrivateKey),
   };
+}
+
+/** Returns the keys of an update source for images without keys of their own. */
+export function developmentSource(): SourceKeys {
+  const [root, index, image] = [makeEd25519Key('root'), makeEd25519Key('index'), makeEd25519Key('image')];
+  const content = makeRootContent(1, { root, index, image });
+  return {
+    kind: 'development',
+    indexKey: index,
+    roots: [{ document: signDocument(content, [root]), content }],
+  };
+}
+
+function makeEd25519Key(name: SourceKeyName): KeyObject {
+  const secret = createHash('sha256').update(`${seed} ${name}`).digest();
+  return createPrivateKey({
+    key: Buffer.concat([ed25519Prefix, secret]),
+    format: 'der',
+    type: 'pkcs8',
+  });
 }
 
 async function makeIdentity(name: EnrolmentName): Promise<SigningIdentity> {

@@ -2,6 +2,7 @@
  * Makes a signer that returns the signatures of a finished image. With it, anybody can build an image again
  * that somebody else has signed.
  */
+import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
 import { attachSignature, splitSignature } from '../formats/pe/signature.ts';
 import { signatureFits } from './authenticode.ts';
 import type { EnrolmentFiles } from './enrolment.ts';
@@ -16,6 +17,8 @@ export interface ImageSignatures {
   readonly programs: readonly Uint8Array[];
   /** The signatures of the image's files. */
   readonly fileSignatures: readonly Uint8Array[];
+  /** The signed root document in the image. Undefined if the image has no update source. */
+  readonly updateRoot: SignedDocument | undefined;
 }
 
 export function reuseSignatures(image: ImageSignatures): Signer {
@@ -24,6 +27,7 @@ export function reuseSignatures(image: ImageSignatures): Signer {
     kind: image.kind,
     publicKeyPem: image.publicKeyPem,
     enrolment: image.enrolment,
+    ...(image.updateRoot === undefined ? {} : { updateRoot: image.updateRoot }),
     signProgram: (_name, program) => {
       // No signature fits if the program differs from the one in the finished image. Then attach any of the
       // signatures. They all have the same length, so everything after the program keeps its position, and a

@@ -2,7 +2,7 @@
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { sumsName, writeSums } from '../disk/sums.ts';
-import { publicKeyFile } from './key-directory.ts';
+import { publicKeyFile } from './key-files.ts';
 import type { Signer } from './signer.ts';
 
 export const signatureName = `${sumsName}.sig`;

@@ -158,7 +158,11 @@ t.test(
       t.ok(damagedEnrolmentFiles({ ...files, [name]: damaged }).includes(name), name);
       t.ok(damagedEnrolmentFiles({ ...files, [name]: damaged.subarray(0, 30) }).includes(name));
     }
-    t.equal(Buffer.from(files.PK.subarray(0, 8)).toString('hex'), 'ea07010100000000', 'the date: 2026-01-01');
+    t.equal(
+      Buffer.from(files.PK.subarray(0, 8)).toString('hex'),
+      'ea07010100000000',
+      'the file begins with the date 2026-01-01',
+    );
   },
 );
 
@@ -219,6 +223,7 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
     enrolment: own.enrolment,
     programs: [signed],
     fileSignatures: [own.signFile(Buffer.from('sums'))],
+    updateRoot: undefined,
   });
   t.same(
     taken.signProgram('it', program),

@@ -25,7 +25,7 @@ t.test('the network settings leave the metadata service of every cloud reachable
       routes.some(([, start, last, size]) =>
         size === '32' ? hostname === `${start}.${last}` : hostname.startsWith(`${start}.`),
       ),
-      `${name}: a route to ${hostname}`,
+      `${name}: there is a route to ${hostname}`,
     );
     t.ok(
       skipped.split(' | ').includes(third ?? ''),
@@ -71,10 +71,7 @@ t.test('every trivet unit in wants.txt exists', async (t) => {
   for (const unit of wanted) t.ok(own.includes(unit), unit);
 });
 
-t.test(
-  'on an emulated processor, the agent has its usual options, and V8 does not compile code',
-  async (t) => {
-    const [, usual = ''] = /^Environment="(NODE_OPTIONS=[^"]*)"$/m.exec(read('system/trivet.service')) ?? [];
-    t.ok(read('system/trivet-emulation.service').includes(`echo "${usual} --jitless"`));
-  },
-);
+t.test('on an emulated processor, Node.js runs with its usual options and with --jitless', async (t) => {
+  const [, usual = ''] = /^Environment="(NODE_OPTIONS=[^"]*)"$/m.exec(read('system/trivet.service')) ?? [];
+  t.ok(read('system/trivet-emulation.service').includes(`echo "${usual} --jitless"`));
+});

@@ -15,7 +15,7 @@ import type { ImageFile } from '../inspect/image-file.ts';
 import { readKernelImage } from '../inspect/inspect.ts';
 import { readProgramSignature } from '../signing/authenticode.ts';
 import { damagedEnrolmentFiles, enrolmentNames, readEnrolmentFile } from '../signing/enrolment.ts';
-import { readCertificate } from '../signing/key-directory.ts';
+import { readCertificate } from '../signing/key-files.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
 import { checkDescription } from './description-check.ts';
 import { expectedCertificate, type KeySource } from './expected-keys.ts';
@@ -33,6 +33,8 @@ export interface CheckedContent {
   readonly results: readonly CheckResult[];
   /** Null when the boot partition cannot be read. */
   readonly boot: BootPartition | null;
+  /** The file with the root file system. */
+  readonly rootFile: string;
 }
 
 export async function checkContent(options: ContentOptions): Promise<CheckedContent> {
@@ -46,9 +48,9 @@ export async function checkContent(options: ContentOptions): Promise<CheckedCont
     rootHash = rootHashOf(boot);
   }
   results.push(await checkHashTree(options, rootHash), await checkRoot(options));
-  const root = path.join(options.workDirectory, 'root-a.part');
-  results.push(await checkDescription(options.tools, options.image, root, options.keys));
-  return { results, boot };
+  const rootFile = path.join(options.workDirectory, 'root-a.part');
+  results.push(await checkDescription(options.tools, options.image, rootFile, options.keys));
+  return { results, boot, rootFile };
 }
 
 async function checkBootPartition(

@@ -16,12 +16,7 @@ export async function checkDescription(
 ): Promise<CheckResult> {
   const expected = await expectedPublicKey(image, source);
   return runCheck(name, async () => {
-    const { stdout } = await runTool(tools, 'dump.erofs', [
-      '--cat',
-      '--path=/usr/lib/trivet/image.json',
-      root,
-    ]);
-    const { name: imageName, version, keys, publicKey } = JSON.parse(stdout) as Record<string, unknown>;
+    const { name: imageName, version, keys, publicKey } = await readDescription(tools, root);
     const isDevelopment = publicKey === (await developmentKeys()).publicKeyPem;
     if ((keys === 'development') !== isDevelopment) {
       return failed(
@@ -42,4 +37,16 @@ export async function checkDescription(
       : 'anybody with the private key for image.pub';
     return passed(name, `${imageName} ${version}; devices accept updates from ${whose}`);
   });
+}
+
+/**
+ * Returns the content of image.json.
+ * @param root the file with the root file system.
+ */
+export async function readDescription(
+  tools: Tools,
+  root: string,
+): Promise<Readonly<Record<string, unknown>>> {
+  const { stdout } = await runTool(tools, 'dump.erofs', ['--cat', '--path=/usr/lib/trivet/image.json', root]);
+  return JSON.parse(stdout) as Readonly<Record<string, unknown>>;
 }

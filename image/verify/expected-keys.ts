@@ -8,7 +8,7 @@ import type { BootPartition } from '../inspect/boot-partition.ts';
 import { type ImageFile, readOptional } from '../inspect/image-file.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { readEnrolmentFile } from '../signing/enrolment.ts';
-import { publicKeyFile, readCertificate, readPublicKey } from '../signing/key-directory.ts';
+import { publicKeyFile, readCertificate, readPublicKey } from '../signing/key-files.ts';
 
 export interface KeySource {
   /** A directory with keys. The public halves are enough. */

@@ -5,6 +5,7 @@
  */
 import { access, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
 import { buildImage } from '../build.ts';
 import type { Cache } from '../cache/cache.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
@@ -14,12 +15,13 @@ import { type ImageFile, pathBesideImage, readOptional } from '../inspect/image-
 import { inspectKeys } from '../inspect/signatures.ts';
 import type { Progress } from '../progress.ts';
 import type { BuildReport } from '../report.ts';
-import { publicKeyFile, readPublicKey } from '../signing/key-directory.ts';
+import { publicKeyFile, readPublicKey } from '../signing/key-files.ts';
 import { reuseSignatures } from '../signing/reuse-signatures.ts';
 import { signatureName } from '../signing/sign-sums.ts';
 import type { Signer } from '../signing/signer.ts';
 import type { Tools } from '../tools/tools.ts';
 import { describeDifference } from './compare.ts';
+import { readDescription } from './description-check.ts';
 import { type CheckResult, failed, fetchAgain, passed, runCheck } from './result.ts';
 
 export interface RebuildOptions {
@@ -29,6 +31,8 @@ export interface RebuildOptions {
   readonly cache: Cache;
   readonly progress: Progress;
   readonly boot: BootPartition | null;
+  /** The file with the root file system. */
+  readonly rootFile: string;
   /** Whether all earlier checks have passed. */
   readonly isSound: boolean;
   readonly workDirectory: string;
@@ -50,7 +54,7 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
     );
     if (!isThere) return failed(name, `there is no ${file}`, "copy it from the build's output directory");
   }
-  const signer = await takeSigner(image, options.boot);
+  const signer = await takeSigner(options, options.boot);
   return runCheck(name, async () => {
     const outputDirectory = path.join(options.workDirectory, 'image');
     await mkdir(outputDirectory, { recursive: true });
@@ -74,7 +78,10 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
   });
 }
 
-/** The executable contains the commit from which it was built, so another commit gives another image. */
+/**
+ * Returns the advice if the rebuilt image differs. The executable contains the commit from which it was
+ * built, so another commit gives another image.
+ */
 async function adviceFor(image: ImageFile, commit: string): Promise<string> {
   const made = await commitOfReport(path.join(image.directory, 'build.json'));
   if (made !== null && made !== commit) {
@@ -95,7 +102,8 @@ async function commitOfReport(file: string): Promise<string | null> {
   }
 }
 
-async function takeSigner(image: ImageFile, boot: BootPartition): Promise<Signer> {
+async function takeSigner({ image, tools, rootFile }: RebuildOptions, boot: BootPartition): Promise<Signer> {
+  const { updateRoot } = await readDescription(tools, rootFile);
   const signature = await readOptional(path.join(image.directory, signatureName));
   const { kind } = await inspectKeys(image, boot);
   return reuseSignatures({
@@ -104,5 +112,6 @@ async function takeSigner(image: ImageFile, boot: BootPartition): Promise<Signer
     enrolment: boot.enrolment!,
     programs: boot.programs.map(({ content }) => content),
     fileSignatures: signature === null ? [] : [signature],
+    updateRoot: updateRoot as SignedDocument | undefined,
   });
 }

@@ -51,6 +51,7 @@ export async function verifyImage(options: VerifyOptions): Promise<readonly Chec
       cache,
       progress,
       boot: content.boot,
+      rootFile: content.rootFile,
       isSound,
       workDirectory: path.join(work.directory, 'rebuild'),
     }),

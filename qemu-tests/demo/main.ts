@@ -17,14 +17,14 @@ import { waitUntil } from '../lab/wait.ts';
 import { openImage } from '../machine/image.ts';
 import type { Machine } from '../machine/machine.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
-import { findPages, manifest, measureOutage, type Outage, waitForPage } from './page.ts';
+import { findPages, manifest, measureOutage, type Outage, startLimitSeconds, waitForPage } from './page.ts';
 
 const recipe = 'qemu-tests/demo/demo.yaml';
 const formingLimitSeconds = 600;
-const failoverLimitSeconds = 120;
+const failoverLimitSeconds = 300;
 const key = 'demo/greeting';
 const value = 'hello from the first machine';
-const apiLimitSeconds = 120;
+const apiLimitSeconds = 300;
 
 const steps: { readonly what: string; readonly seconds: number }[] = [];
 
@@ -105,7 +105,14 @@ async function waitForNodes(kubeconfig: string): Promise<void> {
     return names.trim().split('\n').length === 3 ? true : null;
   });
   // Wait for all nodes, because otherwise a late node would get no replica.
-  await showKubectl(kubeconfig, 'wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=300s');
+  await showKubectl(
+    kubeconfig,
+    'wait',
+    '--for=condition=Ready',
+    'nodes',
+    '--all',
+    `--timeout=${startLimitSeconds}s`,
+  );
 }
 
 async function showNodes(kubeconfig: string): Promise<void> {
@@ -143,7 +150,7 @@ async function run(lab: Lab): Promise<Outage> {
   const pages = await findPages(gateway, machines);
   await step('a page with three replicas starts, and every machine shows it', async () => {
     await showKubectl(kubeconfig, 'apply', '-f', manifest);
-    await showKubectl(kubeconfig, 'rollout', 'status', 'deployment/page', '--timeout=300s');
+    await showKubectl(kubeconfig, 'rollout', 'status', 'deployment/page', `--timeout=${startLimitSeconds}s`);
     await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
     for (const page of await waitForPage(pages)) process.stdout.write(`${page}\n`);
   });

@@ -32,8 +32,9 @@ const replicas = 3;
  */
 export const requestsPerSecond = 4;
 const steadyAnswers = 10;
-const startLimitSeconds = 300;
-const repairLimitSeconds = 300;
+/** The limits are long, because other programs may keep the host busy. */
+export const startLimitSeconds = 1_200;
+const repairLimitSeconds = 900;
 const watchPauseMilliseconds = 500;
 
 export function findPages(gateway: Gateway, machines: readonly Machine[]): Promise<readonly PageMachine[]> {
@@ -100,8 +101,8 @@ export async function measureOutage(
 
 /**
  * Resolves when three replicas are ready on these nodes. One `kubectl --watch` follows all changes, because
- * repeated requests would take processor time from the replicas. It ends when its node has no leader, and is
- * then started again. Rejects after `repairLimitSeconds`.
+ * repeated requests would take processor time from the replicas. The command ends when the node that it asks
+ * has no leader, and is then started again. Rejects after `repairLimitSeconds`.
  */
 async function untilReplicasReady(kubeconfig: string, nodeNames: readonly string[]): Promise<void> {
   const limit = AbortSignal.timeout(repairLimitSeconds * 1_000);

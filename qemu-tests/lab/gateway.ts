@@ -5,6 +5,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import net from 'node:net';
+import path from 'node:path';
 import { boardOf } from '../machine/board.ts';
 import { escapeValue } from '../machine/command-line.ts';
 import { MachineError } from '../machine/machine-error.ts';
@@ -14,6 +15,9 @@ const network = '10.77.0';
 const firstHost = 11;
 /** `page` is the port of a Service that a test can create. */
 const ports = { peer: 7443, api: 6443, page: 30080 } as const;
+/** The machines reach a web server of the host at this address, port 80. */
+const webServer = `${network}.2`;
+const relay = path.join(import.meta.dirname, 'relay-connection.ts');
 const retryPauseMilliseconds = 200;
 const openingLimitMilliseconds = 10_000;
 
@@ -46,8 +50,9 @@ export class Gateway {
    * Starts the router. Rejects with `MachineError`.
    * @param socket the path of the Unix socket of a free port on the lab's switch.
    * @param count the number of machines that can be reached from the host.
+   * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Default: none.
    */
-  static async open(socket: string, count: number): Promise<Gateway> {
+  static async open(socket: string, count: number, webPort: number | null = null): Promise<Gateway> {
     const free = await freePorts(3 * count);
     const forwards = Array.from({ length: count }, (_, i) => ({
       address: `${network}.${firstHost + i}`,
@@ -57,7 +62,7 @@ export class Gateway {
     }));
     const { program } = boardOf('x86_64');
     // `setpriv` ends QEMU when this process ends, as it does for the machines.
-    const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, forwards)];
+    const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, forwards, webPort)];
     const child = spawn('setpriv', words, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
     let errorOutput = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (errorOutput += text));
@@ -80,7 +85,11 @@ export class Gateway {
   }
 }
 
-function gatewayArguments(socket: string, forwards: readonly Forward[]): readonly string[] {
+function gatewayArguments(
+  socket: string,
+  forwards: readonly Forward[],
+  webPort: number | null,
+): readonly string[] {
   const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort }) => [
     `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${ports.peer}`,
     `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${ports.api}`,
@@ -90,6 +99,10 @@ function gatewayArguments(socket: string, forwards: readonly Forward[]): readonl
     'user,id=outside,restrict=on,ipv6=off',
     `net=${network}.0/24,host=${network}.1,dhcpstart=${network}.${firstHost}`,
     ...options,
+    // The network stack starts this command for each connection.
+    ...(webPort === null
+      ? []
+      : [`guestfwd=tcp:${webServer}:80-cmd:${escapeValue(`${process.execPath} ${relay} ${webPort}`)}`]),
   ];
   const inside = `stream,id=inside,server=off,addr.type=unix,addr.path=${escapeValue(socket)}`;
   return [

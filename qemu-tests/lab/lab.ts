@@ -99,10 +99,11 @@ export class Lab {
   /**
    * Adds a router to the switch. Call this before the machines are switched on. They then get addresses by
    * DHCP, and `count` of them can be reached from the host. Machines on the switch also find each other
-   * without a router. Rejects with `MachineError`.
+   * without a router. `webPort` is a port of the host that the machines reach at http://10.77.0.2/. Rejects
+   * with `MachineError`.
    */
-  async addGateway(count: number): Promise<Gateway> {
-    this.#gateway = await Gateway.open(await this.virtualSwitch.addPort('router'), count);
+  async addGateway(count: number, webPort: number | null = null): Promise<Gateway> {
+    this.#gateway = await Gateway.open(await this.virtualSwitch.addPort('router'), count, webPort);
     return this.#gateway;
   }
 

@@ -64,7 +64,7 @@ t.test('LiveView writes a line for every change if the output is not a terminal'
   const lines = text.trimEnd().split('\n');
   t.equal(lines.length, 3, 'LiveView writes two lines at first, and then only the line that has changed');
   t.match(lines[2], /s {2}n3 {2}booting$/);
-  t.notMatch(text, '\x1b', 'no control characters');
+  t.notMatch(text, '\x1b', 'the output has no control characters');
 });
 
 t.test('LiveView redraws its lines on a terminal and never wraps them', async (t) => {

@@ -67,6 +67,14 @@ export function summarize(requests: readonly PageRequest[]): LoadSummary {
   return { requests: requests.length, failures: failed.length, outageSeconds: outageMs / 1_000 };
 }
 
+/** The longest time between two successful requests. Infinite if no request succeeded. */
+export function longestOutageSeconds(requests: readonly PageRequest[]): number {
+  const times = requests.filter(({ page }) => page !== null).map(({ startedAtMs }) => startedAtMs);
+  if (times.length === 0) return Number.POSITIVE_INFINITY;
+  const sorted = times.toSorted((a, b) => a - b);
+  return Math.max(0, ...sorted.slice(1).map((time, i) => time - (sorted[i] as number))) / 1_000;
+}
+
 /** @returns null if the page does not arrive in time. */
 export function requestPage(port: number): Promise<string | null> {
   return new Promise((resolve) => {

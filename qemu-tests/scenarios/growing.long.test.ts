@@ -50,7 +50,7 @@ await t.test('a standby replaces a voter that loses power, and the old voter ret
 });
 
 await t.test(
-  'the others replace a disconnected leader, which follows the new leader after it is connected again',
+  'the other machines replace a disconnected leader, which becomes a follower after it is reconnected',
   async (t) => {
     const before = await waitForHa(members, { standbys: 2, limitSeconds: repairLimitSeconds });
     const leader = await findLeader(members, before);

@@ -162,7 +162,7 @@ await t.test(
     const [again, foreign] = [await addMachineWithCard(bundle1), await addMachineWithCard(foreignBundle)];
     await Promise.all([again.powerOn(), foreign.powerOn()]);
     await waitForConsole(again, /trivet: .*was used by pos-0001/, returnLimitSeconds);
-    t.pass('the machine with the used card names the machine that has used it');
+    t.pass('the refused machine names the machine that used the same card before');
     await waitForConsole(foreign, /trivet: .*[Vv]oucher/, returnLimitSeconds);
     for (const machine of [again, foreign]) {
       t.equal((await untilState(machine, 'blank')).clusterId, null);
@@ -283,7 +283,7 @@ await t.test(
       status.warnings.find((warning) => warning.startsWith('Two machines')),
       new RegExp(`identity of ${name}: one at ${place}, and one at ${place}, which is refused`),
     );
-    t.equal(status.highAvailability, true, 'the cluster keeps the machine that was first');
+    t.equal(status.highAvailability, true, 'the original machine is still a member');
     await copy.cutPower();
   },
 );

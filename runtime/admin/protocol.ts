@@ -17,8 +17,8 @@ export type AdminAnswer =
   | { readonly id: string; readonly event: unknown };
 
 /**
- * The first line of a connection that the agent opens to its own socket for an operator has this method. It
- * names the operator, and gets no answer.
+ * For each remote operator, the agent opens a connection to its own socket. The first line of that connection
+ * has this method. It names the operator, and gets no answer.
  */
 export const operatorMethod = 'operator';
 
@@ -113,6 +113,25 @@ export interface SystemStatus {
   readonly lastUpdate: { readonly ok: boolean; readonly message: string } | null;
   /** Names the fields above that could not be read, and why. */
   readonly problem: string | null;
+}
+
+/** The answer to `update.rollout`: the updates of the whole cluster. */
+export interface RolloutAnswer {
+  /** The URLs of the update sources that the machines' images name. */
+  readonly sources: readonly string[];
+  readonly paused: boolean;
+  /** The highest version that an operator allows; null if there is no limit. */
+  readonly pin: string | null;
+  /** A sentence that says what the cluster does or waits for. Empty if there is no update source. */
+  readonly text: string;
+  /** Problems, as full sentences. */
+  readonly problems: readonly string[];
+  readonly machines: readonly {
+    readonly name: string;
+    /** Null if the machine does not run an image of Trivet, or runs a version without these updates. */
+    readonly version: string | null;
+    readonly state: string;
+  }[];
 }
 
 /**

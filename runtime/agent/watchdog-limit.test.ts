@@ -18,7 +18,7 @@ t.test(
     t.notOk(mayAt(180_001, 240_000));
     t.notOk(
       mayAt(1, watchdogMilliseconds),
-      "if the limit is not longer than systemd's, no other thread reports for an agent that does not answer",
+      'if the limit equals that of systemd, a silent agent is never reported as alive',
     );
   },
 );

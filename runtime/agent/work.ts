@@ -75,7 +75,11 @@ export async function startNode(
     },
   );
   return {
-    answer: ({ method, params, emit, signal }) => core.request(method, params, { emit, signal }),
+    answer: async ({ method, params, emit, signal }) => {
+      if (method === 'update.rollout') return await api.serveRollout(params);
+      const answer = await core.request(method, params, { emit, signal });
+      return method === 'status' ? await withWarnings(answer as ClusterStatus, api) : answer;
+    },
     stop: async () => {
       // Close the API first, so that its controllers can still release their lease.
       await api.close();
@@ -88,6 +92,12 @@ export async function startNode(
       await core.close();
     },
   };
+}
+
+/** Without a leader, the API cannot answer, so it is not asked. */
+async function withWarnings(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
+  if (status.leader === null) return status;
+  return { ...status, warnings: [...status.warnings, ...(await api.warnings())] };
 }
 
 /** Asks the leader to sign a certificate. This works on every node. */

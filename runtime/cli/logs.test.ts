@@ -30,7 +30,7 @@ async function print(t: Test, options: Partial<LogsOptions>, answers: readonly (
 }
 
 t.test('printLogs refuses invalid options before it connects', async (t) => {
-  const open = async (): Promise<never> => t.fail('connected') as never;
+  const open = async (): Promise<never> => t.fail('printLogs has connected') as never;
   for (const [options, message] of [
     [{ unit: 'x' }, 'logs has no unit "x": use agent, containerd, system.'],
     [{ unit: 'toString' }, /no unit/],

@@ -5,17 +5,26 @@
 import { spawnSync } from 'node:child_process';
 import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
-import { type AgentAddress, connectAdmin } from '../admin/client.ts';
-import type { SystemStatus } from '../admin/protocol.ts';
+import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
+import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
+import { followRoots } from '../fleet/root-document.ts';
+import { type SignedDocument, toPem } from '../fleet/signed-document.ts';
 import { askAgent } from '../updates/ask-agent.ts';
 import { confirmUpdate } from '../updates/confirm.ts';
-import { type DevicePaths, devicePaths, readDevice, readImageFacts } from '../updates/device.ts';
+import {
+  type DevicePaths,
+  devicePaths,
+  type ImageFacts,
+  readDevice,
+  readImageFacts,
+} from '../updates/device.ts';
 import { updatePartitionName } from '../updates/format.ts';
 import { type InstallOutcome, installUpdate } from '../updates/install.ts';
 import { countNetworkDevices, noteBefore, noteOutcome } from '../updates/notes.ts';
 import { OfferedUpdate } from '../updates/offered-update.ts';
 import { readSystemStatus } from '../updates/status.ts';
 import type { UpdateSource } from '../updates/update-file.ts';
+import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
@@ -33,6 +42,8 @@ interface Order {
   /** The name of the update in messages. */
   readonly name: string;
   readonly retry: boolean;
+  /** Root documents of the update source, which can name other image keys than the running image. */
+  readonly roots?: readonly SignedDocument[] | undefined;
   /** Called with full sentences. */
   readonly tell: (sentence: string) => void;
 }
@@ -70,13 +81,13 @@ export async function updateCommand(
 /** Installs an update that an operator offers. Standard input is the connection (`offered-update.ts`). */
 async function receive(): Promise<void> {
   const offered = await OfferedUpdate.receive(new Socket({ fd: 0, readable: true, writable: true }));
-  const { name, retry, restart: isRestartWanted } = offered.offer;
+  const { name, retry, roots, restart: isRestartWanted } = offered.offer;
   const tellBoth = (sentence: string): void => {
     tell(sentence);
     offered.tell(sentence);
   };
   try {
-    const isNew = await install({ place: offered, name, retry, tell: tellBoth }, ownSocket);
+    const isNew = await install({ place: offered, name, retry, roots, tell: tellBoth }, ownSocket);
     const willRestart = isNew && isRestartWanted;
     await offered.end(true, willRestart ? 'The machine restarts.' : 'The machine does not restart now.');
     if (willRestart) restart(tell);
@@ -87,12 +98,16 @@ async function receive(): Promise<void> {
 }
 
 /** Returns whether the next start tries a new version. */
-async function install({ place, name, retry, tell: say }: Order, socket: string): Promise<boolean> {
+async function install({ place, name, retry, roots, tell: say }: Order, socket: string): Promise<boolean> {
   const device = readDevice();
   say(`Checking the update ${name}.`);
   let outcome: InstallOutcome;
   try {
-    outcome = await installUpdate(place, device, { retry, tell: say });
+    outcome = await installUpdate(place, device, {
+      retry,
+      publicKeys: acceptedKeys(device.image, roots),
+      tell: say,
+    });
   } catch (error) {
     const message = `The update ${name} was not installed. ${(error as Error).message}`;
     noteOutcome(device.paths, { ok: false, message });
@@ -104,6 +119,18 @@ async function install({ place, name, retry, tell: say }: Order, socket: string)
   const isNew = outcome.kind !== 'running';
   if (isNew) await noteCondition(device.paths, socket);
   return isNew;
+}
+
+/**
+ * Returns the keys that may have signed an update, in PEM: those of the newest root document if the update
+ * comes from an update source, or else the key of the running image.
+ */
+function acceptedKeys(
+  { publicKey, updateRoot }: ImageFacts,
+  roots: readonly SignedDocument[] | undefined,
+): readonly string[] {
+  if (roots === undefined || updateRoot === undefined) return [publicKey];
+  return followRoots(updateRoot, roots).root.images.keys.map(toPem);
 }
 
 /**
@@ -129,7 +156,7 @@ function messageOf({ kind, version }: InstallOutcome): string {
     : `Version ${version} is installed. The next start tries it.`;
 }
 
-/** A regular restart, so that the agent can hand over its leadership. */
+/** Restarts the machine in the regular way, so that the agent can hand over its leadership. */
 function restart(say: (sentence: string) => void): void {
   say('The machine restarts.');
   const run = spawnSync('systemctl', ['reboot'], { encoding: 'utf8' });
@@ -139,8 +166,17 @@ function restart(say: (sentence: string) => void): void {
 async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   const system = await askSystem(agent);
   if (system === null) throw new CommandError("The agent's machine does not run a Trivet image.");
-  const text = json ? JSON.stringify(system, null, 2) : formatSystem(system).join('\n');
+  const cluster = await askRollout(agent);
+  const lines = [...formatSystem(system), ...(cluster === null ? [] : ['', ...formatRollout(cluster)])];
+  const text = json ? JSON.stringify({ ...system, cluster }, null, 2) : lines.join('\n');
   process.stdout.write(`${text}\n`);
+}
+
+/** Returns null if the agent does not answer, or is of a version without updates of the cluster. */
+async function askRollout(agent: AgentAddress): Promise<RolloutAnswer | null> {
+  return (await askAgentOnce(agent, 'update.rollout', { action: 'status' }).catch(
+    () => null,
+  )) as RolloutAnswer | null;
 }
 
 /**

@@ -5,7 +5,7 @@ const now = Date.UTC(2026, 0, 1);
 
 t.test('agreedTime returns the median of the clocks', async (t) => {
   t.equal(agreedTime([now]), now);
-  t.equal(agreedTime([now, 0]), now, 'the later one of two clocks counts');
+  t.equal(agreedTime([now, 0]), now, 'agreedTime returns the later of two times');
   t.equal(agreedTime([0, now + 5, now]), now);
   t.equal(agreedTime([now, Date.UTC(2099), now + 5]), now + 5);
   t.equal(agreedTime([0, Date.UTC(2099), now]), now);

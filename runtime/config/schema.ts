@@ -10,6 +10,7 @@ import { enrolmentSchema } from './enrolment-schema.ts';
 import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
 import { operatorsSchema } from './operators-schema.ts';
 import { rangesSchema } from './ranges-schema.ts';
+import { updatesSchema } from './updates-schema.ts';
 
 /** A secret of this length cannot be guessed from recorded handshakes; see docs/decisions/enrolment.md. */
 export const secretMinimumLength = 16;
@@ -361,6 +362,9 @@ export const configSchema = z.strictObject({
     .describe(
       'The places that the agent shares with the container engine. The image depends on them: do not change them.',
     ),
+  updates: updatesSchema
+    .prefault({})
+    .describe('When and how the cluster updates itself from the update source of its image.'),
   operators: operatorsSchema
     .default([])
     .describe('The operators, who may send requests from outside the cluster (`trivet status --server`).'),

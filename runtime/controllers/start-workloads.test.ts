@@ -21,17 +21,17 @@ t.test('startWorkloads runs the controllers and `runMore` on one node at a time'
       },
     });
   });
-  await until('one node runs more work', () => running.size === 1);
+  await until('`runMore` runs on one node', () => running.size === 1);
   const [first] = running;
   t.same(
     nodes.map(({ isLeading }) => isLeading()),
     [first === 'one', first === 'two'],
   );
   await nodes.find(({ isLeading }) => isLeading())?.stop();
-  await until('the other node runs this work', () => running.size === 1 && !running.has(first as string));
+  await until('`runMore` runs on the other node', () => running.size === 1 && !running.has(first as string));
   const leases = { ...resources.leases, namespace: 'kube-system' };
   const holder = { spec: { holderIdentity: first === 'one' ? 'two' : 'one' } };
   t.match(await cluster.client.get({ ...leases, name: 'trivet-workloads' }), holder);
   const other = await cluster.client.get({ ...leases, name: 'kube-controller-manager' });
-  t.match(other, { spec: { holderIdentity: 'old' } }, 'the other controllers have a lease of their own');
+  t.match(other, { spec: { holderIdentity: 'old' } }, 'the other controllers have their own lease');
 });

@@ -191,7 +191,7 @@ t.test('a follower answers a compaction after it has applied the compaction itse
     },
   });
   t.same(await store.compact(1), { revision: 0 });
-  t.same(steps, ['applied'], 'the follower waits, although a compaction does not raise the revision');
+  t.same(steps, ['applied'], 'the follower waits until it has applied the compaction');
 });
 
 t.test(

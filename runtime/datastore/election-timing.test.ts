@@ -15,7 +15,11 @@ t.test(
   async (t) => {
     t.equal(decideElectionTicks(calm), 20);
     const nothing = { syncMilliseconds: [], lateMilliseconds: [], roundTripMilliseconds: [] };
-    t.equal(decideElectionTicks({ ...calm, ...nothing }), 20, 'nothing measured yet');
+    t.equal(
+      decideElectionTicks({ ...calm, ...nothing }),
+      20,
+      'the configured timeout applies before the first measurement',
+    );
   },
 );
 

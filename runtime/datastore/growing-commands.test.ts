@@ -31,9 +31,13 @@ t.test('growthOf returns "grows" for new or much larger values, and "keeps" for 
   t.equal(
     growth(transaction(put('present', 5_100))),
     'keeps',
-    'a slightly larger value, for example with a deletion timestamp',
+    'a slightly larger value does not count as growth, for example with a deletion timestamp',
   );
-  t.equal(growth(transaction(put('\0own', 7_000))), 'keeps', "one of the cluster's own records");
+  t.equal(
+    growth(transaction(put('\0own', 7_000))),
+    'keeps',
+    "the cluster's own records do not count as growth",
+  );
   const nested = { operation: 'transaction' as const, compare: [], success: [put('new', 1)], failure: [] };
   t.equal(growth(transaction(put('present', 1), nested)), 'grows');
   t.equal(growth({ kind: 'grantLease', lease: 1, seconds: 5 }), 'keeps');

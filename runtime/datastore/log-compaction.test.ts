@@ -41,7 +41,7 @@ t.test('LogCompaction limits the number of entries', async (t) => {
   const { raft, write, seen } = makeLeader({ keepEntries: 10, compactEvery: 20, keepBytes: 1e9 });
   await write(200, 10);
   const { lastIndex, firstIndex } = raft.status();
-  t.ok(lastIndex - firstIndex <= 30, `${lastIndex - firstIndex}`);
+  t.ok(lastIndex - firstIndex <= 30, `the log has ${lastIndex - firstIndex} entries`);
   t.ok(seen.checkpoints <= 10, 'there are far fewer checkpoints than entries');
   t.same(
     seen.bases,
@@ -52,12 +52,12 @@ t.test('LogCompaction limits the number of entries', async (t) => {
 t.test('LogCompaction limits the total size of the entries, whatever their number', async (t) => {
   const { raft, write, seen } = makeLeader({ keepEntries: 5_000, compactEvery: 10_000, keepBytes: 100_000 });
   await write(100, 10_000);
-  t.ok(raft.status().logBytes <= 111_000, `${raft.status().logBytes}`);
+  t.ok(raft.status().logBytes <= 111_000, `the log has ${raft.status().logBytes} bytes`);
   t.ok(
     raft.status().logBytes >= 40_000,
     'the newest entries are kept for nodes that were offline for a short time',
   );
-  t.ok(seen.checkpoints < 40, `${seen.checkpoints}`);
+  t.ok(seen.checkpoints < 40, `there were ${seen.checkpoints} checkpoints`);
 });
 
 t.test('LogCompaction waits for more entries before it repeats an unsuccessful attempt', async (t) => {
@@ -66,5 +66,5 @@ t.test('LogCompaction waits for more entries before it repeats an unsuccessful a
   await write(100, 10_000);
   t.same(seen.bases, []);
   t.equal(raft.status().firstIndex, 1);
-  t.ok(seen.checkpoints > 10 && seen.checkpoints < 50, `${seen.checkpoints}`);
+  t.ok(seen.checkpoints > 10 && seen.checkpoints < 50, `there were ${seen.checkpoints} checkpoints`);
 });

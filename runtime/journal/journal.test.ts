@@ -113,17 +113,17 @@ t.test('saveRegularly saves soon after a warning, and limits the saves of a day'
   t.equal(
     simulate(() => {}, 10),
     1,
-    'soon after the start',
+    'the log is saved soon after the start',
   );
   t.equal(
     simulate((saving, second) => second === 20 && saving.hurry(), 30),
     2,
-    'soon after a warning',
+    'the log is saved soon after a warning',
   );
   t.equal(
     simulate(() => {}, day),
     145,
-    'every ten minutes',
+    'the log is saved every ten minutes',
   );
   const most = simulate((saving) => saving.hurry(), day);
   t.ok(most > 280 && most <= 300, `${most} saves with a warning every second`);

@@ -11,7 +11,7 @@ import { openNode } from './testing/open-node.ts';
 
 t.setTimeout(300_000);
 
-t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
+t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }, async (t) => {
   let isDown = false;
   let removals = 0;
   const around = (api: ApiClient): ApiClient => {
@@ -67,7 +67,7 @@ t.test('with containerd', { skip: whyNoContainers() }, async (t) => {
     await until('nothing runs', async () => (await isEmpty()) && removals > 0, 20);
     await create('next', ['sleep', '1000']);
     await untilMain('next', { ready: true });
-    t.ok(removals <= 2, `${removals} requests`);
+    t.ok(removals <= 2, `the agent has sent ${removals} delete requests`);
     t.notOk(await node.isGone('web'));
     await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers: null } } });
     await until('the pod is gone', () => node.isGone('web'), 20);

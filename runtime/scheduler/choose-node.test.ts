@@ -310,7 +310,7 @@ t.test('chooseNode applies topology spread constraints', async (t) => {
     t.equal(choose(pod('a', { spec }), { nodes, running }), expected, name);
 });
 
-t.test('chooseNode prefers the best node', async (t) => {
+t.test('chooseNode prefers nodes by affinity, taints, free resources, spreading and images', async (t) => {
   const preferred = { weight: 1, preference: { matchExpressions: [{ key: 'a', operator: 'Exists' }] } };
   const likesA = {
     affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [preferred] } },
@@ -330,38 +330,38 @@ t.test('chooseNode prefers the best node', async (t) => {
   const two = [node('n1'), node('n2')];
   const cases: readonly (readonly [string, ApiObject, Cluster, string])[] = [
     [
-      'preferred affinity',
+      'a node that the affinity prefers',
       pod('a', { spec: likesA }),
       { nodes: [node('n1'), node('n2', { labels: { a: '' } })] },
       'n2',
     ],
     [
-      'a soft taint',
+      'a node without a PreferNoSchedule taint',
       pod('a'),
       { nodes: [node('n1', { spec: taint('PreferNoSchedule') }), node('n2')] },
       'n2',
     ],
-    ['free resources', pod('a'), { nodes: two, running: { n1: [big('b', '2')] } }, 'n2'],
+    ['the node with more free resources', pod('a'), { nodes: two, running: { n1: [big('b', '2')] } }, 'n2'],
     [
-      'another machine than the other replicas, even if it has more load',
+      'a node without another replica, even if the node has more load',
       replica('a'),
       { nodes: two, running: { n1: [replica('b')], n2: [big('c', '3800m')] } },
       'n2',
     ],
     [
-      'another machine than the other pods of the Service',
+      'a node without another pod of the Service',
       pod('a'),
       { nodes: two, running: { n1: [pod('b')], n2: [big('c', '3')] }, services: [service] },
       'n2',
     ],
     [
-      'another zone than the other replicas',
+      'a node in a zone without another replica',
       replica('a'),
       { nodes: zones, running: { a1: [replica('b')] } },
       'b1',
     ],
     [
-      'the image is there',
+      'a node that has the image already',
       pod('a', { spec: { containers: [{ name: 'c', image: 'example.com/web' }] } }),
       { nodes: [node('n1'), node('n2', { status: images })] },
       'n2',

@@ -83,11 +83,11 @@ t.test('runScheduler says why a pod fits nowhere, and binds it when there is roo
     { type: 'Warning', reason: 'FailedScheduling', message, involvedObject: { kind: 'Pod', name: 'big' } },
   ]);
   await client.create(resources.nodes, testNode('n3'));
-  t.equal(await scheduled(client, 'big'), 'n3', 'a node appeared');
+  t.equal(await scheduled(client, 'big'), 'n3', 'the pod is bound after a large node was added');
   await client.create(resources.pods, testPod('next', { requests: { cpu: '3' } }));
   await waitingMessage(client, 'next');
   await client.remove({ ...pods, name: 'big' }, { graceSeconds: 0 });
-  t.equal(await scheduled(client, 'next'), 'n3', 'another pod ended');
+  t.equal(await scheduled(client, 'next'), 'n3', 'the pod is bound after another pod was deleted');
   t.same([faults, warnings], [[], []]);
 });
 
@@ -128,7 +128,7 @@ t.test('runScheduler removes a pod with a lower priority, and keeps the room for
     status: { conditions: [{ type: 'DisruptionTarget', reason: 'PreemptionByScheduler' }] },
   });
   t.match(await client.get({ ...pods, name: 'high' }), { status: { nominatedNodeName: 'n1' } });
-  // This pod has waited as long, but the room belongs to the other one.
+  // This pod would fit into the room that the victim leaves, but the room is reserved for `high`.
   await client.create(resources.pods, testPod('thief', half));
   await waitingMessage(client, 'thief');
   await client.remove({ ...pods, name: 'low' }, { graceSeconds: 0 });

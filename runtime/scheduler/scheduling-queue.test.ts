@@ -38,19 +38,19 @@ t.test('schedulingQueue tries a pod again after a change that can help, with gro
   t.equal(queue.take(), 'a');
   queue.retry('a', byRemoval);
   await clock.advance(20_000);
-  t.equal(queue.take(), null, 'nothing has changed');
+  t.equal(queue.take(), null, 'the pod waits until something changes');
   queue.wake('podRemoved');
   await clock.advance(0);
-  t.equal(queue.take(), 'a', 'the pause is over');
+  t.equal(queue.take(), 'a', 'the pod is tried after the change, because its pause is over');
   queue.retry('a', byRemoval);
   await clock.advance(300_000);
-  t.equal(queue.take(), 'a', 'a change may have been missed');
+  t.equal(queue.take(), 'a', 'the pod is tried after five minutes without a change');
   queue.retry('a', null);
   await clock.advance(10_000);
-  t.equal(queue.take(), 'a', 'no change is needed');
+  t.equal(queue.take(), 'a', 'a pod that waits for no change is tried after its pause');
   queue.retry('a', null);
   queue.add('a', 0);
-  t.equal(queue.take(), 'a', 'the pod itself has changed');
+  t.equal(queue.take(), 'a', 'a change of the pod itself ends the pause');
   t.equal(clock.timers(), 0);
 });
 

@@ -40,7 +40,7 @@ t.test('simulate prints its help text, and explains wrong usage with exit code 2
 });
 
 t.test(
-  'simulate --mutations finds a known bug that it put into the code, and names the broken rule',
+  'simulate --mutations puts a known bug into the code, finds it, and names the broken rule',
   async (t) => {
     t.setTimeout(120_000);
     const { code, output } = simulate('--mutations', '--only', 'a snapshot carries an old configuration');

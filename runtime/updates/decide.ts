@@ -5,6 +5,8 @@
 import type { BootState } from './boot-state.ts';
 import type { ImageFacts } from './device.ts';
 import { partOf, type UpdateManifest } from './format.ts';
+import type { PatchDescription } from './patch-format.ts';
+import type { RunningVersion } from './running-version.ts';
 import { UpdateError } from './update-error.ts';
 import { compareVersions } from './version-order.ts';
 
@@ -61,6 +63,26 @@ export function decideInstall(manifest: UpdateManifest, observation: InstallObse
   }
   requireRoom(manifest, observation);
   return { kind: 'install' };
+}
+
+/**
+ * Checks that a patch was made for the version that runs.
+ * @throws `UpdateError` `otherBase`
+ */
+export function requireOldVersion(
+  patch: Pick<PatchDescription, 'fromVersion' | 'fromRootHash'>,
+  manifest: UpdateManifest,
+  running: Pick<RunningVersion, 'version' | 'rootHash'>,
+): void {
+  if (patch.fromVersion === running.version && patch.fromRootHash === running.rootHash) return;
+  const difference =
+    patch.fromVersion === running.version
+      ? `this machine runs another build of version ${running.version}`
+      : `this machine runs version ${running.version}`;
+  throw new UpdateError(
+    'otherBase',
+    `It is a patch for machines with version ${patch.fromVersion}, but ${difference}. Install the full update file of version ${manifest.version}.`,
+  );
 }
 
 function requireSameDevice(manifest: UpdateManifest, image: ImageFacts): void {

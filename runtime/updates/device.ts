@@ -6,6 +6,7 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import { signedDocumentSchema } from '../fleet/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 
 /** Format of `/usr/lib/trivet/image.json`; see docs/updates.md. */
@@ -19,6 +20,10 @@ const imageSchema = z.object({
   /** An Ed25519 key in PEM. */
   publicKey: z.string(),
   health: z.object({ seconds: z.int().min(1) }),
+  /** The URL of the update source, and the root document with which its files are checked. */
+  updateSource: z.string().optional(),
+  updateChannel: z.string().optional(),
+  updateRoot: signedDocumentSchema.optional(),
 });
 
 export type ImageFacts = z.infer<typeof imageSchema>;
@@ -28,6 +33,8 @@ export interface DevicePaths {
   readonly imageFacts: string;
   /** A file in which the initrd names the running slot. */
   readonly slot: string;
+  /** The command line with which the running kernel was started. */
+  readonly kernelCommandLine: string;
   readonly bootPartition: string;
   /** A directory with one entry per partition name. */
   readonly partitions: string;
@@ -46,6 +53,7 @@ export interface DevicePaths {
 export const devicePaths: DevicePaths = {
   imageFacts: '/usr/lib/trivet/image.json',
   slot: '/run/trivet-slot',
+  kernelCommandLine: '/proc/cmdline',
   bootPartition: '/efi',
   partitions: '/dev/disk/by-partlabel',
   efiVariables: '/sys/firmware/efi/efivars',

@@ -92,7 +92,7 @@ t.test('decodeHead and decodeManifest throw only UpdateError, whatever the bytes
 });
 
 t.test(
-  'readImageVersion reads the version of a kernel image, and no wrong version from a damaged one',
+  'readImageVersion reads the version of a kernel image, and never a wrong version from a damaged image',
   async (t) => {
     const directory = mkdtempSync(path.join(tmpdir(), 'trivet-kernel-'));
     t.teardown(() => rmSync(directory, { recursive: true }));

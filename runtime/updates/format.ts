@@ -23,8 +23,8 @@ export const updatePartitionName = 'trivet-update';
 
 /**
  * A part is stored in zstd frames of at most this much content. Reading frame by frame bounds the reader's
- * memory. (Node's zstd stream is not used: if a frame ends in the middle of a chunk, it loses the rest of the
- * chunk.)
+ * memory. (Node's zstd stream is not used: if a frame ends in the middle of a chunk, the stream loses the
+ * rest of the chunk.)
  */
 export const frameBytes = 4 * 1024 * 1024;
 /** The limit for a stored frame: content that cannot be compressed grows a little. */
@@ -114,10 +114,15 @@ export interface UpdateHead {
   readonly signature: Uint8Array;
 }
 
+/** Whether the first bytes of a file are those of a full update. */
+export function isUpdate(start: Uint8Array): boolean {
+  return magic.equals(start.subarray(0, magic.length));
+}
+
 /** @throws `UpdateError` `notAnUpdate`. */
 export function decodeHead(bytes: Uint8Array): UpdateHead {
   const buffer = Buffer.from(bytes);
-  if (buffer.length < headBytes || !buffer.subarray(0, magic.length).equals(magic)) {
+  if (buffer.length < headBytes || !isUpdate(buffer)) {
     throw new UpdateError(
       'notAnUpdate',
       'It is not a Trivet update file: its first 80 bytes are wrong or missing.',
@@ -132,7 +137,7 @@ export function decodeHead(bytes: Uint8Array): UpdateHead {
 }
 
 /**
- * Call it only with bytes whose signature was checked.
+ * A machine calls it only with bytes whose signature was checked.
  * @throws `UpdateError` `notAnUpdate`.
  */
 export function decodeManifest(bytes: Uint8Array): UpdateManifest {

@@ -1,21 +1,22 @@
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { decodeEnvironment, encodeEnvironment } from './boot-environment.ts';
+import { encodeEnvironment } from './boot-environment.ts';
 import { readBootState } from './boot-state.ts';
 import type { Device } from './device.ts';
-import { installUpdate, planSteps } from './install.ts';
+import { installUpdate } from './install.ts';
 import { isStartable } from './kernel-image.ts';
 import {
-  type FileDeviceOptions,
-  makeContent,
-  makeDevice,
-  makeUpdate,
-  rootHashOf,
-  sha256,
-} from './testing/update.ts';
-import { UpdateFile } from './update-file.ts';
-import { compareVersions } from './version-order.ts';
+  bootChoice,
+  cutPowerAtEachStep,
+  entries,
+  environment,
+  isWhole,
+  leaveOlderVersion,
+  spoil,
+  startOf,
+} from './testing/slots.ts';
+import { type FileDeviceOptions, makeContent, makeDevice, makeUpdate, sha256 } from './testing/update.ts';
 
 const quiet = { retry: false, tell: () => {} };
 
@@ -68,30 +69,9 @@ t.test('installUpdate records the trial in `slots.env` for u-boot', async (t) =>
 });
 
 for (const bootChain of ['systemd-boot', 'u-boot'] as const) {
-  t.test(`a machine with ${bootChain} can start after every step of installUpdate`, async (t) => {
-    // The slot that is overwritten held an older version that was good.
-    for (let prefix = 0; ; prefix += 1) {
-      const { device, put } = stage(t, { bootChain });
-      leaveOlderVersion(device);
-      const update = await UpdateFile.open(put(makeUpdate({ version: '2.0' })), device.image.publicKey);
-      const steps = planSteps(device, update);
-      for (const step of steps.slice(0, prefix)) await step.run();
-      // Interrupt the next step in the middle: half of the root, or an incomplete kernel image.
-      if (steps[prefix]?.name.startsWith('write')) spoil(device, steps[prefix]!.name);
-      const name = `${prefix} steps, then "${steps[prefix]?.name ?? 'the end'}"`;
-      const choice = bootChoice(device);
-      t.ok(isWhole(device, choice), `${name}: slot ${choice} is whole`);
-      t.equal(choice, prefix === steps.length ? 'b' : 'a', `${name}: starts slot ${choice}`);
-      if (prefix < steps.length && prefix > 0) {
-        const again = await installUpdate(put(makeUpdate({ version: '2.0' })), device, quiet);
-        t.equal(again.kind, 'installed', `${name}: the update can be installed again`);
-        t.ok(isWhole(device, 'b'));
-        t.equal(bootChoice(device), 'b');
-      }
-      await update.close();
-      if (prefix === steps.length) break;
-    }
-  });
+  t.test(`a machine with ${bootChain} can start after every step of installUpdate`, (t) =>
+    cutPowerAtEachStep(t, bootChain, makeUpdate({ version: '2.0' })),
+  );
 }
 
 t.test('installUpdate refuses a wrong update, says why, and changes nothing', async (t) => {
@@ -236,71 +216,3 @@ t.test('installUpdate notices a disk that does not keep the written data', async
   });
   t.equal(bootChoice(device), 'a');
 });
-
-function entries(device: Device): string[] {
-  return readdirSync(path.join(device.paths.bootPartition, 'EFI/Linux')).sort();
-}
-
-/** The files that firmware would take for programs. */
-function startable(device: Device): string[] {
-  return entries(device).filter((name) =>
-    isStartable(path.join(device.paths.bootPartition, 'EFI/Linux', name)),
-  );
-}
-
-function environment(device: Device, name: string): Readonly<Record<string, string>> {
-  const file = path.join(device.paths.bootPartition, 'trivet', name);
-  return (existsSync(file) ? decodeEnvironment(readFileSync(file)) : null) ?? {};
-}
-
-function startOf(device: Device, name: string, length: number): Buffer {
-  return readFileSync(path.join(device.paths.partitions, name)).subarray(0, length);
-}
-
-/** Puts version 0.9 into slot b, as an earlier update would have left it. */
-function leaveOlderVersion(device: Device): void {
-  const { root, verity, kernel } = makeContent('0.9');
-  writeFileSync(path.join(device.paths.partitions, 'root-b'), Buffer.concat([root], 4 * 1024 * 1024));
-  writeFileSync(path.join(device.paths.partitions, 'verity-b'), Buffer.concat([verity], 256 * 1024));
-  writeFileSync(path.join(device.paths.bootPartition, 'EFI/Linux/trivet-b.efi'), kernel);
-}
-
-/** Puts the device into a state that a power cut in the middle of the step may leave. */
-function spoil(device: Device, step: string): void {
-  if (step === 'write the root') {
-    const file = path.join(device.paths.partitions, 'root-b');
-    writeFileSync(file, readFileSync(file).fill('half written', 0, 1024 * 1024));
-  }
-  if (step === 'write the kernel image') {
-    const name = device.image.bootChain === 'u-boot' ? 'trivet-b.efi' : 'trivet-b+3.efi';
-    const half = Buffer.concat([Buffer.alloc(512), Buffer.from('half a kernel')]);
-    writeFileSync(path.join(device.paths.bootPartition, 'EFI/Linux', name), half);
-  }
-}
-
-/**
- * The slot that the boot loader would start, by the sort order of systemd-boot or by the logic of the boot
- * script.
- */
-function bootChoice(device: Device): string {
-  if (device.image.bootChain === 'u-boot') {
-    const { good = 'a', trial = '' } = environment(device, 'slots.env');
-    const order = [trial, good, 'a', 'b'].filter((slot) => slot !== '');
-    return order.find((slot) => startable(device).includes(`trivet-${slot}.efi`)) ?? 'none';
-  }
-  const bootable = startable(device).filter((name) => name.endsWith('.efi') && !name.includes('+0'));
-  const versionOf = (name: string): string => {
-    const text = readFileSync(path.join(device.paths.bootPartition, 'EFI/Linux', name), 'latin1');
-    return /IMAGE_VERSION=(.*)/.exec(text)?.[1] ?? '';
-  };
-  bootable.sort((a, b) => compareVersions(versionOf(b), versionOf(a)));
-  return bootable[0]?.charAt('trivet-'.length) ?? 'none';
-}
-
-/** Whether the slot's kernel image contains the hash of the root in the same slot. */
-function isWhole(device: Device, slot: string): boolean {
-  const name = startable(device).find((entry) => entry.startsWith(`trivet-${slot}`));
-  if (name === undefined) return false;
-  const root = startOf(device, `root-${slot}`, makeContent('0').root.length);
-  return rootHashOf(path.join(device.paths.bootPartition, 'EFI/Linux', name)) === sha256(root);
-}

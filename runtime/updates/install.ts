@@ -19,12 +19,15 @@ import { bootFilesDirectory, entriesDirectory, kernelImagesOf, readBootState } f
 import { decideInstall, type InstallObservation } from './decide.ts';
 import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
+import { type OpenedUpdate, openUpdate } from './open-update.ts';
 import { sha256OfStart, sizeOfDevice, writeDifferences } from './slot-writer.ts';
 import { UpdateError } from './update-error.ts';
-import { UpdateFile, type UpdateSource } from './update-file.ts';
+import type { UpdateSource } from './update-file.ts';
 
 export interface InstallOptions {
   readonly retry: boolean;
+  /** The keys in PEM, one of which must have signed the update. Default: the key of the running image. */
+  readonly publicKeys?: readonly string[];
   /** Called with full sentences that tell the user what happens. */
   readonly tell: (sentence: string) => void;
 }
@@ -51,9 +54,9 @@ const tries = 3;
 export async function installUpdate(
   place: string | UpdateSource,
   device: Device,
-  { retry, tell }: InstallOptions,
+  { retry, tell, publicKeys = [device.image.publicKey] }: InstallOptions,
 ): Promise<InstallOutcome> {
-  const update = await UpdateFile.open(place, device.image.publicKey);
+  const update = await openUpdate(place, publicKeys, device);
   try {
     const { version } = update.manifest;
     const decision = decideInstall(update.manifest, await observe(device, retry));
@@ -91,8 +94,8 @@ function bootFilesOf(device: Device, slot: Slot): readonly string[] {
   return entries.filter((entry) => entry.isFile()).map((entry) => path.join(entry.parentPath, entry.name));
 }
 
-/** Each step is durable before the next one begins. */
-export function planSteps(device: Device, update: UpdateFile): readonly InstallStep[] {
+/** Returns the steps of the installation, in order. Each step is durable before the next one begins. */
+export function planSteps(device: Device, update: OpenedUpdate): readonly InstallStep[] {
   const slot = otherSlot(device.slot);
   const { manifest } = update;
   const [root, verity, kernel] = (['root', 'verity', 'kernel'] as const).map((kind) =>
@@ -173,7 +176,7 @@ async function requireWritten(file: string, part: UpdatePart): Promise<void> {
   throw badDisk(file);
 }
 
-/** @param start the first bytes of the part, which the file does not have yet. */
+/** @param start the first bytes of the part, if they are not in the file yet. */
 async function requireFile(
   file: string,
   part: UpdatePart,

@@ -8,6 +8,7 @@
 import type { Socket } from 'node:net';
 import * as z from 'zod';
 import { operatorMethod } from '../admin/protocol.ts';
+import { signedDocumentSchema } from '../fleet/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 import type { UpdateSource } from './update-file.ts';
 
@@ -17,6 +18,8 @@ const offerSchema = z.object({
   sizeBytes: z.int().min(0),
   retry: z.boolean(),
   restart: z.boolean(),
+  /** The root documents of the update source that follow the one in the image. */
+  roots: z.array(signedDocumentSchema).max(100).optional(),
 });
 export type Offer = z.infer<typeof offerSchema>;
 
@@ -29,7 +32,8 @@ const deviceLineSchema = z.union([
 /** `tell`: progress for the user. `end`: the last line, with the result. */
 export type DeviceLine = z.infer<typeof deviceLineSchema>;
 
-const longestLineBytes = 4096;
+/** An offer with many root documents is the longest line. */
+const longestLineBytes = 256 * 1024;
 
 /** The device's side of the connection. */
 export class OfferedUpdate implements UpdateSource {
@@ -51,7 +55,7 @@ export class OfferedUpdate implements UpdateSource {
     const bytes = new ByteReader(socket);
     for (;;) {
       const line = parseJson(await bytes.line(longestLineBytes));
-      // The agent's relay names the operator first.
+      // Skip the line in which the agent's relay names the operator.
       if ((line as { readonly method?: unknown } | null)?.method === operatorMethod) continue;
       const offer = offerSchema.safeParse(line);
       if (offer.success) return new OfferedUpdate(offer.data, bytes, socket);
@@ -80,7 +84,7 @@ export class OfferedUpdate implements UpdateSource {
   }
 
   async close(): Promise<void> {
-    // `end` closes the connection, because the result is sent after the update was read.
+    // Keep the connection open, because the result is sent after the update was read. `end` closes it.
   }
 
   #send(line: DeviceLine): void {

@@ -31,7 +31,7 @@ export async function writeDifferences(
     const present = Buffer.alloc(blockBytes);
     let offset = 0;
     let unsynced = 0;
-    for await (const block of inBlocks(content)) {
+    for await (const block of inBlocks(content, blockBytes)) {
       const { bytesRead } = await handle.read(present, 0, block.length, offset);
       if (present.subarray(0, bytesRead).equals(block)) sums.unchanged += 1;
       else {
@@ -77,16 +77,19 @@ export function sizeOfDevice(file: string): number {
   return 512 * Number(readFileSync(`/sys/class/block/${path.basename(realpathSync(file))}/size`, 'utf8'));
 }
 
-async function* inBlocks(content: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
-  const block = Buffer.alloc(blockBytes);
+/**
+ * Yields the content in blocks of `size` bytes; the last one may be shorter. A block is valid until the next.
+ */
+export async function* inBlocks(content: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Buffer> {
+  const block = Buffer.alloc(size);
   let filled = 0;
   for await (const piece of content) {
     for (let at = 0; at < piece.length; ) {
-      const taken = Math.min(blockBytes - filled, piece.length - at);
+      const taken = Math.min(size - filled, piece.length - at);
       block.set(piece.subarray(at, at + taken), filled);
       filled += taken;
       at += taken;
-      if (filled < blockBytes) continue;
+      if (filled < size) continue;
       yield block;
       filled = 0;
     }

@@ -8,6 +8,8 @@ export type UpdateErrorCode =
   | 'signature'
   /** The update is for other machines. */
   | 'otherDevice'
+  /** The file is a patch that does not fit the running version. The full update file can be installed. */
+  | 'otherBase'
   | 'notNewer'
   | 'failedBefore'
   | 'doesNotFit'

@@ -29,11 +29,13 @@ export interface UpdateSource {
 export class UpdateFile {
   readonly manifest: UpdateManifest;
   readonly #source: UpdateSource;
+  readonly #partsOffset: number;
   readonly #offsets: ReadonlyMap<UpdatePart, number>;
 
   private constructor(source: UpdateSource, manifest: UpdateManifest, partsOffset: number) {
     this.#source = source;
     this.manifest = manifest;
+    this.#partsOffset = partsOffset;
     let offset = partsOffset;
     this.#offsets = new Map(
       manifest.parts.map((part) => {
@@ -47,15 +49,16 @@ export class UpdateFile {
   /**
    * Opens the update and checks its signature.
    * @param place the path of a file or partition, or another source
+   * @param publicKeys the keys in PEM, one of which must have signed the update
    * @throws `UpdateError` `notAnUpdate`, `damaged` or `signature`.
    */
-  static async open(place: string | UpdateSource, publicKey: string): Promise<UpdateFile> {
-    const source = typeof place === 'string' ? await openFile(place) : place;
+  static async open(place: string | UpdateSource, ...publicKeys: readonly string[]): Promise<UpdateFile> {
+    const source = typeof place === 'string' ? await openSource(place) : place;
     try {
       const head = decodeHead(await source.read(0, headBytes));
       const manifest = await source.read(headBytes, head.manifestBytes);
       if (manifest.length < head.manifestBytes) throw truncated();
-      if (!verify(null, manifest, createPublicKey(publicKey), head.signature)) {
+      if (!publicKeys.some((key) => verify(null, manifest, createPublicKey(key), head.signature))) {
         throw new UpdateError(
           'signature',
           'It was not signed with the key that this machine accepts, or it was changed afterwards. Build it with the keys of the image that runs here.',
@@ -100,6 +103,11 @@ export class UpdateFile {
     if (size !== part.sizeBytes || hash.digest('hex') !== part.sha256) throw damaged(part);
   }
 
+  /** Returns the head and the signed manifest as they are in the file. A patch contains them too. */
+  readStart(): Promise<Buffer> {
+    return this.#source.read(0, this.#partsOffset);
+  }
+
   async close(): Promise<void> {
     await this.#source.close();
   }
@@ -116,7 +124,8 @@ export class UpdateFile {
   }
 }
 
-async function openFile(file: string): Promise<UpdateSource> {
+/** @throws `UpdateError` `notAnUpdate` */
+export async function openSource(file: string): Promise<UpdateSource> {
   const handle = await open(file).catch((cause: NodeJS.ErrnoException) => {
     const reason = cause.code === 'ENOENT' ? 'there is no such file or device' : cause.message;
     throw new UpdateError('notAnUpdate', `The update ${file} cannot be read: ${reason}.`, { cause });

@@ -17,7 +17,7 @@ const architecture = architectureOf('x86_64');
 const env = { PATH: '/usr/bin:/bin' };
 
 t.test(
-  'the archive rebuilds the executable, also with another C library',
+  'relink.sh in the archive links the executable again, also with another C library',
   { timeout: 600_000 },
   async (t) => {
     const cache = openCache();

@@ -35,7 +35,7 @@ t.test(
   { timeout: 300_000 },
   async (t) => {
     const { facts, linked } = await makeParts();
-    // The application may contain the fuse as a text: only the fuse in Node is set.
+    // The application contains the text of Node's fuse too. Only the fuse in Node itself must be set.
     const application = Buffer.from(`an application that contains ${fuse}0`);
     const merge = (change: Partial<NodeFacts>): Uint8Array =>
       mergeExecutable({ architecture, facts: { ...facts, ...change }, linked, application });
@@ -43,7 +43,7 @@ t.test(
     const merged = readElf(merge({}))!;
     t.same(Buffer.from(findNote(merged, applicationNote)!), application);
     for (const type of ['interpreter', 'dynamic', 'readOnlyAfterStart'] as const) {
-      t.equal(segmentsOf(merged, type).length, 0, `no segment "${type}"`);
+      t.equal(segmentsOf(merged, type).length, 0, `the merged executable has no segment "${type}"`);
     }
     const at = Buffer.from(merged.bytes).indexOf(fuse) + fuse.length;
     t.equal(

@@ -65,7 +65,7 @@ const message = (text: RegExp): { code: string; message: RegExp } => ({
 });
 
 t.test(
-  'readNodeFacts refuses a damaged program, and one of another type or for another processor',
+  'readNodeFacts refuses damaged programs, other file types, and programs for other processors',
   async (t) => {
     t.throws(
       () => readWith(layout.fileHeader.type.offset, Buffer.from([3])),
@@ -131,7 +131,7 @@ t.test('readNodeFacts refuses a Node without the functions that an addon calls',
   );
 });
 
-t.test('readNodeFacts reads both architectures, and the generated files name every slot once', async (t) => {
+t.test('readNodeFacts reads both architectures, and relocationsAssembly fills every slot once', async (t) => {
   const both = [architecture, architectureOf('arm64')];
   for (const one of both) {
     const node = await provideNode(checkout, openCache(), one);

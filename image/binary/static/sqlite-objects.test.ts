@@ -7,7 +7,7 @@ import { parseDefines } from './sqlite-objects.ts';
 import { findToolchain } from './toolchain.ts';
 
 t.test(
-  'parseDefines reads the settings with which better-sqlite3 compiles SQLite, and refuses a file without them',
+  'parseDefines reads the settings with which better-sqlite3 compiles SQLite, and refuses a file without these settings',
   async (t) => {
     const text = readFileSync(path.join(checkout, 'node_modules/better-sqlite3/deps/defines.gypi'), 'utf8');
     const defines = parseDefines(text);

@@ -8,7 +8,11 @@ t.test('encodeScript writes the header, the length of the script, and the script
   const image = Buffer.from(encodeScript('echo hello\n', 'greeting', 0x6955b900));
   t.equal(image.length, 64 + 8 + 11);
   t.equal(image.subarray(0, 4).toString('hex'), '27051956');
-  t.equal(image.subarray(28, 32).toString('hex'), '05160600', 'Linux, arm64, script, not compressed');
+  t.equal(
+    image.subarray(28, 32).toString('hex'),
+    '05160600',
+    'the header names an uncompressed script for Linux on arm64',
+  );
   t.equal(image.subarray(64, 72).toString('hex'), '0000000b00000000');
   t.equal(image.subarray(72).toString(), 'echo hello\n');
 });

@@ -21,7 +21,11 @@ t.test('encodeFooter writes the bytes that the specification requires', async (t
     ].join(''),
   );
   const sum = footer.reduce((total, byte, at) => (at >= 64 && at < 68 ? total : total + byte), 0);
-  t.equal(footer.readUInt32BE(64), ~sum >>> 0, 'the complement of the sum of the other bytes');
+  t.equal(
+    footer.readUInt32BE(64),
+    ~sum >>> 0,
+    'the checksum is the complement of the sum of the other bytes',
+  );
   t.ok(footer.subarray(85).every((byte) => byte === 0));
 });
 

@@ -138,3 +138,12 @@ await t.test('a pod runs an image from the root file system', async (t) => {
     'the DNS server of the cluster answers',
   );
 });
+
+await t.test('the cluster has applied the manifests in the image', async (t) => {
+  const kubeconfig = path.join(lab.directory, 'kubeconfig');
+  const menu = await waitUntil(
+    { what: 'the object exists', limitSeconds: returnLimitSeconds, report: () => machine.report() },
+    async () => kubectl(kubeconfig, ['get', 'configmap', 'menu', '-o', 'jsonpath={.data.today}']),
+  );
+  t.equal(menu, 'soup');
+});

@@ -16,3 +16,10 @@ images:
     debian: [busybox-static]
     command: [/usr/bin/busybox, httpd, -f, -p, "8080", -h, /var/www]
     files: [{ path: /var/www/index.html, content: "hello\n" }]
+# The cluster creates this object by itself.
+manifests:
+  - content: |
+      apiVersion: v1
+      kind: ConfigMap
+      metadata: { name: menu }
+      data: { today: soup }

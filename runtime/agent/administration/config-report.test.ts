@@ -24,7 +24,7 @@ function valueIn(report: ReturnType<typeof reportConfig>, key: string) {
   return [found?.value, found?.origin?.source ?? 'default'];
 }
 
-t.test('reportConfig reports another secret as a change, but not an added or removed one', async (t) => {
+t.test('reportConfig reports a replaced secret as a change, but no added or removed secret', async (t) => {
   const { places, setCloud } = makeMember(t);
   const [withSecret, withoutSecret] = [
     'cluster: { name: edge, secret: 0123456789abcdef }',
@@ -46,7 +46,7 @@ t.test('reportConfig reports another secret as a change, but not an added or rem
   setCloud(withSecret);
   const other = loadConfig(places);
   setCloud('cluster: { name: edge, secret: fedcba9876543210 }');
-  t.equal(reportConfig(other, places).changed, true, 'another secret is a change');
+  t.equal(reportConfig(other, places).changed, true, 'a different secret is a change');
 });
 
 t.test(

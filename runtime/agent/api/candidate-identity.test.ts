@@ -13,6 +13,10 @@ t.test('isLostHolder recognizes ended processes of this node, and processes of l
   t.equal(isLost('n1', 'second'), false);
   t.equal(isLost('n2', 'x'), false);
   t.equal(isLost('n3', 'x'), true);
-  t.equal(isLost('n4', 'x'), false, 'this node may not know a new member yet');
-  t.equal(isLostHolder(candidateIdentity('n3', 'x'), own, null), false, 'no member is known yet');
+  t.equal(isLost('n4', 'x'), false, 'an unknown node is not lost, because it may be a new member');
+  t.equal(
+    isLostHolder(candidateIdentity('n3', 'x'), own, null),
+    false,
+    'no holder is lost while the members are unknown',
+  );
 });

@@ -4,9 +4,12 @@ import { type ClusterView, followMembers } from './members.ts';
 
 t.test('followMembers counts a member as lost only if the leader says so', async (t) => {
   const nodes = (online: boolean): ClusterView['nodes'] => [
-    { id: 'a', name: 'one', address: '', online, failureDomain: '' },
+    { id: 'a', name: 'one', address: '', online, failureDomain: '', role: 'voter' },
   ];
-  let view: ClusterView = { nodes: nodes(true), time: 1 };
+  const seen = (online: boolean, time: number | null): ClusterView => {
+    return { nodes: nodes(online), time, clusterId: 'c', highAvailability: false, leader: 'a' };
+  };
+  let view = seen(true, 1);
   const members = followMembers(
     async () => view,
     () => null,
@@ -14,9 +17,10 @@ t.test('followMembers counts a member as lost only if the leader says so', async
   t.teardown(members.close);
   await until('the leader has answered', () => members.known());
   t.match(members.known(), [{ id: 'a', isOnline: true }]);
-  view = { nodes: nodes(false), time: null };
+  view = seen(false, null);
   await until('the leader does not answer', () => members.known() === null);
-  view = { nodes: nodes(false), time: 2 };
+  view = seen(false, 2);
   await until('the leader answers again', () => members.known());
   t.match(members.known(), [{ id: 'a', isOnline: false }]);
+  t.match(members.cluster(), { id: 'c', members: [{ name: 'one', isLeader: true, isOnline: false }] });
 });

@@ -10,6 +10,7 @@ import type { KubernetesService } from '../../controllers/bootstrap/kubernetes-s
 import type { Member } from '../../controllers/nodes/watch-nodes.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 import { nodeAddresses } from '../../peers/node-addresses.ts';
+import type { RolloutCluster } from '../../rollout/run-rollout.ts';
 import type { ObservedMember } from './node-observation.ts';
 
 /**
@@ -21,8 +22,11 @@ const membersMilliseconds = 2_000;
 export interface ClusterView {
   readonly nodes: readonly Pick<
     NodeStatus,
-    'id' | 'name' | 'address' | 'hosts' | 'online' | 'failureDomain'
+    'id' | 'name' | 'address' | 'hosts' | 'online' | 'failureDomain' | 'role'
   >[];
+  readonly clusterId: string | null;
+  readonly highAvailability: boolean;
+  readonly leader: string | null;
   readonly time?: number | null;
   readonly features?: readonly string[];
 }
@@ -34,10 +38,12 @@ export interface FollowedMembers {
    */
   readonly service: (port: number) => KubernetesService | null;
   /**
-   * The members as the leader sees them. Null while no leader answers: then this node is sure only of itself,
-   * and healthy machines must not count as lost.
+   * The members as the leader sees them. Null while no leader answers, because this node then cannot know
+   * which members are lost.
    */
   readonly known: () => readonly Member[] | null;
+  /** The cluster as the leader sees it. Null while no leader answers. */
+  readonly cluster: () => RolloutCluster | null;
   readonly member: (id: string) => ObservedMember | null;
   /** Whether the member with this name is online. True for unknown names. */
   readonly isOnline: (name: string) => boolean;
@@ -63,6 +69,7 @@ export function followMembers(
   serviceRange: () => string | null,
 ): FollowedMembers {
   let nodes: ClusterView['nodes'] | null = null;
+  let latest: ClusterView | null = null;
   let isFromLeader = false;
   /** Added to this machine's clock to get the time of most members. */
   let correctionMs = 0;
@@ -74,11 +81,13 @@ export function followMembers(
     if (seen === null) return;
     const before = onlineNames(nodes);
     nodes = seen.nodes;
-    // Only the leader knows the time. Leaders with an older version leave it out.
+    latest = seen;
+    // `time` is null if the answer does not come from the leader. A leader with an older version omits
+    // `time`.
     isFromLeader = seen.time !== null;
     if (onlineNames(nodes) !== before) for (const listener of listeners) listener();
-    // A leader with an older version does not report features. Keep the last known ones, because a feature is
-    // never switched off.
+    // A leader with an older version does not report features. Keep the last known features, because a
+    // feature is never switched off.
     features = seen.features ?? features;
     // Without a leader the time is unknown, so keep the last correction.
     if (seen.time) correctionMs = correctionOf(seen.time, Date.now());
@@ -102,6 +111,17 @@ export function followMembers(
       nodes === null || !isFromLeader
         ? null
         : nodes.map(({ id, name, online }) => ({ id, name, isOnline: online })),
+    cluster: () => {
+      if (latest === null || latest.clusterId === null || !isFromLeader) return null;
+      const { clusterId, highAvailability, leader } = latest;
+      return {
+        id: clusterId,
+        isHighlyAvailable: highAvailability,
+        members: latest.nodes.map(({ id, name, online, role }) => {
+          return { name, isOnline: online, role, isLeader: id === leader };
+        }),
+      };
+    },
     member: (id: string): ObservedMember | null => {
       const found = nodes?.find((node) => node.id === id);
       return found === undefined ? null : { ...found, addresses: addressesOf(found) };

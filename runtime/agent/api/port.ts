@@ -3,6 +3,8 @@
  */
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import type { RolloutAnswer } from '../../admin/protocol.ts';
+import { AdminRefusal } from '../../admin/server.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import type { Listener, ServerCertificate } from '../../apiserver/http/listener.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
@@ -12,6 +14,7 @@ import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Log } from '../../logging/log.ts';
+import { messageOf } from '../../message-of.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
@@ -25,13 +28,17 @@ const tryAgainMilliseconds = 5_000;
  * node. A load balancer alone would notice the problem only after a while.
  */
 const sendAwayMilliseconds = 5_000;
-/** The API service may take this long to close, because the cluster may not answer any more. */
+/**
+ * Wait at most this long until the API service has closed. Closing may hang if the cluster does not answer.
+ */
 const closingMilliseconds = 2_000;
 /**
- * The pods may take this long to end: longer than their grace period at a shutdown, and shorter than systemd
- * waits for the agent.
+ * Wait at most this long until the pods have ended. This is longer than their grace period at a shutdown, and
+ * shorter than systemd waits for the agent.
  */
 const podsMilliseconds = 25_000;
+/** `trivet status` waits at most this long for the warnings of the API. */
+const warningsMilliseconds = 500;
 /** A request waits at most this long until the service has started. */
 const startLimitMilliseconds = 10_000;
 
@@ -61,7 +68,7 @@ export class ApiPort {
   constructor(config: ConfigInForce, store: Store, log: Log, cluster: ApiCluster) {
     this.#cluster = cluster;
     this.#config = config;
-    this.#settings = config.cluster;
+    this.#settings = { evictAfterSeconds: config.cluster.evictAfterSeconds, updates: config.updates };
     this.#store = store;
     this.#log = log;
     this.#certificate = new ApiCertificate({
@@ -117,8 +124,8 @@ export class ApiPort {
   }
 
   /**
-   * Starts the service when the credentials, the keys and the ranges of addresses are known. It does not wait
-   * for a request, because this node's controllers must take part in the election of the leading controllers.
+   * Starts the service when the credentials, the keys and the ranges of addresses are known. Does not wait
+   * for the first request, because this node's controllers must take part in their leader election.
    */
   #beginWhenReady(): void {
     const isReady = this.#credentials !== null && this.#latestKeys !== null && this.#latestRanges !== null;
@@ -126,6 +133,27 @@ export class ApiPort {
     this.#load().catch((error: unknown) => {
       this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);
     });
+  }
+
+  /** Answers an operator's request about the updates of the cluster. Rejects with `AdminRefusal`. */
+  async serveRollout(params: Readonly<Record<string, unknown>>): Promise<RolloutAnswer> {
+    const { rolloutParams } = await import('../../rollout/requests.ts');
+    const checked = rolloutParams.safeParse(params);
+    if (!checked.success) throw new AdminRefusal('invalid', 'action: this version does not know the request');
+    if (this.#running === null)
+      throw new AdminRefusal(
+        'unavailable',
+        'This machine does not serve the Kubernetes API now, which has the state of the updates: try again, or ask another machine.',
+      );
+    return await this.#running.serveRollout(checked.data).catch((error: unknown) => {
+      throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
+    });
+  }
+
+  /** Returns the warnings for `trivet status`. Returns none if the API does not answer soon. */
+  async warnings(): Promise<readonly string[]> {
+    const warnings = this.#running?.warnings().catch(() => []) ?? Promise.resolve([]);
+    return (await within(warningsMilliseconds, warnings)) ?? [];
   }
 
   close(): Promise<void> {

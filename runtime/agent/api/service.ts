@@ -2,6 +2,7 @@
  * Assembles the Kubernetes API of this node: the registry, the kinds, access, controllers and the cluster's
  * data.
  */
+import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { webhookCaller } from '../../apiserver/custom-resources/conversion/call-webhook.ts';
 import { openCustomKinds } from '../../apiserver/custom-resources/custom-kinds.ts';
 import { settleDefinitions } from '../../apiserver/custom-resources/settle-definitions.ts';
@@ -38,6 +39,7 @@ import { openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import type { Store } from '../../datastore/store.ts';
 import { logUnits } from '../../journal/read-journal.ts';
 import type { Log } from '../../logging/log.ts';
+import { openManifests } from '../../manifests/image-manifests.ts';
 import { type AgentPagesOptions, answerAgentPage } from '../../node/connections/agent-pages.ts';
 import { type PodConnectionsOptions, podConnections } from '../../node/connections/pod-connections.ts';
 import { proxies } from '../../node/connections/proxies.ts';
@@ -45,6 +47,7 @@ import type { ObservedNode } from '../../node/start-node.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { convertStored } from '../../resources/convert.ts';
 import { strategiesIn } from '../../resources/strategies.ts';
+import type { RolloutParams } from '../../rollout/requests.ts';
 import { runScheduler } from '../../scheduler/run-scheduler.ts';
 import { subresources } from '../../subresources/all.ts';
 import { answerLogs } from '../administration/device-log.ts';
@@ -63,10 +66,15 @@ import { observeMachine } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
 import { identityHeadersOf } from './providers.ts';
 import { resolveServices } from './service-addresses.ts';
+import { openUpdates, readImage } from './updates.ts';
 
 export interface ApiService extends ApiServer {
   /** If the machine shuts down, resolves when the pods have ended. Otherwise the pods continue to run. */
   stopContainers(): Promise<void>;
+  /** Answers an operator's request about the updates of the cluster. */
+  serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
+  /** Returns full sentences about objects of the image that are not applied. */
+  warnings(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
 
@@ -155,6 +163,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     nodeName,
     problem: containers.problem,
     logs: Object.keys(logUnits),
+    sharedUpdate: updates.share,
     readLog: async (unit, lines) => (await answerLogs(config, { unit, lines })).text,
   });
   const identity = candidateIdentity(credentials().nodeId, surroundings.makeUid());
@@ -220,6 +229,17 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ...aggregation.forControllers,
     checkPolicy: policyChecker(registry, kinds),
   });
+  const manifests = openManifests({ server, nodeName, log, image: readImage() });
+  const updates = openUpdates({
+    server,
+    config,
+    cluster: members.cluster,
+    settings: options.settings,
+    nodeName,
+    manifests: manifests.hash,
+    clock,
+    log,
+  });
   const workloads = startWorkloads({
     server,
     log,
@@ -228,7 +248,11 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,
-    runMore: runScheduler,
+    runMore: (context, tracked) => {
+      runScheduler(context, tracked);
+      updates.lead(context, tracked);
+      manifests.lead(context, tracked);
+    },
   });
   const stopEncrypting = keepEncrypted({
     ...encryption,
@@ -266,8 +290,11 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   return {
     ...server,
     stopContainers: async () => await containers.node?.stop(),
+    serveRollout: updates.serve,
+    warnings: manifests.warnings,
     close: async () => {
       stopCompacting();
+      updates.stop();
       await Promise.all([controllers.stop(), workloads.stop(), ownNode.stop(), stopEncrypting()]);
       forwarding.close();
       aggregation.close();

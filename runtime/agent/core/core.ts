@@ -139,8 +139,8 @@ class Core implements AdminTarget {
   readonly #send: (message: FromCore) => void;
   readonly #fail: (error: unknown) => void;
   /**
-   * Decides about vouchers, which prove that a machine belongs to a factory's batch. Null if the machine has
-   * a token, because it then needs no voucher.
+   * Checks vouchers. With its voucher, a machine proves that it belongs to a factory's batch. Null if the
+   * machine has a token, because it then needs no voucher.
    */
   readonly #guard: VoucherGuard | null;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
@@ -351,8 +351,8 @@ class Core implements AdminTarget {
   }
 
   /**
-   * Returns the pre-shared key that has this name, so that a machine that enrols can prove it. Voters also
-   * know the keys of the cluster's tokens. Null if the name is unknown.
+   * Returns the pre-shared key with this name, to check that a machine that enrols has the same key. Voters
+   * also know the keys of the cluster's tokens. Null if the name is unknown.
    */
   #findKey(name: string): Buffer | null {
     const keys = this.#provedKeys();
@@ -435,8 +435,8 @@ class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds } }) =>
-        this.#send({ type: 'settings', settings: { evictAfterSeconds } }),
+      onSettings: ({ cluster: { evictAfterSeconds }, updates }) =>
+        this.#send({ type: 'settings', settings: { evictAfterSeconds, updates } }),
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);

@@ -37,6 +37,6 @@ t.test('copyOwnState adds the newest log entries to the copy, and leaves the sta
   t.equal(
     readValue(paths.state, 'a'),
     'committed',
-    'the cluster may replace this entry if the recovery fails',
+    'the original state does not contain the uncommitted entry, which the cluster may still replace',
   );
 });

@@ -75,7 +75,7 @@ t.test(
     t.match(
       await read(first, 'moved'),
       { code: 1, err: /InternalError.*unable to transform key "\/registry\/secrets\/default\/moved"/s },
-      'a value cannot be decrypted under another key of the store',
+      'a Secret cannot be decrypted if its value was copied to another path in the store',
     );
     await raw.transact({ success: [{ operation: 'delete', key: moved }] });
     const old = {

@@ -39,7 +39,7 @@ t.test('a second agent is refused on the same data directory, and the first cont
   second.start();
   t.equal(await second.ended(), 1);
   t.match(second.output, /Another agent is using .*: stop it first, or name another dataDirectory/);
-  t.notMatch(second.output, /at .*\.ts:\d+/, 'no stack trace');
+  t.notMatch(second.output, /at .*\.ts:\d+/, 'the output contains no stack trace');
   t.equal(await first.get('kept'), 'yes');
 });
 

@@ -45,7 +45,7 @@ t.test('trivet console shows the state of the machine, even without its agent', 
   t.equal(new Set(roles).size, roles.length, 'lines that have not changed are not repeated');
   node!.start();
   await says(/\(it has ended\)[\s\S]*agent: {5}answers\n/);
-  t.notMatch(readFileSync(device, 'latin1'), '\x1b', 'no escape sequences in the lines');
+  t.notMatch(readFileSync(device, 'latin1'), '\x1b', 'the lines contain no escape sequences');
   const ended = new Promise((resolve) => shown.once('exit', (code) => resolve(code)));
   shown.kill('SIGTERM');
   t.equal(await ended, 0);

@@ -84,7 +84,7 @@ t.test('a waiting machine becomes a member without a restart of its agent, and s
   t.match(explained.out, /cluster\.name: "edge" +# .*join\.yaml, line \d/);
   t.match(explained.out, /discovery\.addresses: \["127\.0\.0\.1:\d+"\] +# .*join\.yaml/);
   t.match((await machine.status()).warnings, []);
-  t.notMatch(machine.output, parseToken(token)!.secret, 'no secret in the log');
+  t.notMatch(machine.output, parseToken(token)!.secret, 'the log does not contain the secret of the token');
 });
 
 t.test('a machine that cannot join says why and what to do, and does not change', async (t) => {

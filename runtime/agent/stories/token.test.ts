@@ -135,6 +135,10 @@ t.test(
     );
     t.equal((await strangers[1]!.status()).self.state, 'blank');
     await t.rejects(tokens(first, { action: 'revoke', id: '00000000' }), /There is no token 00000000/);
-    t.notMatch(strangers[0]!.output, parseToken(given[0]!)!.secret, 'no secret in the log');
+    t.notMatch(
+      strangers[0]!.output,
+      parseToken(given[0]!)!.secret,
+      'the log does not contain the secret of the token',
+    );
   },
 );

@@ -123,7 +123,11 @@ t.test('cards of a batch form a cluster, which refuses copied, missing and forei
     await until(`machine ${i} reports ${text}`, async () => text.test(await reasonOf(others[i]!)));
   for (const node of others) t.equal((await node.status()).self.state, 'blank');
   t.equal((await first.status()).nodes.length, 3);
-  t.notMatch(others[0]!.output, own[1]!.split('.').at(-1)!, 'no private key in the log');
+  t.notMatch(
+    others[0]!.output,
+    own[1]!.split('.').at(-1)!,
+    'the log does not contain the private key of the voucher',
+  );
   // An operator can admit a machine without a valid voucher.
   const late = await others[3]!.info();
   await first.request('nodes.enrolment', { action: 'approve', node: late.id });

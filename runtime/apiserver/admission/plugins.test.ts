@@ -294,7 +294,7 @@ t.test(
         [notReady, 30],
         [unreachable, 30],
       ],
-      'an existing pod keeps its time',
+      'an update keeps the toleration times of the existing pod',
     );
   },
 );

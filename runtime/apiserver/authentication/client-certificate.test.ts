@@ -100,7 +100,7 @@ t.test('userOfCertificate reads the user and the groups from the subject', async
   const jane = await user('CN=jane, O=dev, O=ops, OU=no');
   t.match(jane, { name: 'jane', uid: '', groups: ['dev', 'ops'] });
   t.match(jane?.extra['authentication.kubernetes.io/credential-id']?.[0], /^X509SHA256=[0-9a-f]{64}$/);
-  t.equal(await user('O=dev'), null, 'no common name');
+  t.equal(await user('O=dev'), null, 'a subject without a common name names no user');
   // Each subject has only a common name. If the subject were parsed as text, a part of this name would look
   // like a group.
   t.match(await user('CN=jane\\0AO=system:masters'), { name: 'jane\nO=system:masters', groups: [] });

@@ -36,7 +36,7 @@ t.test('readToken reads what signToken writes with every kind of key', async (t)
 t.test('hasSignatureOf refuses an algorithm that does not belong to the key', async (t) => {
   const body = encode({ sub: 'system:admin' });
   const unsigned = read(`${encode({ alg: 'none' })}.${body}.${encode('x')}`);
-  t.notOk(hasSignatureOf(unsigned, key.verification.key), 'none');
+  t.notOk(hasSignatureOf(unsigned, key.verification.key), 'a token with the algorithm `none` is refused');
   // An attacker signs with the public key as if it were a shared secret.
   for (const secret of [
     key.publicPem,
@@ -44,7 +44,7 @@ t.test('hasSignatureOf refuses an algorithm that does not belong to the key', as
   ]) {
     const text = `${encode({ alg: 'HS256', kid: key.signing.keyId })}.${body}`;
     const forged = `${text}.${createHmac('sha256', secret).update(text).digest('base64url')}`;
-    t.notOk(hasSignatureOf(read(forged), key.verification.key), 'HS256');
+    t.notOk(hasSignatureOf(read(forged), key.verification.key), 'a signature with HS256 is refused');
   }
   const [, claims, signature] = token.split('.');
   for (const alg of ['RS512', 'PS256', 'ES256', 'rs256', '', null, 5, ['RS256']]) {

@@ -299,7 +299,7 @@ t.test('watches whose client does not read take little memory, and other watches
   await until('the client that reads has all events', () => told >= rounds);
   // Without a limit, 200 watches of 40 objects with 100 kB each would take 800 MB.
   const megabytes = process.memoryUsage().arrayBuffers / 2 ** 20;
-  t.ok(megabytes < 300, `${megabytes.toFixed(0)} MB of buffers`);
+  t.ok(megabytes < 300, `the buffers take ${megabytes.toFixed(0)} MB`);
   t.equal(asleep.length, 200);
   await isWell(t, server);
 });

@@ -75,7 +75,7 @@ t.test('ten thousand watches get every event exactly once, and their memory is f
   );
   const open = usedMebibytes() - before;
   t.comment(`${watches} watches take ${open.toFixed(0)} MiB in the server and the client together`);
-  t.ok(open < (watches * maxKibibytesPerWatch) / 1024, `${open.toFixed(0)} MiB`);
+  t.ok(open < (watches * maxKibibytesPerWatch) / 1024, `the watches take ${open.toFixed(0)} MiB`);
   for (let number = 1; number <= writes; number += 1) await write(server, t, number);
   await until('every watch has all events', () => told.every((count) => count >= writes + 1));
   t.same(

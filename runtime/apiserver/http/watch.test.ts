@@ -69,7 +69,7 @@ t.test('a watch from a resource version sends the events since then, and new one
 });
 
 t.test(
-  'a watch first sends existing objects, can mark their end, and sends DELETED if a selector no longer fits',
+  'a watch first sends existing objects, can mark their end, and sends DELETED if an object no longer matches',
   async (t) => {
     const server = await openServer(t);
     await server.ask('POST', base, { body: named('a') });

@@ -143,7 +143,7 @@ t.test(
         containers: [container('e'), container('f'), { name: 'a', $patch: 'delete' }],
       }),
       ['b', 'c', 'd', 'e', 'f'],
-      'deleting `a` frees a place in the old list, so the new item `e` is sorted like an old one',
+      'as in kube-apiserver, the new item `e` takes the place of the deleted `a`, and is sorted like an old item',
     );
     t.throws(() => names({ ...order('a', 'b'), containers: [container('b'), container('a')] }), {
       message: /The order in patch list:\n.*\n doesn't match \$setElementOrder list/,

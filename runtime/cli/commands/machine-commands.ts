@@ -88,22 +88,33 @@ export const machineCommands: readonly Command[] = [
     summary: 'Install a version of the system, and show the versions of a machine',
     operations: {
       'install [FILE]': 'Install an update from a file or disk, and restart into it',
-      status: 'Show the versions in the machine’s two slots',
+      status: 'Show the versions in the machine’s two slots, and the updates of the cluster',
+      now: 'Update all machines of the cluster now, one after the other',
+      pause: 'Begin no updates of the cluster',
+      resume: 'Let the cluster update itself again',
+      'pin VERSION': 'Install no version above VERSION in the cluster',
+      unpin: 'Install every new version again',
       confirm: 'Judge a version on trial (runs at every start)',
       receive: 'Install the update that an operator offers (started by systemd)',
     },
     options: [
-      ['--retry', 'Install a version again although it has failed its trial (install)'],
+      ['--retry', 'Install a version again although it has failed its trial (install, now)'],
       ['--no-restart', 'Do not restart into the new version (install)'],
-      ['--json', 'Print JSON (status)'],
+      ['--json', 'Print JSON (status, now, pause, resume, pin, unpin)'],
       ...nodeOptions,
     ],
-    examples: ['trivet update install trivet-usb-x86_64-0.2.0.update --server 192.0.2.11'],
+    examples: [
+      'trivet update install trivet-usb-x86_64-0.2.0.update --server 192.0.2.11',
+      'trivet update now --server 192.0.2.11',
+    ],
     place: 'node',
     run: async (input) => {
       const [operation = '', file] = input.args;
       const remote = remoteOf(input);
       const how = { retry: input.flag('retry'), restart: input.flag('restart') };
+      const { isRolloutOperation, rolloutCommand } = await import('../rollout.ts');
+      if (isRolloutOperation(operation))
+        return rolloutCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
       if (remote !== null && operation === 'install') {
         if (file === undefined) throw usageError('Usage: trivet update install FILE --server ADDRESS');
         const { offerUpdateCommand } = await import('../remote.ts');

@@ -35,11 +35,11 @@ function open(t: Test) {
 const rounds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, count * roundMilliseconds));
 
-t.test('a node keeps the key that it was given until it votes, even if that takes long', async (t) => {
+t.test('a node that has got the key keeps it, even if the node becomes a voter much later', async (t) => {
   const { keeper, state } = open(t);
   await keeper.take(a, { key });
   await rounds(60);
-  t.ok(keeper.key, 'the node does not vote yet');
+  t.ok(keeper.key, 'the node keeps the key although it does not vote yet');
   state.configuration = { voters: [b], outgoing: [], learners: [a] };
   await rounds(5);
   t.ok(keeper.key);

@@ -22,5 +22,9 @@ t.test('networksOf returns networks on links and behind routers, except those of
     wg0: [info('10.99.0.1/16')],
   };
   t.same(networksOf(interfaces, routes), ['10.100.0.0/16', '172.16.0.0/20', '192.0.2.0/24']);
-  t.same(networksOf(interfaces, ''), ['172.16.0.0/20', '192.0.2.0/24'], 'without the file of routes');
+  t.same(
+    networksOf(interfaces, ''),
+    ['172.16.0.0/20', '192.0.2.0/24'],
+    'without the file of routes, only networks on links are returned',
+  );
 });

@@ -66,12 +66,16 @@ t.test('RangesDuty waits for the reports of all members, and then never changes 
   t.same(
     duty.ranges,
     { ...chosen, isShared: true },
-    'a machine has moved to a network with the same addresses',
+    'the ranges stay, although a machine has moved to a network with the same addresses',
   );
   t.match(duty.warnings(), [/^node-3 is connected to the network 10\.43\.0\.0\/24/]);
   hear(2, []);
   await duty.run();
-  t.same(duty.ranges, { ...chosen, isShared: true }, 'the network may return');
+  t.same(
+    duty.ranges,
+    { ...chosen, isShared: true },
+    '`isShared` stays true, because the machine may return to that network',
+  );
   t.same(duty.warnings(), []);
 });
 

@@ -183,6 +183,6 @@ t.test('the files of a machine override those of its image', async (t) => {
   t.match(
     machine.find(({ path }) => path.endsWith('wifi.conf'))?.content,
     /^network=\{/,
-    'no country is needed',
+    'the Wi-Fi settings of a machine need no country',
   );
 });

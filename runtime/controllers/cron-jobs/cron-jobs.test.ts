@@ -26,7 +26,7 @@ function job(name: string, condition: string | null, startTime = '2026-01-10T11:
   return { kind: 'Job', apiVersion: 'batch/v1', metadata, status: { startTime, conditions } } as ApiObject;
 }
 
-/** The changes of jobs, with how a deletion treats their pods, and the reasons of the events. */
+/** Describes the plan: created jobs, deleted jobs with the propagation policy, and the reasons of events. */
 function changes(object: ApiObject, jobs: readonly ApiObject[] = []): readonly string[] {
   return planCronJob({ cronJob: object, jobs, nowMs }).flatMap(({ write, event }) => [
     ...(write?.kind === 'create' ? [`create ${write.object.metadata.name}`] : []),
@@ -41,8 +41,8 @@ t.test('planCronJob starts one job for the last missed time', async (t) => {
   t.same(changes(cronJob()), [`create ${due}`, 'SuccessfulCreate']);
   t.same(changes(cronJob({ suspend: true })), []);
   t.same(changes(cronJob({}, { lastScheduleTime: '2026-01-10T12:00:00Z' })), []);
-  t.same(changes(cronJob(), [job(due, null)]), [], 'the job exists already');
-  t.same(changes(cronJob({ startingDeadlineSeconds: 10 })), [], 'it is too late');
+  t.same(changes(cronJob(), [job(due, null)]), [], 'no second job starts for the same time');
+  t.same(changes(cronJob({ startingDeadlineSeconds: 10 })), [], 'no job starts after the starting deadline');
   const old = cronJob({}, { lastScheduleTime: '2026-01-01T12:00:00Z' });
   t.same(changes(old), ['TooManyMissedTimes', `create ${due}`, 'SuccessfulCreate']);
 });

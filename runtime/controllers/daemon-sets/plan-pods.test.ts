@@ -96,8 +96,13 @@ t.test('planDaemonPods replaces old pods within the limits', async (t) => {
     pod(`old-${name}`, name, { hash: 'old', ...state });
   const starting = pod('a', 'a', { isReady: false });
   for (const [name, limits, pods, expected] of [
-    ['one at a time', { maxUnavailable: 1 }, [old('a'), old('b'), old('c')], ['-old-a']],
-    ['half of them', { maxUnavailable: '50%' }, [old('a'), old('b'), old('c')], ['-old-a', '-old-b']],
+    ['one pod may be unavailable', { maxUnavailable: 1 }, [old('a'), old('b'), old('c')], ['-old-a']],
+    [
+      'half of the pods may be unavailable',
+      { maxUnavailable: '50%' },
+      [old('a'), old('b'), old('c')],
+      ['-old-a', '-old-b'],
+    ],
     ['a new pod is starting', { maxUnavailable: 1 }, [starting, old('b'), old('c')], []],
     [
       'an old pod is not ready',
@@ -112,19 +117,19 @@ t.test('planDaemonPods replaces old pods within the limits', async (t) => {
       ['-old-a'],
     ],
     [
-      'a new pod beside the old one',
+      'a new pod may run beside the old pod',
       { maxSurge: 1, maxUnavailable: 0 },
       [old('a'), old('b'), old('c')],
       ['+a'],
     ],
     [
-      'the new one is starting',
+      'the new pod beside the old pod is starting',
       { maxSurge: 1, maxUnavailable: 0 },
       [old('a'), starting, old('b'), old('c')],
       [],
     ],
     [
-      'the new one is available',
+      'the new pod beside the old pod is available',
       { maxSurge: 1, maxUnavailable: 0 },
       [old('a'), pod('a', 'a'), old('b'), old('c')],
       ['-old-a'],
@@ -135,7 +140,11 @@ t.test('planDaemonPods replaces old pods within the limits', async (t) => {
     ['a', 'stay'],
     ['b', 'run'],
   ]);
-  t.same(plan({ maxSurge: 1 }, [old('a'), old('b')], { fits }), ['+b'], 'a node refuses new pods');
+  t.same(
+    plan({ maxSurge: 1 }, [old('a'), old('b')], { fits }),
+    ['+b'],
+    'a node that refuses new pods gets no new pod',
+  );
   const spec = { selector: {}, template: {}, updateStrategy: { type: 'OnDelete' } };
   t.same(plan({}, [old('a'), old('b'), old('c')], { spec }), []);
 });

@@ -89,10 +89,10 @@ t.test('planRecreation waits until all old pods have ended', async (t) => {
 t.test('planScaling keeps the proportions between the ReplicaSets', async (t) => {
   const limits: Limits = { replicas: 20, maxSurge: 4, maxUnavailable: 2 };
   for (const [name, next, old, expected] of [
-    ['only one has pods', set('n', 10), [set('o', 0)], { n: 20 }],
-    ['the new one does not exist yet', null, [set('a', 0), set('b', 10)], { b: 20 }],
-    ['in the middle of an update', set('n', 4, 1, 12), [set('o', 8, 8, 12)], { n: 8, o: 16 }],
-    ['the new one has all pods already', set('n', 20), [set('o', 3)], { o: 0 }],
+    ['only the new ReplicaSet has pods', set('n', 10), [set('o', 0)], { n: 20 }],
+    ['the new ReplicaSet does not exist yet', null, [set('a', 0), set('b', 10)], { b: 20 }],
+    ['the update is in progress', set('n', 4, 1, 12), [set('o', 8, 8, 12)], { n: 8, o: 16 }],
+    ['the new ReplicaSet has all pods already', set('n', 20), [set('o', 3)], { o: 0 }],
   ] as const)
     t.same(sorted(planScaling(limits, next, old, true)), expected, name);
   const down: Limits = { replicas: 5, maxSurge: 1, maxUnavailable: 1 };

@@ -64,7 +64,7 @@ function sizes(slices: readonly ApiObject[]): readonly number[] {
 t.test('planSlices puts at most 100 endpoints into a slice, and changes few slices', async (t) => {
   const first = apply(plan(service(), pods(0, 250)));
   t.same(sizes(first), [100, 100, 50]);
-  t.same(plan(service(), pods(0, 250), first), [], 'nothing to do');
+  t.same(plan(service(), pods(0, 250), first), [], 'correct slices are not changed');
   const removed = plan(service(), pods(1, 250), first);
   t.match(removed, [{ kind: 'update' }]);
   t.equal(removed.length, 1);
@@ -87,18 +87,28 @@ t.test('planSlices leaves the slices of other controllers alone', async (t) => {
   const manager = 'endpointslice.kubernetes.io/managed-by';
   const metadata = { name: 'other', labels: { ...own.metadata.labels, [manager]: 'example.com' } };
   t.match(plan(service(), [], [{ ...own, metadata }]), [{ kind: 'create' }]);
-  t.same(plan(service({ selector: {} }), [], [own]), [], 'a user writes the endpoints');
+  t.same(plan(service({ selector: {} }), [], [own]), [], 'without a selector, a user writes the endpoints');
 });
 
 t.test('planSlices describes each endpoint', async (t) => {
   const endpoint = (of: ApiObject, one: ApiObject) =>
     (apply(plan(of, [one]))[0] as unknown as EndpointSlice).endpoints[0];
   for (const [name, of, one, expected] of [
-    ['ready', service(), pod(1), { ready: true, serving: true, terminating: false }],
-    ['starting', service(), pod(1, { isReady: false }), { ready: false, serving: false, terminating: false }],
-    ['ending', service(), pod(1, { isDeleted: true }), { ready: false, serving: true, terminating: true }],
+    ['the pod is ready', service(), pod(1), { ready: true, serving: true, terminating: false }],
     [
-      'published before it is ready',
+      'the pod is starting',
+      service(),
+      pod(1, { isReady: false }),
+      { ready: false, serving: false, terminating: false },
+    ],
+    [
+      'the pod is terminating',
+      service(),
+      pod(1, { isDeleted: true }),
+      { ready: false, serving: true, terminating: true },
+    ],
+    [
+      'the Service publishes addresses of pods that are not ready',
       service({ publishNotReadyAddresses: true }),
       pod(1, { isReady: false }),
       { ready: true, serving: false, terminating: false },

@@ -9,7 +9,7 @@ function pod(status: object, metadata: object = {}): ApiObject {
   return { ...head, metadata: { creationTimestamp: time(1), ...metadata }, status };
 }
 
-t.test('endedAtMs takes the best time that the API has', async (t) => {
+t.test('endedAtMs returns the most exact end time that the pod contains', async (t) => {
   const unready = [{ type: 'Ready', status: 'False', lastTransitionTime: time(3) }];
   const ended = {
     containerStatuses: [{ state: { terminated: { finishedAt: time(4) } } }],
@@ -19,5 +19,9 @@ t.test('endedAtMs takes the best time that the API has', async (t) => {
   t.equal(endedAtMs(pod(ended, deleted)), Date.parse(time(4)));
   t.equal(endedAtMs(pod({ conditions: unready }, deleted)), Date.parse(time(3)));
   t.equal(endedAtMs(pod({ phase: 'Failed' }, deleted)), Date.parse(time(2)));
-  t.equal(endedAtMs(pod({ phase: 'Failed' })), Date.parse(time(1)), 'so that the job soon replaces the pod');
+  t.equal(
+    endedAtMs(pod({ phase: 'Failed' })),
+    Date.parse(time(1)),
+    'without any end time, the creation time is used, so that the job soon replaces the pod',
+  );
 });

@@ -7,7 +7,7 @@ import { patientClient } from './patient-client.ts';
 
 const place = { ...resources.nodes, namespace: '', name: 'n' };
 
-t.test('patientClient repeats requests while the server is busy, but no refused ones', async (t) => {
+t.test('patientClient repeats a request while the server is busy, but not after a refusal', async (t) => {
   const clock = fakeClock();
   const errors = [new ApiError('ServiceUnavailable', 'busy'), new ApiError('Timeout', 'busy')];
   let asked = 0;
@@ -29,5 +29,5 @@ t.test('patientClient repeats requests while the server is busy, but no refused 
   const failed = t.rejects(client.find(place), { message: 'busy' });
   await clock.advance(60_000);
   await failed;
-  t.equal(asked, 10, 'it gives up after six attempts');
+  t.equal(asked, 10, 'patientClient gives up after six attempts');
 });

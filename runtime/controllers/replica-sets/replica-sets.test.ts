@@ -100,7 +100,7 @@ t.test('a ReplicaSet asks for few pods if the server refuses them, and reports t
   t.match(failed, {
     conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }],
   });
-  t.ok((refused ?? 0) < 30, `${refused} requests`);
+  t.ok((refused ?? 0) < 30, `${refused} requests were refused`);
   refused = null;
   await until('all pods exist, and the reason is gone', async () => {
     const { status } = await client.get(place);
@@ -109,7 +109,7 @@ t.test('a ReplicaSet asks for few pods if the server refuses them, and reports t
 });
 
 t.test(
-  'a ReplicationController adopts a pod, creates the others, and replaces a relabelled one',
+  'a ReplicationController adopts a matching pod, creates the missing pods, and replaces a relabelled pod',
   async (t) => {
     const cluster = await openCluster(t);
     const { client, server } = cluster;
@@ -134,11 +134,11 @@ t.test(
     });
     const where = { ...resources.replicationControllers, namespace: 'd', name: 'web' };
     await until(
-      'it has three pods',
+      'the ReplicationController has three pods',
       async () => numberAt(await client.get(where), 'status', 'replicas') === 3,
     );
     const list = async () => (await client.list({ ...resources.pods, namespace: 'd' })).items;
-    t.equal((await list()).length, 3, 'the pod that existed counts');
+    t.equal((await list()).length, 3, 'the adopted pod counts as one of the three');
     const own = { ...resources.pods, namespace: 'd', name: 'own' };
     t.match(await client.get(own), { metadata: { ownerReferences: [{ kind: 'ReplicationController' }] } });
     await client.patch(own, { kind: 'merge', body: { metadata: { labels: { app: 'other' } } } });

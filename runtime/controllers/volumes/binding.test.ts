@@ -8,7 +8,7 @@ import { planVolumePhase } from './plan-binding.ts';
 
 t.setTimeout(60_000);
 
-t.test('a claim gets a local volume on the node of its first pod, and gives it back', async (t) => {
+t.test('a claim gets a local volume on the node of its first pod, until the claim is deleted', async (t) => {
   const cluster = await openCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
@@ -133,7 +133,7 @@ t.test('a pod gets claims for its ephemeral volumes, which are deleted with the 
 });
 
 t.test('planVolumePhase releases a volume that was deleted before its claim', async (t) => {
-  // Without this, the volume would keep the finalizer that protects bound volumes.
+  // If its phase stayed `Bound`, the volume would keep the finalizer that protects bound volumes.
   const volume = {
     kind: 'PersistentVolume',
     apiVersion: 'v1',
@@ -143,5 +143,5 @@ t.test('planVolumePhase releases a volume that was deleted before its claim', as
   } as unknown as ApiObject;
   const writes = planVolumePhase(volume, null);
   t.match(writes, [{ kind: 'update', object: { status: { phase: 'Released' } } }]);
-  t.equal(writes.length, 1, 'it is not deleted again');
+  t.equal(writes.length, 1, 'the volume is not deleted a second time');
 });

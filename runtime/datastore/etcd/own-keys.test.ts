@@ -23,13 +23,20 @@ t.test('hideOwnKeys removes exactly the keys that begin with a zero byte', async
 
 t.test('hideOwnKeys handles the ranges that clients use', async (t) => {
   const key = (...bytes: number[]): Uint8Array => Uint8Array.from(bytes);
-  t.same(hideOwnKeys({ key: key(0), end: everyKeyEnd }), { key: key(1), end: everyKeyEnd }, 'every key');
-  t.ok(isEmptyRange(hideOwnKeys({ key: key(0) })), "one of the cluster's own keys");
+  t.same(
+    hideOwnKeys({ key: key(0), end: everyKeyEnd }),
+    { key: key(1), end: everyKeyEnd },
+    'the range of all keys begins after the own keys',
+  );
+  t.ok(isEmptyRange(hideOwnKeys({ key: key(0) })), "one of the cluster's own keys is hidden");
   t.ok(
     isEmptyRange(hideOwnKeys({ key: key(0, 5), end: key(0, 9) })),
-    "a range within the cluster's own keys",
+    "a range within the cluster's own keys is hidden",
   );
-  t.ok(isEmptyRange(hideOwnKeys({ key: key(0), end: key(1) })), "all of the cluster's own keys");
+  t.ok(
+    isEmptyRange(hideOwnKeys({ key: key(0), end: key(1) })),
+    "the range of all of the cluster's own keys is hidden",
+  );
   const foreign = { key: key(1), end: key(2) };
   t.equal(hideOwnKeys(foreign), foreign, "a range without the cluster's own keys is not changed");
 });

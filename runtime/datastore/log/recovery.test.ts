@@ -88,7 +88,7 @@ t.test(
       }
       bytes.writeUInt8(bytes.readUInt8(at) ^ bit, at);
     }
-    t.ok(harmless < 40, `${harmless} bytes of padding`);
+    t.ok(harmless < 40, `${harmless} flipped bits were harmless, because they are in the padding`);
     t.match((await open(files)).recovered, { damaged: null, truncatedTail: false });
   },
 );

@@ -126,7 +126,7 @@ const cases: [string, RoleObservation, { voters: string[]; learners: string[] } 
     { voters: ['a', 'b', 'd'], learners: [] },
   ],
   [
-    'keeps a removed voter while a spare can catch up, because a single voter survives no failure',
+    'keeps a removed voter while a spare catches up, because otherwise only one voter would remain',
     observe(['a', 'b', 'c'], [], ['a', 'b', 'c*', 'd~']),
     { voters: ['a', 'b', 'c'], learners: ['d'] },
   ],

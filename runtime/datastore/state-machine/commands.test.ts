@@ -149,8 +149,8 @@ t.test('decodeCommand returns null for invalid bytes and never throws', async (t
       (junk) => void decodeCommand(new Uint8Array([1, ...junk])),
     ),
   );
-  t.equal(decodeCommand(new Uint8Array([...good, 0])), null, 'bytes after the end');
-  t.equal(decodeCommand(new Uint8Array([99, ...good.subarray(1)])), null, 'another format');
+  t.equal(decodeCommand(new Uint8Array([...good, 0])), null, 'bytes after the end of a command are invalid');
+  t.equal(decodeCommand(new Uint8Array([99, ...good.subarray(1)])), null, 'an unknown format is invalid');
 });
 
 t.test('results are unchanged after encoding and decoding', async (t) => {

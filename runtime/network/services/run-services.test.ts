@@ -92,7 +92,11 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
       [`a ${fromNode1}`, `b [::ffff:${a}]`],
       'a pod that reaches itself sees its node as the client',
     );
-    t.same(await answers(() => first.get(address)), [`a ${fromNode1}`, `b ${fromNode1}`], 'from the node');
+    t.same(
+      await answers(() => first.get(address)),
+      [`a ${fromNode1}`, `b ${fromNode1}`],
+      'programs on the node reach both endpoints',
+    );
     setLost('node-2');
     await until('a lost machine gets no connections', async () => (await answers(get)).length === 1, 5);
     t.same(await answers(get), [`a ${fromNode1}`]);
@@ -120,7 +124,7 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     const status = { phase: 'Running', podIP: a, podIPs: [{ ip: a }] };
     await client.patch(place, { kind: 'merge', body: { status } });
     const get = () => outside.get('192.168.77.1:8081');
-    await until('it answers', async () => /^a/.test(await get()), 10);
+    await until('the server answers', async () => /^a/.test(await get()), 10);
     t.equal(await get(), `a ${fromOutside}`);
     t.equal(await first.get('192.168.77.1:8081', 'a'), `a ${fromNode1}`, 'the pod reaches itself');
     t.match(await outside.get('192.168.77.2:8081'), /refused/, 'other nodes have no such port');
@@ -132,7 +136,11 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
       const spec = { type: 'NodePort', externalTrafficPolicy: 'Local' };
       const { nodePort } = await createService(client, 'local', spec);
       await putEndpoints(client, 'local', [{ address: b, node: 2 }]);
-      await until('it answers', async () => /^b/.test(await outside.get(`192.168.77.2:${nodePort}`)), 10);
+      await until(
+        'the server answers',
+        async () => /^b/.test(await outside.get(`192.168.77.2:${nodePort}`)),
+        10,
+      );
       t.equal(await outside.get(`192.168.77.2:${nodePort}`), `b ${fromOutside}`);
       t.match(
         await outside.get(`192.168.77.1:${nodePort}`),
@@ -150,9 +158,13 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
   await t.test('an external address leads to endpoints, or refuses clients if there are none', async (t) => {
     await createService(client, 'external', { externalIPs: ['203.0.113.7'] });
     await outside.run('ip route add 203.0.113.7 via 192.168.77.1');
-    await until('refused', async () => /refused/.test(await outside.get('203.0.113.7:80')), 10);
+    await until(
+      'connections are refused',
+      async () => /refused/.test(await outside.get('203.0.113.7:80')),
+      10,
+    );
     await putEndpoints(client, 'external', [{ address: a, node: 1 }]);
-    await until('it answers', async () => /^a/.test(await outside.get('203.0.113.7:80')), 10);
+    await until('the server answers', async () => /^a/.test(await outside.get('203.0.113.7:80')), 10);
     t.equal(await outside.get('203.0.113.7:80'), `a ${fromOutside}`);
   });
 
@@ -160,15 +172,22 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     const spec = { sessionAffinity: 'ClientIP', type: 'NodePort' };
     const { address, nodePort } = await createService(client, 'sticky', spec);
     await putEndpoints(client, 'sticky', both);
-    await until('it answers', async () => /^[ab] /.test(await first.get(address)), 10);
+    await until('the server answers', async () => /^[ab] /.test(await first.get(address)), 10);
     for (const get of [() => first.get(address), () => outside.get(`192.168.77.1:${nodePort}`)])
       t.equal((await answers(get)).length, 1);
     const chosen = await first.get(address);
-    const rest = both.filter((one) => one.address !== (chosen.startsWith('a') ? a : b));
-    await putEndpoints(client, 'sticky', rest);
+    const removed = chosen.startsWith('a') ? a : b;
+    await putEndpoints(
+      client,
+      'sticky',
+      both.filter((one) => one.address !== removed),
+    );
     await until('the other endpoint answers', async () => (await first.get(address)) !== chosen, 10);
+    const countRules = async (): Promise<number> =>
+      (await first.run('nft list ruleset')).split(removed).length;
+    const before = await countRules();
     await putEndpoints(client, 'sticky', both);
-    await until('both are in the rules', async () => (await answers(() => second.get(address))).length > 0);
+    await until('the rules have both endpoints again', async () => (await countRules()) > before, 10);
     t.equal((await answers(() => first.get(address))).length, 1);
   });
 
@@ -176,12 +195,12 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     const { address } = await createService(client, 'ending', {});
     const ending = { ready: false, serving: true, terminating: true };
     await putEndpoints(client, 'ending', [{ address: a, node: 1, conditions: ending }]);
-    await until('the ending one answers', async () => /^a/.test(await second.get(address)), 10);
+    await until('the terminating endpoint answers', async () => /^a/.test(await second.get(address)), 10);
     await putEndpoints(client, 'ending', [
       { address: a, node: 1, conditions: ending },
       { address: b, node: 2 },
     ]);
-    await until('the ready one answers', async () => /^b/.test(await second.get(address)), 10);
+    await until('the ready endpoint answers', async () => /^b/.test(await second.get(address)), 10);
     t.equal((await answers(() => second.get(address))).length, 1);
   });
 
@@ -212,7 +231,11 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     t.match(await second.run(ask), found);
     t.match(await first.get('10.96.0.10:80', 'a'), /refused/);
     await first.serve('dns', '', `${dnsListener}:53`);
-    t.match(await first.get('10.96.0.10:53', 'a'), /^dns .*10\.42\.1\./, 'over TCP, too');
+    t.match(
+      await first.get('10.96.0.10:53', 'a'),
+      /^dns .*10\.42\.1\./,
+      'the DNS server also answers over TCP',
+    );
     t.match(await first.get('10.96.0.10:53'), /^dns /);
     await outside.run(
       `ip route add ${dnsListener} via 192.168.77.1; ip route add 10.96.0.10 via 192.168.77.1`,

@@ -19,7 +19,7 @@ function elements(spec: ServiceSpec, endpoints: readonly Endpoint[], more: objec
   return [...found].map(([key, value]) => `${key} : ${value}`.replace(' 10.96.0.9 . tcp . 80', '')).sort();
 }
 
-t.test('serviceElements gives each endpoint a place', async (t) => {
+t.test('serviceElements numbers the endpoints, and refuses connections if there are none', async (t) => {
   const two = [endpoint('10.42.2.7', 'there'), endpoint('10.42.1.7', 'here')];
   t.same(elements({}, two), [
     'endpoints . 0 : 10.42.1.7 . 8080',
@@ -30,7 +30,7 @@ t.test('serviceElements gives each endpoint a place', async (t) => {
   t.same(elements({ internalTrafficPolicy: 'Local' }, two.slice(0, 1)), ['services : drop']);
   t.same(elements({}, []), ['refused : ']);
   t.same(elements({}, [endpoint('10.42.2.7', 'there', { conditions: { ready: false } })]), ['refused : ']);
-  t.same(elements({ clusterIP: 'None' }, two), [], 'headless');
+  t.same(elements({ clusterIP: 'None' }, two), [], 'a headless service needs no elements');
   t.same(elements({ type: 'ExternalName', clusterIP: '' }, two), []);
   t.same(elements({ ipFamilies: ['IPv6'] }, two), []);
   const many = Array.from({ length: 300 }, (_, index) => endpoint(`10.42.9.${index}`, 'there'));
@@ -82,7 +82,7 @@ t.test('serviceElements allows only the clients in loadBalancerSourceRanges', as
   ]);
 });
 
-t.test('ElementTable returns only differences, and one value for each element', async (t) => {
+t.test('ElementTable returns only changed elements, and a single value for each element', async (t) => {
   const table = new ElementTable();
   const changes = (): unknown => {
     const { removed, added } = table.takeChanges();

@@ -83,7 +83,11 @@ t.test('openNodeKey creates a key only if the file has no valid one', async (t) 
   t.same(openNodeKey(file), key);
   t.equal(statSync(file).mode & 0o777, 0o600);
   writeFileSync(file, keyOfNumber(0x11));
-  t.equal(openNodeKey(file).publicKey, 'e06Qm75//kTEZaIgA31gjuNYl9Me+XLwf3SJLLD3PxM=', 'as by `wg pubkey`');
+  t.equal(
+    openNodeKey(file).publicKey,
+    'e06Qm75//kTEZaIgA31gjuNYl9Me+XLwf3SJLLD3PxM=',
+    '`wg pubkey` prints the same public key',
+  );
   writeFileSync(file, '');
   t.not(openNodeKey(file).publicKey, key.publicKey);
   t.match(readFileSync(file, 'utf8'), /^[\w+/]{43}=\n$/);

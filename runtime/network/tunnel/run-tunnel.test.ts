@@ -35,7 +35,11 @@ t.test('pods reach pods of other machines under their own addresses', { skip }, 
   await client.remove({ ...resources.nodes, namespace: '', name: 'node-2' });
   await until('the removed node is no peer', async () => (await first.run('wg show wg0 peers')) === '', 10);
   t.not((await first.get(`${b}:8080`, 'a')).startsWith('b'), true);
-  t.match(await first.get('10.42.1.200:8080', 'a'), /No route/, 'an unused address of the own range');
+  t.match(
+    await first.get('10.42.1.200:8080', 'a'),
+    /No route/,
+    'a pod has no route to an unused address in the pod range of its own node',
+  );
   t.same(warnings, []);
 });
 

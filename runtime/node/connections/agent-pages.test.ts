@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { HttpRequest } from '../../apiserver/http/exchange.ts';
+import { textAnswer } from '../../apiserver/http/plain-answers.ts';
 import { answerAgentPage } from './agent-pages.ts';
 
 t.test(
@@ -17,6 +18,7 @@ t.test(
       nodeName: () => 'n1',
       problem: () => problem,
       logs: ['agent', 'system'],
+      sharedUpdate: (name: string) => textAnswer(200, `update ${name}`),
       readLog: async (name: string, lines = 1_000) => {
         if (Number.isNaN(lines)) throw new Error('lines: must be a number');
         return `${name} ${lines}`;
@@ -36,6 +38,7 @@ t.test(
     t.equal(await ask('/logs/'), '200 agent\nsystem\n');
     t.equal(await ask('/logs/system?tailLines=5'), '200 system 5');
     t.equal(await ask('/logs/agent?tailLines=x'), '503 lines: must be a number\n');
+    t.equal(await ask('/updates/0a'), '200 update 0a');
     t.match(await ask('/stats/summary'), /^404 .*the node agent has \/healthz, .*\/logs\/agent/);
     t.match(await ask('/pods', 'POST'), /^405 /);
   },

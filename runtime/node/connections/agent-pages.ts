@@ -15,6 +15,8 @@ export interface AgentPagesOptions {
   readonly problem: () => string;
   /** The names of the machine's logs. */
   readonly logs: readonly string[];
+  /** Answers a request for an update that other machines copy from this one. */
+  readonly sharedUpdate: (name: string, query: URLSearchParams) => HttpAnswer;
   /** Rejects with the reason if the log cannot be read, or if the number of lines is invalid. */
   readonly readLog: (name: string, lines: number | undefined) => Promise<string>;
 }
@@ -38,6 +40,8 @@ export async function answerAgentPage(
   request: HttpRequest,
 ): Promise<HttpAnswer> {
   const name = path.replace(/\/+$/, '');
+  if (name.startsWith('/updates/') && request.method === 'GET')
+    return options.sharedUpdate(name.slice('/updates/'.length), request.query);
   const log = options.logs.find((one) => name === `/logs/${one}`);
   const page = log === undefined ? pages[name] : () => answerLog(options, log, request);
   if (page === undefined) {

@@ -214,7 +214,11 @@ t.test('pods/proxy upgrades connections, and streams in both directions', async 
   const request = send('POST', `${pods}/web/proxy/`, { 'transfer-encoding': 'chunked' });
   request.write('one');
   const [answer] = (await once(request, 'response')) as [IncomingMessage];
-  t.equal(String((await once(answer, 'data'))[0]), 'heard one', 'before the request has ended');
+  t.equal(
+    String((await once(answer, 'data'))[0]),
+    'heard one',
+    'the answer arrives before the request has ended',
+  );
   request.end();
 });
 
@@ -244,7 +248,7 @@ t.test('services/proxy forwards requests to a ready pod of the service, also on 
   });
   await create(slices, slice('a', [endpoint('lost', '10.42.9.5'), endpoint('there', '10.42.1.5')]));
   const heard = JSON.parse((await ask('GET', path)).text);
-  t.match(heard, { name: 'web', url: '/x' }, 'through the other node');
+  t.match(heard, { name: 'web', url: '/x' }, 'the request reaches the pod through the other node');
   t.equal(heard.headers['x-trivet-endpoint'], undefined);
   t.match(JSON.parse((await ask('GET', `${services}/http:web:http/proxy/`)).text), { name: 'web' });
   for (const [name, why] of [

@@ -72,14 +72,17 @@ t.test('podUsage returns the largest amounts that a pod needs, by the names that
   });
 });
 
-t.test('podUsage counts a pod only in `count/pods` after it or its grace period has ended', async (t) => {
-  const spec = { containers: [container('1', '1Gi')] };
-  const deleted = (deletionTimestamp: string) =>
-    podOf(spec, { metadata: { name: 'p', deletionTimestamp, deletionGracePeriodSeconds: 30 } });
-  t.same(podUsage(podOf(spec, { status: { phase: 'Failed' } }), nowMs), { 'count/pods': '1' });
-  t.same(podUsage(deleted('2026-01-01T00:00:29Z'), nowMs), { 'count/pods': '1' });
-  t.match(podUsage(deleted('2026-01-01T00:00:31Z'), nowMs), { pods: '1' });
-});
+t.test(
+  'podUsage counts a pod that has ended, or whose grace period is over, only in `count/pods`',
+  async (t) => {
+    const spec = { containers: [container('1', '1Gi')] };
+    const deleted = (deletionTimestamp: string) =>
+      podOf(spec, { metadata: { name: 'p', deletionTimestamp, deletionGracePeriodSeconds: 30 } });
+    t.same(podUsage(podOf(spec, { status: { phase: 'Failed' } }), nowMs), { 'count/pods': '1' });
+    t.same(podUsage(deleted('2026-01-01T00:00:29Z'), nowMs), { 'count/pods': '1' });
+    t.match(podUsage(deleted('2026-01-01T00:00:31Z'), nowMs), { pods: '1' });
+  },
+);
 
 t.test('podIsInScope returns whether the scope of a quota includes a pod', async (t) => {
   const plain = podOf({ containers: [{ name: 'c' }] });

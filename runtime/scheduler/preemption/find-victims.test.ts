@@ -43,7 +43,7 @@ function find(
     budgetsIn: () => budgets,
     startedMs: ({ name }) => started.get(name) ?? 0,
   });
-  t.equal(sums(), before, 'the state is as before');
+  t.equal(sums(), before, 'findVictims does not change the state');
   return found === null ? 'none' : `${found.nodeName}: ${found.pods.map(({ name }) => name).join(' ')}`;
 }
 
@@ -55,15 +55,15 @@ const budget = (disruptionsAllowed: number, app = 'web'): ApiObject => ({
   status: { disruptionsAllowed },
 });
 
-t.test('findVictims removes as little as possible', async (t) => {
+t.test('findVictims chooses as few and as unimportant pods as possible', async (t) => {
   const small = { name: 'small', cpu: '1', priority: 0 };
   const large = { name: 'large', cpu: '3', priority: 0 };
   t.equal(
     find({ n: [{ name: 'same', cpu: '4', priority: 10 }] }),
     'none',
-    'pods with the same priority stay',
+    'a pod with the same priority is no victim',
   );
-  t.equal(find({ n: [small, large] }), 'n: large', 'the small one alone makes too little room');
+  t.equal(find({ n: [small, large] }), 'n: large', 'deleting only the small pod would free too few CPUs');
   t.equal(
     find({
       n: [
@@ -72,7 +72,7 @@ t.test('findVictims removes as little as possible', async (t) => {
       ],
     }),
     'n: small',
-    'the pod with the lowest priority goes',
+    'the pod with the lowest priority is the victim',
   );
   t.equal(
     find({ a: [{ name: 'a', cpu: '4', priority: 5 }], b: [{ name: 'b', cpu: '4', priority: 4 }] }),
@@ -80,14 +80,18 @@ t.test('findVictims removes as little as possible', async (t) => {
     'the node whose victims have the lower priority is chosen',
   );
   const four = (name: string, startedMs: number): Running => ({ name, cpu: '4', priority: 0, startedMs });
-  t.equal(find({ a: [four('a', 1)], b: [four('b', 2)] }), 'b: b', 'the pod that started last goes');
+  t.equal(find({ a: [four('a', 1)], b: [four('b', 2)] }), 'b: b', 'the pod that started last is the victim');
 });
 
-t.test('findVictims respects disruption budgets if it can', async (t) => {
+t.test('findVictims respects disruption budgets if possible', async (t) => {
   const web = { name: 'web', cpu: '2', priority: 0 };
   const batch = { name: 'batch', cpu: '2', priority: 5, app: 'batch' };
   t.equal(find({ n: [web, batch] }, [budget(0)]), 'n: batch');
-  t.equal(find({ n: [web, batch] }, [budget(1)]), 'n: web', 'the budget allows it');
-  t.equal(find({ n: [web, batch] }, [budget(0), budget(0, 'batch')]), 'n: web', 'both budgets are broken');
+  t.equal(find({ n: [web, batch] }, [budget(1)]), 'n: web', 'the budget allows the deletion');
+  t.equal(
+    find({ n: [web, batch] }, [budget(0), budget(0, 'batch')]),
+    'n: web',
+    'if every choice violates a budget, the priority decides',
+  );
   t.equal(find({ a: [{ ...web, cpu: '4' }], b: [{ ...batch, cpu: '4' }] }, [budget(0)]), 'b: batch');
 });

@@ -6,7 +6,8 @@ import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import { encodeEnvironment } from '../boot-environment.ts';
 import type { Device, DevicePaths, ImageFacts, Slot } from '../device.ts';
-import { encodeHead, encodeManifest, type UpdateManifest, type UpdatePart } from '../format.ts';
+import { encodeHead, encodeManifest, frameBytes, type UpdateManifest, type UpdatePart } from '../format.ts';
+import { buildTree, hashBlockBytes, hashBlocks } from '../hash-tree.ts';
 
 const keys = generateKeyPairSync('ed25519');
 const slotBytes = 4 * 1024 * 1024;
@@ -49,12 +50,18 @@ export function makeDevice({
   writeStart(at(`partitions/root-${slot}`), running.root);
   writeStart(at(`partitions/verity-${slot}`), running.verity);
   writeFileSync(at(`efi/EFI/Linux/trivet-${slot}.efi`), running.kernel);
+  for (const [name, data] of Object.entries(running.files)) {
+    const file = at(`efi/trivet/${slot}/${name}`);
+    mkdirSync(path.dirname(file), { recursive: true });
+    writeFileSync(file, data);
+  }
   if (bootChain === 'u-boot') {
     writeFileSync(at('efi/trivet/slots.env'), encodeEnvironment({ good: slot, trial: '', id: '' }));
   }
   const paths: DevicePaths = {
     imageFacts: at('image.json'),
     slot: at('slot'),
+    kernelCommandLine: at('cmdline'),
     bootPartition: at('efi'),
     partitions: at('partitions'),
     efiVariables: at('efivars'),
@@ -67,6 +74,7 @@ export function makeDevice({
   const image = factsOf(version, bootChain);
   writeFileSync(paths.imageFacts, JSON.stringify(image));
   writeFileSync(paths.slot, `${slot}\n`);
+  writeFileSync(paths.kernelCommandLine, `quiet roothash=${sha256(running.root)} console=tty0\n`);
   const remounts: string[] = [];
   const actions = { remountBootPartition: (mode: string) => void remounts.push(mode), dropCaches: () => {} };
   return { device: { image, slot, paths, actions }, directory, remounts };
@@ -98,7 +106,7 @@ export function makeContent(version: string): Content {
   const root = Buffer.alloc(3 * 1024 * 1024 + 4096, `root of ${version} `);
   return {
     root,
-    verity: Buffer.alloc(64 * 1024, `hashes of ${version} `),
+    verity: makeHashTree(root, version),
     kernel: makeKernelImage(version, sha256(root)),
     files: { 'board/one.dtb': Buffer.from(`tree of ${version}`), 'two.dtb': Buffer.alloc(5000, version) },
   };
@@ -118,8 +126,11 @@ export function makeUpdate({ version, content, change, stranger = false }: Updat
   const pieces: Buffer[] = [];
   const part = (data: Buffer): Omit<UpdatePart, 'kind' | 'path'> => {
     // Split into several frames, as the builder does.
-    const half = Math.ceil(data.length / 2);
-    const frames = [data.subarray(0, half), data.subarray(half)].map((piece) => zstdCompressSync(piece));
+    const size = Math.min(frameBytes, Math.ceil(data.length / 2));
+    const frames: Buffer[] = [];
+    for (let at = 0; at < data.length; at += size) {
+      frames.push(zstdCompressSync(data.subarray(at, at + size)));
+    }
     const stored = Buffer.concat(frames);
     pieces.push(stored);
     return {
@@ -148,7 +159,17 @@ export function makeUpdate({ version, content, change, stranger = false }: Updat
   return Buffer.concat([encodeHead(bytes, sign(null, bytes, key)), bytes, ...pieces]);
 }
 
-/** A small PE file with a section `.osrel`, and behind it the hash of the root. */
+/** The hash tree of dm-verity, with the version as salt. */
+function makeHashTree(root: Buffer, version: string): Buffer {
+  const superblock = Buffer.alloc(hashBlockBytes);
+  superblock.write('verity\0\0', 'latin1');
+  superblock.writeUInt16LE(version.length, 80);
+  superblock.write(version, 88, 'latin1');
+  const salt = Buffer.from(version, 'latin1');
+  return Buffer.concat([superblock, buildTree(hashBlocks(root, salt), salt)]);
+}
+
+/** A small PE file with a section `.osrel`, followed by the hash of the root. */
 function makeKernelImage(version: string, rootHash: string): Buffer {
   const image = Buffer.alloc(4096);
   image.write('MZ', 'latin1');

@@ -1,7 +1,7 @@
 /*
- * Addresses in Node's program, and tables that the build generates for the glue. Node was linked for a dynamic
- * loader, at fixed addresses. The glue and the static libraries are a second program behind it, which does the
- * loader's work.
+ * Addresses in Node's program, and tables that the build generates for the glue. Node was linked for a
+ * dynamic loader, at fixed addresses. The glue and the static libraries are a second program, at addresses
+ * above Node's, which does the loader's work.
  */
 #ifndef GLUE_H
 #define GLUE_H

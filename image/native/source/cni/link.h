@@ -1,8 +1,8 @@
 /*
  * A pod's link: a pair of virtual Ethernet interfaces, one end in the pod and one on the node, without a
  * bridge. The pod sends everything to a gateway address that no interface has. Each side has a permanent
- * entry with the other side's Ethernet address. So they need no ARP and no neighbour discovery, and the
- * node's end needs no IP address.
+ * neighbour entry with the other side's Ethernet address. So the two sides need no ARP and no neighbour
+ * discovery, and the node's end needs no IP address.
  */
 #pragma once
 #include "network.h"

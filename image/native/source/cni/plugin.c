@@ -165,6 +165,7 @@ int enter_pod(const struct call *call, struct problem *problem) {
   }
   close(namespace);
   int netlink = open_netlink();
-  if (netlink < 0) fail(problem, CNI_KERNEL_REFUSED, "No netlink socket in the pod: %s", strerror(errno));
+  if (netlink < 0)
+    fail(problem, CNI_KERNEL_REFUSED, "A netlink socket cannot be opened in the pod: %s", strerror(errno));
   return netlink;
 }

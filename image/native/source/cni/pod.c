@@ -68,7 +68,8 @@ static void write_addresses(const struct call *call, const struct network *netwo
  */
 static bool open_sockets(const struct call *call, int *node, int *pod, struct problem *problem) {
   *node = open_netlink();
-  if (*node < 0) return fail(problem, CNI_KERNEL_REFUSED, "No netlink socket: %s", strerror(errno));
+  if (*node < 0)
+    return fail(problem, CNI_KERNEL_REFUSED, "A netlink socket cannot be opened: %s", strerror(errno));
   *pod = enter_pod(call, problem);
   return *pod >= 0;
 }
@@ -112,7 +113,8 @@ static bool check(const struct call *call, struct problem *problem) {
 /* Does not need the pod's namespace, which may be gone, nor the configured ranges, which may have changed. */
 static bool remove_link(const struct call *call, struct problem *problem) {
   int node = open_netlink();
-  if (node < 0) return fail(problem, CNI_KERNEL_REFUSED, "No netlink socket: %s", strerror(errno));
+  if (node < 0)
+    return fail(problem, CNI_KERNEL_REFUSED, "A netlink socket cannot be opened: %s", strerror(errno));
   /* Remove the link first, because the next pod can get the address as soon as it is released. */
   if (!disconnect_pod(node, call->owner, problem)) return false;
   int addresses = lock_addresses(problem);

@@ -90,7 +90,7 @@ bool make_cgroup(const struct json *request, struct problem *problem) {
   return true;
 }
 
-/* Removing its directory removes a cgroup. The kernel's files in it need not be deleted before. */
+/* rmdir on the cgroup's directory removes the cgroup. The kernel's files in it need not be deleted first. */
 static bool remove_visited(const struct visited *visited, const void *context, struct problem *problem) {
   (void)context;
   if (!S_ISDIR(visited->status.st_mode) || unlinkat(visited->parent, visited->name, AT_REMOVEDIR) == 0)

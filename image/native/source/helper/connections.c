@@ -1,6 +1,6 @@
 /*
  * Makes the kernel forget the UDP connections that a Service has sent to a removed endpoint. Otherwise, the
- * packets of a client that always uses the same port would still be sent there.
+ * packets of a client that always uses the same port would still be sent to the removed endpoint.
  */
 #include <arpa/inet.h>
 #include <errno.h>

@@ -57,11 +57,13 @@ static bool fail_with_output(const struct program *program, int output, int stat
 static bool run(const struct program *program, const char *text, struct problem *problem) {
   /* With files in memory instead of pipes, neither side ever waits for the other. */
   int input = memfd_create("input", MFD_CLOEXEC), output = memfd_create("output", MFD_CLOEXEC);
-  if (input < 0 || output < 0) return fail(problem, errno, "No file in memory: %s", strerror(errno));
+  if (input < 0 || output < 0)
+    return fail(problem, errno, "A file in memory cannot be created: %s", strerror(errno));
   for (size_t left = strlen(text); left > 0;) {
     ssize_t written = write(input, text, left);
     if (written < 0)
-      return fail(problem, errno, "The input of %s does not fit: %s", program->name, strerror(errno));
+      return fail(problem, errno, "The input of %s cannot be stored in memory: %s", program->name,
+                  strerror(errno));
     text += written;
     left -= (size_t)written;
   }
@@ -75,7 +77,7 @@ static bool run(const struct program *program, const char *text, struct problem 
   return status == 0 || fail_with_output(program, output, status, problem);
 }
 
-/* Allows only these words at the beginning of a line, because `ip` can also start other programs. */
+/* Allows only lines that begin with one of `objects`, because other commands of `ip` can start programs. */
 static bool check_ip_lines(const char *text, struct problem *problem) {
   static const char *const objects[] = {"address", "link", "neighbour", "nexthop", "route", "rule"};
   const size_t count = sizeof objects / sizeof objects[0];

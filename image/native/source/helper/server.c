@@ -126,8 +126,8 @@ static void wake(int signal) {
 }
 
 /*
- * Accepts connections until an error. The end of a child interrupts accept4(), so the loop soon removes the
- * child.
+ * Accepts connections until an error. When a child ends, SIGCHLD interrupts accept4(), so the loop reaps the child
+ * soon.
  */
 static int accept_all(int listener) {
   int connections = 0;

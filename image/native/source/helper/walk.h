@@ -28,5 +28,5 @@ struct visitor {
 /* Files that disappear during the walk are skipped. Stops at the first problem. */
 bool walk(int parent, const char *name, const struct visitor *visitor, struct problem *problem);
 
-/* The same for a tree whose root is open (O_PATH) and may be a mount. The root's parent is -1. */
+/* Like walk(), for a tree whose root is already open (O_PATH). The root may be a mount; its parent is -1. */
 bool walk_opened(int root, const char *name, const struct visitor *visitor, struct problem *problem);

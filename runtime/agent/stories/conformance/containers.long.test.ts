@@ -109,7 +109,7 @@ t.test('workloads with real containers', { skip: whyNoContainers() }, async (t) 
       180,
     );
     t.match(job.status, { succeeded: 4 });
-    t.notOk(job.status.failed, 'a restart is no failure of the pod');
+    t.notOk(job.status.failed, 'a pod does not count as failed because its container was restarted');
     const { items } = await get('pods', '-l', 'job-name=sometimes');
     t.ok(items.every(({ status }: Json) => status.containerStatuses[0].restartCount === 1));
   });

@@ -97,7 +97,7 @@ await t.test('CronJobs start, forbid, replace and suspend their jobs', async (t)
         300,
       );
       await until(
-        'another job replaces it',
+        'another job replaces the active one',
         async () => {
           const found = await replaced.active();
           return found.length === 1 && found[0].name !== first.name;
@@ -114,7 +114,7 @@ await t.test('CronJobs start, forbid, replace and suspend their jobs', async (t)
   ]);
 });
 
-await t.test('the lifecycle of a Deployment', async (t) => {
+await t.test('a Deployment can be created, patched, updated and deleted', async (t) => {
   const namespace = await makeNamespace('deployment');
   const deployments = pathOf('/apis/apps/v1', namespace, 'deployments');
   const all = `/apis/apps/v1/deployments?labelSelector=${encodeURIComponent('test-lifecycle=yes')}`;
@@ -158,7 +158,7 @@ await t.test('the lifecycle of a Deployment', async (t) => {
   events.close();
 });
 
-await t.test('the lifecycle of a ControllerRevision', async (t) => {
+await t.test('a ControllerRevision can be created, patched, updated and deleted', async (t) => {
   const namespace = await makeNamespace('revisions');
   const daemons = pathOf('/apis/apps/v1', namespace, 'daemonsets');
   const revisions = pathOf('/apis/apps/v1', namespace, 'controllerrevisions');
@@ -206,13 +206,13 @@ await t.test('Endpoints and EndpointSlices follow their Service', async (t) => {
     );
   const ports = [{ name: 'example', port: 80, protocol: 'TCP' }];
   const empty = await make(services, 'v1', 'Service', 'empty', { spec: { selector: { none: 'x' }, ports } });
-  await until('both exist without addresses', async () => {
+  await until('the Endpoints and the EndpointSlice exist without addresses', async () => {
     const { code, object } = await ask('GET', `${endpoints}/empty`);
     const slices = await slicesOf('empty');
     return code === 200 && !object.subsets && slices.length === 1 && (slices[0].endpoints ?? []).length === 0;
   });
   await ask('DELETE', empty);
-  await until('both are deleted', async () => {
+  await until('the Endpoints and the EndpointSlice are deleted', async () => {
     const { code } = await ask('GET', `${endpoints}/empty`);
     return code === 404 && (await slicesOf('empty')).length === 0;
   });

@@ -355,13 +355,13 @@ await t.test('defaults of custom resources apply to requests and to stored objec
     );
   t.equal((await change({ default: 'A' }, {})).code, 200);
   await until(
-    'a stored object has the default when it is read',
+    'a stored object is returned with the new default of the field `a`',
     async () => (await ask('GET', `${one.place}/first`)).object.a === 'A',
   );
   t.match((await make('second')).object, { a: 'A' });
   t.equal((await change({}, { default: 'B' })).code, 200);
   await until(
-    'a stored object has the other default',
+    'a stored object is returned with the new default of the field `b`',
     async () => (await ask('GET', `${one.place}/second`)).object.b === 'B',
   );
   t.match((await ask('GET', `${one.place}/second`)).object, { a: 'A', b: 'B' });

@@ -72,7 +72,10 @@ for (const [title, namespaceOf, priorityClassName] of [
     await makePod(where, pod('preemptor', two, { priorityClassName }));
     t.equal((await running(where, 'preemptor')).spec.nodeName, first);
     const victim = await ask('GET', `${core}/namespaces/${namespace}/pods/low`);
-    t.ok(victim.code === 404 || victim.object.metadata.deletionTimestamp, 'the pod with low priority goes');
+    t.ok(
+      victim.code === 404 || victim.object.metadata.deletionTimestamp,
+      'the pod with low priority is deleted',
+    );
     const other = await ask('GET', `${core}/namespaces/${namespace}/pods/medium`);
     t.notOk(other.object.metadata.deletionTimestamp, 'the other pod stays');
   });
@@ -207,7 +210,7 @@ await t.test('should schedule a Pod requesting a RuntimeClass', async (t) => {
   }
 });
 
-await t.test('taints evict pods after the time that these tolerate', async (t) => {
+await t.test('a taint evicts each pod after the time for which the pod tolerates the taint', async (t) => {
   const namespace = await makeNamespace('taints');
   const taint = { key: 'example.com/evict', value: 'yes', effect: 'NoExecute' };
   const tolerating = (seconds: number) => ({

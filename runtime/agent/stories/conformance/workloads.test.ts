@@ -43,7 +43,7 @@ async function open(name: string) {
     },
     get: async (path: string): Promise<Json> => (await ask('GET', path)).object,
     list,
-    /** The pods that are not deleted. */
+    /** Returns the pods that are not being deleted. */
     livePods: async (): Promise<readonly Json[]> =>
       (await list(pods)).filter(({ metadata }) => !metadata.deletionTimestamp),
     sets: () => list(pathOf('ReplicaSet', 'apps/v1')),
@@ -66,7 +66,7 @@ for (const [kind, apiVersion, chosen] of [
     t.equal((await livePods()).length, 1);
     await patch(`${pods}/orphan`, { metadata: { labels: { name: 'not-matching' } } });
     await until('the pod is released', async () => ownerOf(await get(`${pods}/orphan`)) === undefined);
-    await until('another pod replaces it', async () => (await livePods()).length === 2);
+    await until('another pod replaces the released pod', async () => (await livePods()).length === 2);
   });
 
   await t.test(`a ${kind} should surface a failure condition on exceeded quota`, async (t) => {
@@ -190,10 +190,13 @@ await t.test('deployment should support proportional scaling and rollover', asyn
       .join();
   await until('the update stops at the limits', async () => (await sizes()) === 'bad 5,old 8');
   await patch(`${path}/scale`, { spec: { replicas: 30 } });
-  await until('both grow in proportion', async () => (await sizes()) === 'bad 13,old 20');
+  await until('both ReplicaSets grow in proportion', async () => (await sizes()) === 'bad 13,old 20');
   await change({ name: 'c', image: 'good', command: null });
-  await until('the last template replaces both', async () => (await sizes()) === 'bad 0,good 30,old 0');
-  t.pass('rollover');
+  await until(
+    'the last template replaces both ReplicaSets',
+    async () => (await sizes()) === 'bad 0,good 30,old 0',
+  );
+  t.pass('the rollover is complete');
 });
 
 await t.test('StatefulSets scale in order, and halt if a pod is unhealthy', async (t) => {
@@ -212,14 +215,14 @@ await t.test('StatefulSets scale in order, and halt if a pod is unhealthy', asyn
   };
   const seen = await watch(pods);
   await setReady('False');
-  await until('the set sees it', async () => !(await get(path)).status?.readyReplicas);
+  await until('the StatefulSet reports no ready pod', async () => !(await get(path)).status?.readyReplicas);
   await patch(path, { spec: { replicas: 3 } });
   await sleep(5_000);
   t.equal(await namesOf(), 'ss-0', 'scaling up waits for the unhealthy pod');
   await setReady('True');
   await until('three pods are ready', async () => (await get(path)).status?.readyReplicas === 3);
   await setReady('False');
-  await until('the set sees it', async () => !(await get(path)).status?.readyReplicas);
+  await until('the StatefulSet reports no ready pod', async () => !(await get(path)).status?.readyReplicas);
   await patch(path, { spec: { replicas: 0 } });
   await sleep(5_000);
   t.equal(await namesOf(), 'ss-0,ss-1,ss-2', 'scaling down waits too');
@@ -229,11 +232,14 @@ await t.test('StatefulSets scale in order, and halt if a pod is unhealthy', asyn
     seen.events.filter((event) => event.type === type).map(({ object }) => object.metadata.name);
   t.same(order('ADDED').slice(-2), ['ss-1', 'ss-2']);
   await until('the last pod is gone', async () => order('DELETED').length === 3);
-  t.same(order('DELETED'), ['ss-2', 'ss-1', 'ss-0'], 'in reverse order');
+  t.same(order('DELETED'), ['ss-2', 'ss-1', 'ss-0'], 'the pods are deleted in reverse order');
   const parallel = { ...spec, replicas: 3, podManagementPolicy: 'Parallel', template: template(hang) };
   await ask('DELETE', path);
   await make('apps/v1', 'StatefulSet', 'burst', parallel);
-  await until('unhealthy pods do not stop it', async () => (await livePods()).length === 3);
+  await until(
+    'all three pods are created, although none is ready',
+    async () => (await livePods()).length === 3,
+  );
 });
 
 await t.test('StatefulSets perform rolling updates, roll backs and canary updates', async (t) => {
@@ -284,7 +290,7 @@ await t.test('DaemonSets run on chosen nodes, replace failed pods, and roll back
       .sort()
       .join();
   const all = names.toSorted().join();
-  // The node without containers is cordoned, which daemons ignore.
+  // A DaemonSet also creates a pod on the agent's own node, although that node is cordoned. Ignore this pod.
   const onFakes = async () =>
     (await nodesOf())
       .split(',')
@@ -321,7 +327,7 @@ await t.test('DaemonSets run on chosen nodes, replace failed pods, and roll back
     return (await onFakes()) === all && found.every((one) => imageOf(one) === 'old');
   });
   const restarted = (await livePods()).filter(({ metadata }) => !kept.has(metadata.uid));
-  t.equal(restarted.length, 1, 'rollback without unnecessary restarts');
+  t.equal(restarted.length, 1, 'the rollback restarts only the pod with the bad image');
   await image('new');
   await until('all pods are updated', async () => (await livePods()).every((one) => imageOf(one) === 'new'));
 });
@@ -379,7 +385,10 @@ await t.test('a disruption budget blocks an eviction until it is updated to allo
     });
   t.equal((await evict()).code, 429);
   await patch(budget, { spec: { minAvailable: 2 } });
-  await until('the budget allows it', async () => (await get(budget)).status.disruptionsAllowed === 1);
+  await until(
+    'the budget allows the eviction',
+    async () => (await get(budget)).status.disruptionsAllowed === 1,
+  );
   t.equal((await evict()).code, 201);
   await until('the pod is replaced', async () => {
     const found = await livePods();

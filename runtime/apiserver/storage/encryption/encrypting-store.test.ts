@@ -139,7 +139,7 @@ t.test(
     t.equal(
       text(await read(store, `${prefix}shop/a`)),
       'hunter2',
-      'the value at its original place is still read',
+      'the value can still be read under its original name',
     );
     use([two]);
     const unknown = {

@@ -22,25 +22,29 @@ function terminated(fields: object): object {
 t.test('a pod shows the state of its containers', async (t) => {
   const phase = 'Running';
   for (const [name, containerStatuses, expected] of [
-    ['all run', [running, running], ['2/2', 'Running', '0']],
+    ['all containers run', [running, running], ['2/2', 'Running', '0']],
     [
-      'one waits',
+      'one container waits',
       [running, { state: { waiting: { reason: 'CrashLoopBackOff' } }, restartCount: 3 }],
       ['1/2', 'CrashLoopBackOff', '3'],
     ],
-    ['one failed', [terminated({ exitCode: 2 }), running], ['1/2', 'ExitCode:2', '0']],
-    ['one was killed', [terminated({ signal: 9 }), running], ['1/2', 'Signal:9', '0']],
+    ['one container failed', [terminated({ exitCode: 2 }), running], ['1/2', 'ExitCode:2', '0']],
+    ['one container was killed', [terminated({ signal: 9 }), running], ['1/2', 'Signal:9', '0']],
     [
-      'the status is that of the first container',
+      'the status comes from the first container',
       [terminated({ reason: 'Error' }), terminated({ reason: 'OOMKilled' })],
       ['0/2', 'Error', '0'],
     ],
     [
-      'one is done, the pod is not ready',
+      'one container has completed, so the pod is not ready',
       [terminated({ reason: 'Completed' }), running],
       ['1/2', 'NotReady', '0'],
     ],
-    ['one is not ready', [{ state: { running: {} }, ready: false }, running], ['1/2', 'Running', '0']],
+    [
+      'one container is not ready',
+      [{ state: { running: {} }, ready: false }, running],
+      ['1/2', 'Running', '0'],
+    ],
   ] as const) {
     t.same(shows({ phase, containerStatuses }), expected, name);
   }

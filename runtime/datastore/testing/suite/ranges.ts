@@ -70,7 +70,7 @@ export function testRanges(t: Test, { store, key, name, all, put, remove, get }:
     t.equal(
       await names({ sort: { by: 'value', descending: false }, limit: 2 }),
       'b d',
-      'sorted, then limited',
+      'the limit applies after sorting',
     );
   });
 

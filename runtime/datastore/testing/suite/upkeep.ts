@@ -12,7 +12,7 @@ export function testUpkeep(t: Test, { store, key, all, put, remove, get }: Subje
     t.ok(compacted.revision > third);
     const error = await errorOf(store.range({ ...all, revision: first }));
     t.equal(error?.code, 'compacted');
-    t.equal(error?.revision, second, 'the error has the oldest revision that is kept');
+    t.equal(error?.revision, second, 'the error has the oldest available revision');
     t.equal(text((await get('c', second))!.value), '2');
     t.equal(text((await get('c'))!.value), '3');
     t.equal(await codeOf(store.compact(second)), 'compacted', 'a revision cannot be compacted twice');

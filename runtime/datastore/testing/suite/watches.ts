@@ -252,7 +252,11 @@ export function testWatches(t: Test, { store, key, name, all, put, remove }: Sub
   t.test('invalid watch requests are refused', async (t) => {
     t.equal(await codeOf(watch({ key: bytes('') }).ended), 'invalid');
     t.equal(await codeOf(watch({ startRevision: -1 }).ended), 'invalid');
-    t.equal(await codeOf(watch({ key: key('b'), end: key('a') }).ended), 'invalid', 'an empty range');
+    t.equal(
+      await codeOf(watch({ key: key('b'), end: key('a') }).ended),
+      'invalid',
+      'a watch of an empty range is refused',
+    );
   });
 
   t.test('a watch whose signal is already aborted ends at once', async (t) => {

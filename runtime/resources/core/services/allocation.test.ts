@@ -78,7 +78,7 @@ t.test('allocateService keeps free ports of earlier attempts, so 20 ports need f
     const claims = claimsOfService(
       allocateService(usual, service({ type: 'NodePort', ports }), random, free),
     );
-    t.equal(claims.length, 21, 'an address and 20 different ports');
+    t.equal(claims.length, 21, 'the service claims an address and 20 different ports');
     if (!claims.some(isTaken)) break;
     t.ok(attempt < 30, `attempt ${attempt} drew a taken port, and the limit is 30 attempts`);
     free = new Set(claims.filter((claim) => !isTaken(claim)));

@@ -1,0 +1,85 @@
+/** `trivet publish DIRECTORY IMAGE…`: publishes updates, and says what was published. */
+import { existsSync } from 'node:fs';
+import { channelSchema, indexPath } from '../../runtime/fleet/channel-index.ts';
+import { BuildError } from '../build-error.ts';
+import { type Publication, publishUpdates } from '../fleet/publish.ts';
+import { developmentSource } from '../signing/development-keys.ts';
+import { readSourceKeys, type SourceKeys } from '../signing/source-keys.ts';
+import { defaultDirectory } from './keys.ts';
+
+export interface PublishCommandOptions {
+  readonly directory: string;
+  readonly images: readonly string[];
+  readonly channel: string;
+  readonly keys: string | undefined;
+  readonly share: string | undefined;
+  readonly pause: boolean;
+  readonly resume: boolean;
+  readonly withdraw: readonly string[];
+  readonly prune: boolean;
+  readonly json: boolean;
+}
+
+export async function publishCommand(options: PublishCommandOptions): Promise<void> {
+  const { directory, images, withdraw, prune } = options;
+  const channel = readChannel(options.channel);
+  const wishes = { share: readShare(options.share), paused: readPaused(options), withdraw, prune };
+  // Standard output is reserved for the result.
+  const say = (text: string): void => void process.stderr.write(`${text}\n`);
+  const keys = await chooseKeys(options.keys, say);
+  const publication = await publishUpdates({ directory, images, channel, keys, wishes, say });
+  process.stdout.write(options.json ? formatJson(publication) : formatPublication(publication, withdraw));
+}
+
+function readChannel(text: string): string {
+  const channel = channelSchema.safeParse(text);
+  if (channel.success) return channel.data;
+  throw new BuildError('usage', `--channel ${text}: the name ${channel.error.issues[0]?.message}.`);
+}
+
+function readShare(text: string | undefined): number | null {
+  if (text === undefined) return null;
+  const share = Number(text);
+  if (/^[\d.]+$/.test(text) && share >= 0 && share <= 1) return share;
+  throw new BuildError('usage', `--share ${text}: must be a number from 0 to 1, such as 0.1 for 10 %.`);
+}
+
+function readPaused({ pause, resume }: PublishCommandOptions): boolean | null {
+  if (pause && resume) throw new BuildError('usage', '--pause and --resume exclude each other.');
+  return pause || resume ? pause : null;
+}
+
+async function chooseKeys(directory: string | undefined, say: (text: string) => void): Promise<SourceKeys> {
+  if (directory !== undefined || existsSync(defaultDirectory))
+    return readSourceKeys(directory ?? defaultDirectory, say);
+  say(
+    'signed with the development keys, which everybody has: anybody can publish updates for these machines. Your own keys: trivet keys create',
+  );
+  return developmentSource();
+}
+
+function formatPublication(
+  { index, versions, deletedFiles }: Publication,
+  withdraw: readonly string[],
+): string {
+  const rows = versions.map(({ name, version, architecture, target, file, share }) => [
+    `${name} ${version}`,
+    `${architecture} ${target}`,
+    `${(file.sizeBytes / 1e6).toFixed(1)} MB`,
+    share === 1 ? 'for all clusters' : `for ${Math.round(share * 1000) / 10} % of the clusters`,
+    file.path,
+  ]);
+  const widths = [0, 1, 2, 3].map((column) => Math.max(0, ...rows.map((row) => row[column]?.length ?? 0)));
+  const lines = rows.map((row) => row.map((text, column) => text.padEnd(widths[column] ?? 0)).join('  '));
+  if (withdraw.length > 0) lines.push(`withdrawn: ${withdraw.join(', ')}`);
+  if (deletedFiles.length > 0)
+    lines.push(`deleted ${deletedFiles.length} files that no index names any more`);
+  if (index.paused) lines.push('paused: no cluster begins an update until --resume');
+  return `${[...lines, `${indexPath(index.channel)} has the number ${index.number}`].join('\n')}\n`;
+}
+
+function formatJson({ index, versions, deletedFiles }: Publication): string {
+  const { channel, number, paused, withdrawn } = index;
+  const shown = { channel, index: indexPath(channel), number, paused, withdrawn, versions, deletedFiles };
+  return `${JSON.stringify(shown, null, 2)}\n`;
+}

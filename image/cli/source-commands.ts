@@ -1,0 +1,82 @@
+/** The commands for keys, and for an update source that is signed with them. */
+import type { Command } from '../../runtime/cli/words/command.ts';
+import { keptVersions } from '../fleet/change-index.ts';
+import { keysCommand } from './keys.ts';
+
+export const sourceCommands: readonly Command[] = [
+  {
+    name: 'keys',
+    takes: '<operation> [key]',
+    summary: 'Create, show or replace the keys for signing images and updates',
+    operations: {
+      create: 'Create new keys',
+      show: 'Show the keys that exist',
+      'replace KEY':
+        'Replace a key of an update source: index, image or root. Machines learn the new key from "trivet publish"',
+    },
+    options: [
+      ['--dir <directory>', 'Directory of the keys (default: ./keys)'],
+      ['--development', 'Show the development keys'],
+      ['--json', 'Print JSON'],
+    ],
+    examples: ['trivet keys create', 'trivet keys replace index --dir keys'],
+    place: 'workstation',
+    run: (input) =>
+      keysCommand({
+        action: input.args[0] ?? '',
+        key: input.args[1],
+        directory: input.text('dir'),
+        development: input.flag('development'),
+        json: input.flag('json'),
+      }),
+  },
+  {
+    name: 'publish',
+    takes: '<directory> [...images]',
+    summary: 'Publish updates in a directory, from which a web server or bucket gives them to clusters',
+    details:
+      'IMAGE is the output directory of a build, or its .update file. DIRECTORY is created if it does not exist. Machines get the updates from the URL "update.source" in their recipe. Without IMAGE, the command changes what is published already. Run it also after "trivet keys replace".',
+    options: [
+      ['--channel <name>', 'The channel to publish in ("update.channel" in the recipe)', 'stable'],
+      [
+        '--keys <dir>',
+        'Directory of the keys (default: ./keys if it exists, otherwise the development keys)',
+      ],
+      [
+        '--share <number>',
+        'Offer the versions only to this share of the clusters, such as 0.1 for 10 %. Without IMAGE: the newest version of each image (default: as for the version before, or all clusters)',
+      ],
+      ['--pause', 'No cluster begins an update any more'],
+      ['--resume', 'Clusters begin updates again'],
+      ['--withdraw <version>', 'No machine installs this version any more; machines that have it keep it'],
+      [
+        '--prune',
+        `Keep only the newest ${keptVersions} versions of each image in the channel, and delete files that no channel needs`,
+      ],
+      ['--json', 'Print JSON'],
+    ],
+    examples: [
+      'trivet publish updates out/kitchen',
+      'trivet publish updates out/kitchen --share 0.1',
+      'trivet publish updates --share 1',
+      'trivet publish updates --withdraw 1.1',
+    ],
+    place: 'workstation',
+    run: async (input) => {
+      const { publishCommand } = await import('./publish.ts');
+      const [directory = '', ...images] = input.args;
+      return publishCommand({
+        directory,
+        images,
+        channel: input.text('channel') ?? '',
+        keys: input.text('keys'),
+        share: input.text('share'),
+        pause: input.flag('pause'),
+        resume: input.flag('resume'),
+        withdraw: input.texts('withdraw'),
+        prune: input.flag('prune'),
+        json: input.flag('json'),
+      });
+    },
+  },
+];

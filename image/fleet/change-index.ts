@@ -1,0 +1,104 @@
+/** Decides what the next index of a channel contains. Pure. */
+import type { ChannelIndex, VersionEntry } from '../../runtime/fleet/channel-index.ts';
+import { compareVersions } from '../../runtime/updates/version-order.ts';
+
+/** Changes besides new versions. Null leaves a value as it is. */
+export interface Wishes {
+  /** The share of all clusters that may install a version, from 0 to 1. */
+  readonly share: number | null;
+  readonly paused: boolean | null;
+  readonly withdraw: readonly string[];
+  /** Keep only the newest versions. */
+  readonly prune: boolean;
+}
+
+export const noWishes: Wishes = { share: null, paused: null, withdraw: [], prune: false };
+
+/** Machines install only updates for their own image. */
+export type Image = Pick<VersionEntry, 'name' | 'architecture' | 'target'>;
+
+/** The number of versions of each image that `prune` keeps. */
+export const keptVersions = 5;
+/** The index's own limit. The oldest are forgotten. */
+const maxWithdrawn = 1_000;
+
+/** The index of a channel without versions. The first index that is published has the next number. */
+export function emptyIndex(channel: string): ChannelIndex {
+  return {
+    format: 'trivet-index-1',
+    channel,
+    number: 0,
+    date: '1970-01-01T00:00:00Z',
+    paused: false,
+    withdrawn: [],
+    versions: [],
+  };
+}
+
+/**
+ * Returns the next index.
+ * @param entries new versions, and published ones that are named again
+ */
+export function changeIndex(
+  index: ChannelIndex,
+  entries: readonly VersionEntry[],
+  wishes: Wishes,
+  now: Date,
+): ChannelIndex {
+  const others = index.versions.filter((one) => !entries.some((entry) => isSameVersion(one, entry)));
+  const withdrawn = [...new Set([...index.withdrawn, ...wishes.withdraw])].slice(-maxWithdrawn);
+  const versions = [...others, ...entries];
+  return {
+    ...index,
+    number: nextNumber(index.number, now),
+    date: now.toISOString(),
+    paused: wishes.paused ?? index.paused,
+    withdrawn,
+    versions: wishes.prune ? keepNewest(versions, withdrawn) : versions,
+  };
+}
+
+/**
+ * Numbers an index like a DNS zone: 2026122401 is the first one of a day. So the number grows even if the
+ * index was lost and is made again. Machines ignore an index with a lower number than they have seen.
+ */
+export function nextNumber(previous: number, now: Date): number {
+  const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''));
+  return Math.max(previous + 1, day * 100 + 1);
+}
+
+/** Returns the share for a new version: that of the newest published version of the same image. */
+export function shareOf({ versions }: ChannelIndex, image: Image): number {
+  return newestFirst(versions.filter((one) => isSameImage(one, image)))[0]?.share ?? 1;
+}
+
+/** Returns the newest version of each image that machines may still install. */
+export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly VersionEntry[] {
+  const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));
+  return offered.filter((entry, index) => offered.findIndex((one) => isSameImage(one, entry)) === index);
+}
+
+/**
+ * Keeps the newest versions of each image, and always one for all clusters: otherwise, clusters outside of
+ * the share would find nothing.
+ */
+function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
+  const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));
+  return versions.filter((entry) => {
+    const ofImage = offered.filter((one) => isSameImage(one, entry));
+    const forAll = ofImage.findIndex(({ share }) => share === 1);
+    return ofImage.slice(0, Math.max(keptVersions, forAll + 1)).includes(entry);
+  });
+}
+
+function newestFirst(versions: readonly VersionEntry[]): readonly VersionEntry[] {
+  return versions.toSorted((a, b) => compareVersions(b.version, a.version));
+}
+
+export function isSameImage(a: Image, b: Image): boolean {
+  return a.name === b.name && a.architecture === b.architecture && a.target === b.target;
+}
+
+export function isSameVersion(a: Image & { version: string }, b: Image & { version: string }): boolean {
+  return isSameImage(a, b) && a.version === b.version;
+}

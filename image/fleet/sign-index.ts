@@ -1,0 +1,19 @@
+/** Signs an index, and reads it as machines do before anybody gets it. Pure. */
+import { type ChannelIndex, indexPath, maxVersions, readIndex } from '../../runtime/fleet/channel-index.ts';
+import { maxDocumentBytes, type SignedDocument, signDocument } from '../../runtime/fleet/signed-document.ts';
+import { BuildError } from '../build-error.ts';
+import { formatSigned, newestRoot } from '../signing/root-documents.ts';
+import type { SourceKeys } from '../signing/source-keys.ts';
+
+/** @throws `BuildError` if the index is too large for machines */
+export function signIndex(index: ChannelIndex, keys: SourceKeys): SignedDocument {
+  const document = signDocument(index, [keys.indexKey]);
+  if (index.versions.length > maxVersions || formatSigned(document).length > maxDocumentBytes) {
+    throw new BuildError(
+      'publish',
+      `${indexPath(index.channel)} would be too large for machines, with ${index.versions.length} versions. Keep only the newest ones: --prune`,
+    );
+  }
+  readIndex(newestRoot(keys.roots).content, document, index.channel);
+  return document;
+}

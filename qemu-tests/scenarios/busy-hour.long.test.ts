@@ -1,0 +1,155 @@
+/**
+ * Three machines run a database, a web page and a nightly job for an hour. Meanwhile machines lose power, and
+ * one command for each machine updates the system. Nobody does anything else.
+ */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import type { SystemStatus } from '../../runtime/admin/protocol.ts';
+import { findPages, manifest, waitForPage } from '../demo/page.ts';
+import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
+import { findForward } from '../lab/find-forward.ts';
+import { findLeader, waitForHa } from '../lab/observe.ts';
+import { longestOutageSeconds, PageLoad, summarize } from '../lab/page-load.ts';
+import { waitUntil } from '../lab/wait.ts';
+import { openImage } from '../machine/image.ts';
+import type { Machine } from '../machine/machine.ts';
+import { buildRecipe, readBuildReport, trivet } from '../trivet-command.ts';
+import { DatabaseClient } from './testing/database-client.ts';
+import { formingLimitSeconds, stageLab } from './testing/stage.ts';
+
+t.setTimeout(9_000_000);
+
+const hourMilliseconds = 3_600_000;
+const offMilliseconds = 60_000;
+/** Long, because the update's file is sent twice, and QEMU emulates three machines at the same time. */
+const updateLimitSeconds = 1_800;
+/** The longest time in which no machine showed the page. */
+const outageLimitSeconds = 15;
+const visitorsPerSecond = 0.5;
+
+const recipe = 'qemu-tests/scenarios/testing/site.yaml';
+const image = openImage(await buildRecipe(recipe, { quiet: true }));
+const lab = stageLab(t, image, { memoryMebibytes: 640 });
+const gateway = await lab.addGateway(3);
+const machines = await lab.startMachines(3);
+await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+const keys = copyOperatorKey(lab.directory);
+const forwards = await Promise.all(machines.map((machine) => findForward(gateway, machine)));
+const kubeconfigs = await Promise.all(
+  forwards.map((forward, i) => writeKubeconfig(forward, path.join(lab.directory, `kubeconfig-${i}`), keys)),
+);
+const pages = await findPages(gateway, machines);
+
+/** Runs kubectl through the first machine that answers. */
+async function ask(...words: string[]): Promise<string> {
+  return await waitUntil({ what: `kubectl ${words.join(' ')} succeeds`, limitSeconds: 900 }, async () => {
+    for (const kubeconfig of kubeconfigs) {
+      const answer = await kubectl(kubeconfig, ['--request-timeout=60s', ...words]).catch(() => null);
+      if (answer !== null) return { answer };
+    }
+    return null;
+  }).then(({ answer }) => answer);
+}
+
+async function waitForApplications(): Promise<void> {
+  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+  await ask('rollout', 'status', 'deployment/page', '--timeout=50s');
+  await ask('wait', '--for=condition=Ready', 'pod/database-0', '--timeout=50s');
+}
+
+/** Cuts the power of a machine for a minute, then waits until everything works again. */
+async function interrupt(machine: Machine): Promise<void> {
+  await machine.cutPower();
+  await new Promise((resolve) => setTimeout(resolve, offMilliseconds));
+  await machine.powerOn();
+  await waitForApplications();
+}
+
+await ask('wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=50s');
+await ask('apply', '-f', manifest, '-f', 'qemu-tests/scenarios/testing/site-objects.yaml');
+await waitForApplications();
+await waitForPage(pages);
+const startedAtMs = performance.now();
+const visitors = new PageLoad(pages, visitorsPerSecond);
+const database = new DatabaseClient(kubeconfigs);
+t.teardown(() => Promise.all([visitors.stop(), database.stop()]));
+
+await t.test('the database returns with its data after its machine lost power', async (t) => {
+  const placeOf = (): Promise<string> =>
+    ask('get', 'pod', 'database-0', '--output=jsonpath={.spec.nodeName}');
+  const node = await placeOf();
+  const machine = machines[pages.findIndex(({ nodeName }) => nodeName === node)] as Machine;
+  const before = database.acknowledged.length;
+  await interrupt(machine);
+  t.equal(await placeOf(), node, 'the database stays where its data is');
+  await waitUntil({ what: 'the database acknowledges entries again', limitSeconds: 300 }, async () =>
+    database.acknowledged.length > before + 5 ? true : null,
+  );
+});
+
+await t.test('the applications survive the loss of the leader', async () => {
+  await interrupt(await findLeader(machines, await waitForHa(machines, { limitSeconds: 300 })));
+});
+
+await t.test('one command for each machine updates the system', async (t) => {
+  const newer = path.join(lab.directory, 'newer.yaml');
+  writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: 9.0.0\n`);
+  const out = path.join(lab.directory, 'newer');
+  await buildRecipe(newer, { outputDirectory: out, quiet: true });
+  const file = path.join(out, readBuildReport(out).files.update);
+  for (const [i, machine] of machines.entries()) {
+    const server = `127.0.0.1:${forwards[i]?.peerPort}`;
+    await trivet(['update', 'install', file, '--server', server, '--keys', keys]);
+    const isGood = async (): Promise<true | null> => {
+      const system = (await machine.request('update.status')) as SystemStatus;
+      return system.version === '9.0.0' && system.state === 'good' ? true : null;
+    };
+    const what = `${machine.name} runs the new version`;
+    t.ok(await waitUntil({ what, limitSeconds: updateLimitSeconds, pauseMilliseconds: 5_000 }, isGood), what);
+    await waitForApplications();
+  }
+});
+
+await t.test('after an hour, nothing is lost', async (t) => {
+  const leftMs = startedAtMs + hourMilliseconds - performance.now();
+  await new Promise((resolve) => setTimeout(resolve, Math.max(0, leftMs)));
+  await waitForApplications();
+  await Promise.all([visitors.stop(), database.stop()]);
+
+  const stored = await ask('exec', 'database-0', '--', 'redis-cli', 'lrange', 'entries', '0', '-1');
+  const entries = new Set(stored.trim().split('\n').map(Number));
+  t.comment(`${database.acknowledged.length} entries were acknowledged`);
+  t.same(
+    database.acknowledged.filter((entry) => !entries.has(entry)),
+    [],
+    'the database has every acknowledged entry',
+  );
+
+  const requests = visitors.since(pages.map(({ name }) => name));
+  const outageSeconds = longestOutageSeconds(requests);
+  t.comment(`visitors: ${JSON.stringify(summarize(requests))}; nobody answered for ${outageSeconds} s`);
+  t.ok(outageSeconds <= outageLimitSeconds, 'some machine always showed the page');
+
+  const jobs = JSON.parse(await ask('get', 'jobs', '--output=json')) as { readonly items: readonly Job[] };
+  const times = jobs.items.map(scheduledMinutes).toSorted((a, b) => a - b);
+  const [first = 0] = times;
+  t.ok(times.length >= 5, `the nightly job ran ${times.length} times`);
+  t.same(
+    times,
+    times.map((_, i) => first + 10 * i),
+    'the nightly job ran every ten minutes, and never twice',
+  );
+  const unfinished = jobs.items.filter(({ status }) => status.succeeded !== 1);
+  t.ok(unfinished.length <= 1, 'every run succeeded, except perhaps one that has just begun');
+});
+
+interface Job {
+  readonly metadata: { readonly annotations: Readonly<Record<string, string>> };
+  readonly status: { readonly succeeded?: number };
+}
+
+/** The time for which the job was scheduled, in minutes since 1970. */
+function scheduledMinutes({ metadata }: Job): number {
+  return Date.parse(metadata.annotations['batch.kubernetes.io/cronjob-scheduled-timestamp'] ?? '') / 60_000;
+}

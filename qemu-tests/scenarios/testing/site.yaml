@@ -1,0 +1,20 @@
+# The image for busy-hour.long.test.ts: a database, a web page, and a job that runs again and again.
+extends: ../../../recipes/cloud-x86_64.yaml
+name: site
+images:
+  - name: page
+    debian: [busybox-static]
+    command: [/usr/bin/page]
+    files: [{ path: /usr/bin/page, source: ../../demo/page.sh, mode: "0755" }]
+  - name: database
+    debian: [redis-server]
+    command: [/usr/bin/redis-server, /etc/database.conf]
+    files:
+      - path: /etc/database.conf
+        # The database syncs each entry before it acknowledges it.
+        content: |
+          dir /data
+          appendonly yes
+          appendfsync always
+          save ""
+          protected-mode no

@@ -1,0 +1,119 @@
+/** The updates of the cluster, as far as this node takes part in them (`runtime/rollout/`). */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { RolloutAnswer } from '../../admin/protocol.ts';
+import type { ApiServer } from '../../apiserver/http/api-server.ts';
+import type { HttpAnswer } from '../../apiserver/http/exchange.ts';
+import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import { resources } from '../../controllers/client/places.ts';
+import type { ControllerContext } from '../../controllers/controller-context.ts';
+import type { Clock } from '../../controllers/machinery/clock.ts';
+import { type ClientOptions, clientAs, masterUser } from '../../controllers/open-context.ts';
+import type { Log } from '../../logging/log.ts';
+import { openInstaller } from '../../rollout/install-turn.ts';
+import { startOwnMachine } from '../../rollout/own-machine.ts';
+import { type RolloutParams, serveRollout } from '../../rollout/requests.ts';
+import { type RolloutCluster, type RolloutSettings, runRollout } from '../../rollout/run-rollout.ts';
+import { openSharedUpdate, serveSharedUpdate } from '../../rollout/shared-update.ts';
+import { readSource } from '../../rollout/source.ts';
+import { factsIn, type SourceFacts } from '../../rollout/system-facts.ts';
+import { devicePaths, type ImageFacts, readImageFacts } from '../../updates/device.ts';
+import { readSystemStatus } from '../../updates/status.ts';
+import type { ApiSettings } from '../core/core-protocol.ts';
+
+export interface UpdatesOptions {
+  readonly server: Pick<ApiServer, 'handleAs'>;
+  readonly config: Pick<ConfigInForce, 'admin' | 'dataDirectory'>;
+  readonly cluster: () => RolloutCluster | null;
+  readonly settings: () => ApiSettings;
+  readonly nodeName: () => string | null;
+  /** A hash of the manifests in the image; null if it has none. */
+  readonly manifests: string | null;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface Updates {
+  /** Updates the cluster, until `context.signal` aborts. Writes only through `server`. */
+  readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
+  readonly serve: (params: RolloutParams) => Promise<RolloutAnswer>;
+  /** Answers another machine that copies an update from this one. */
+  readonly share: (name: string, query: URLSearchParams) => HttpAnswer;
+  readonly stop: () => void;
+}
+
+const userAgent = 'trivet-updates/1';
+const minuteMilliseconds = 60_000;
+
+export function openUpdates(options: UpdatesOptions): Updates {
+  const { server, cluster, settings, nodeName, manifests, clock, log } = options;
+  const { admin, dataDirectory } = options.config;
+  const client = clientAs({ server, userAgent }, masterUser);
+  const source = sourceOf(readImage());
+  const installer = openInstaller({
+    url: source?.url ?? '',
+    socket: path.join(path.dirname(admin.socket), 'update.sock'),
+    dataDirectory,
+    openShared: async (sha256, offset) => {
+      const { items } = await client.list({ ...resources.nodes, namespace: '' });
+      const holder = items.find(
+        (node) => node.metadata.name !== nodeName() && factsIn(node)?.holds === sha256,
+      );
+      const name = holder?.metadata.name;
+      return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
+    },
+    tell: (sentence) => log.info(sentence),
+  });
+  const own = startOwnMachine({
+    client,
+    clock,
+    log,
+    nodeName,
+    readSystem: readSystemStatus,
+    source,
+    manifests,
+    ...installer,
+    restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
+  });
+  return {
+    lead: (context, tracked) =>
+      void runRollout(context, {
+        cluster,
+        settings: () => settingsOf(settings()),
+        client: clientAs({ server: tracked, userAgent }, masterUser),
+        read: ({ url, channel, root }, { roots, indexNumber }) =>
+          readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber }),
+      }),
+    serve: (params) => serveRollout(client, params),
+    share: (name, query) => serveSharedUpdate(installer.directory, name, query),
+    stop: own.stop,
+  };
+}
+
+/** Returns null if this machine runs no image of Trivet, or a damaged one, which `status` reports. */
+export function readImage(): ImageFacts | null {
+  try {
+    return readImageFacts();
+  } catch {
+    return null;
+  }
+}
+
+function sourceOf(image: ImageFacts | null): SourceFacts | null {
+  if (image?.updateSource === undefined || image.updateRoot === undefined) return null;
+  return { url: image.updateSource, channel: image.updateChannel ?? 'stable', root: image.updateRoot };
+}
+
+function settingsOf({ updates }: ApiSettings): RolloutSettings {
+  const { automatic, windows, timeZone, drainMinutes, strict, settleMinutes } = updates;
+  return {
+    automatic,
+    windows,
+    timeZone,
+    rules: {
+      drainMilliseconds: drainMinutes * minuteMilliseconds,
+      isStrict: strict,
+      settleMilliseconds: settleMinutes * minuteMilliseconds,
+    },
+  };
+}

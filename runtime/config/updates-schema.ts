@@ -1,0 +1,61 @@
+/** When and how the cluster updates itself (`runtime/rollout/`). */
+import * as z from 'zod';
+
+const day = '(mon|tue|wed|thu|fri|sat|sun)';
+const time = '([01]\\d|2[0-3]):[0-5]\\d';
+const windowPattern = new RegExp(`^(${day}([,-]${day})* )?${time}-(${time}|24:00)$`);
+
+export const updatesSchema = z.strictObject({
+  automatic: z
+    .boolean()
+    .default(true)
+    .describe(
+      'Whether the cluster installs new versions by itself. Otherwise `trivet update now` starts an update.',
+    ),
+  windows: z
+    .array(
+      z
+        .string()
+        .regex(
+          windowPattern,
+          'must be a time such as 02:00-05:00, with or without days before it: sat,sun 02:00-05:00 or mon-fri 22:00-04:00',
+        ),
+    )
+    .max(20)
+    .default([])
+    .describe(
+      'When machines may restart for an update, such as `sat,sun 02:00-05:00`. Without windows, at any time. A cluster of one or two machines, which a restart interrupts, updates itself only in windows.',
+    ),
+  timeZone: z
+    .string()
+    .refine(isTimeZone, 'must be a time zone such as Europe/Berlin')
+    .default('UTC')
+    .describe('The time zone of the windows.'),
+  drainMinutes: z
+    .int()
+    .min(0)
+    .max(10_080)
+    .default(15)
+    .describe(
+      'How long pods have to leave a machine, within their disruption budgets. Then the machine restarts in any case.',
+    ),
+  strict: z
+    .boolean()
+    .default(false)
+    .describe('Whether a machine waits for the disruption budgets for as long as necessary.'),
+  settleMinutes: z
+    .int()
+    .min(0)
+    .max(10_080)
+    .default(10)
+    .describe('How long an updated machine must be healthy before the next one is updated.'),
+});
+
+function isTimeZone(name: string): boolean {
+  try {
+    new Intl.DateTimeFormat('en', { timeZone: name });
+    return true;
+  } catch {
+    return false;
+  }
+}

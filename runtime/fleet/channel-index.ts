@@ -1,0 +1,83 @@
+/**
+ * The index of a channel, such as `stable.json`: the published versions of each image. Pure.
+ *
+ * Unknown fields are ignored, so that later versions can add some.
+ */
+import * as z from 'zod';
+import { FleetError } from './fleet-error.ts';
+import type { RootContent } from './root-document.ts';
+import { countSigners, readContent, type SignedDocument } from './signed-document.ts';
+
+const word = z.string().regex(/^[0-9A-Za-z][0-9A-Za-z._~-]{0,63}$/);
+export const channelSchema = z
+  .string()
+  .regex(
+    /^[a-z][a-z0-9-]{0,31}$/,
+    'must begin with a letter, and have 1 to 32 lower-case letters, digits and hyphens',
+  );
+
+const fileSchema = z.object({
+  /** Relative to the directory of the index. */
+  path: z.string().regex(/^files\/[0-9a-f]{64}\.(update|patch)$/),
+  sizeBytes: z
+    .int()
+    .min(1)
+    .max(2 ** 40),
+  sha256: z.string().regex(/^[0-9a-f]{64}$/),
+});
+export type FileEntry = z.infer<typeof fileSchema>;
+
+export const maxVersions = 5_000;
+
+const versionSchema = z.object({
+  name: word,
+  architecture: word,
+  target: word,
+  version: word,
+  file: fileSchema,
+  /** The share of all clusters that may install this version, from 0 to 1. */
+  share: z.number().min(0).max(1).default(1),
+  /** Patches, which are smaller than `file`. Each is for machines that run the version `fromVersion`. */
+  patches: z
+    .array(fileSchema.extend({ fromVersion: word, fromRootHash: z.string().regex(/^[0-9a-f]{64}$/) }))
+    .max(20)
+    .default([]),
+});
+export type VersionEntry = z.infer<typeof versionSchema>;
+
+const indexSchema = z.object({
+  format: z.literal('trivet-index-1'),
+  channel: channelSchema,
+  /** Grows with every change. */
+  number: z.int().min(1),
+  /** When the index was signed, for people. Machines do not use it, because their clocks can be wrong. */
+  date: z.iso.datetime(),
+  /** No cluster begins an update while this is true. */
+  paused: z.boolean().default(false),
+  /** Versions that no machine installs any more. */
+  withdrawn: z.array(word).max(1_000).default([]),
+  versions: z.array(versionSchema).max(maxVersions),
+});
+export type ChannelIndex = z.infer<typeof indexSchema>;
+/** The form in which a new index is written. */
+export type NewChannelIndex = z.input<typeof indexSchema>;
+
+export function indexPath(channel: string): string {
+  return `${channel}.json`;
+}
+
+/**
+ * Checks the signature of an index and reads it.
+ * @throws `FleetError`
+ */
+export function readIndex(root: RootContent, document: SignedDocument, channel: string): ChannelIndex {
+  const name = indexPath(channel);
+  if (countSigners(document, root.index.keys) === 0)
+    throw new FleetError(
+      `${name} is not signed with an index key of this source. Publish it again with the right keys (trivet publish).`,
+    );
+  const index = readContent(document, indexSchema, name);
+  if (index.channel !== channel)
+    throw new FleetError(`${name} is the index of the channel ${index.channel}: publish the channel again.`);
+  return index;
+}

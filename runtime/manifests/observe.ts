@@ -1,0 +1,72 @@
+/** Reads from the API what a plan needs: the objects of the list, and those that have left it. */
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
+import { type DiscoveredResource, discoverResources } from '../controllers/client/discover.ts';
+import { resources } from '../controllers/client/places.ts';
+import { formatKey, parseKey, placeOf, resourceOf } from './object-key.ts';
+import type { LeftObject, WantedObject } from './plan-manifests.ts';
+
+export interface Observation {
+  readonly wanted: readonly WantedObject[];
+  readonly left: readonly LeftObject[];
+}
+
+/**
+ * @param keys the objects of the inventory
+ * @param appliedVersions the resource versions that this node's applies have returned, by manifest
+ * @throws ApiError
+ */
+export async function observe(
+  client: ApiClient,
+  manifests: readonly ApiObject[],
+  keys: readonly string[],
+  appliedVersions: WeakMap<ApiObject, string>,
+): Promise<Observation> {
+  const { resources: served } = await discoverResources(client);
+  const wanted: WantedObject[] = [];
+  for (const manifest of manifests) {
+    const resource = resourceOf(manifest, served);
+    const place = resource === null ? null : placeOf(resource, manifest.metadata);
+    const key = keyOf(manifest, place?.namespace ?? manifest.metadata.namespace ?? '');
+    const live = place === null ? null : await client.find(place);
+    wanted.push({ key, manifest, place, live, appliedVersion: appliedVersions.get(manifest) ?? null });
+  }
+  const known = new Set(wanted.map(({ key }) => key));
+  const left: LeftObject[] = [];
+  for (const key of keys) if (!known.has(key)) left.push(await observeLeft(client, key, served));
+  return { wanted, left };
+}
+
+function keyOf({ apiVersion, kind, metadata: { name = '' } }: ApiObject, namespace: string): string {
+  const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
+  return formatKey({ group, kind, namespace, name });
+}
+
+async function observeLeft(
+  client: ApiClient,
+  key: string,
+  served: readonly DiscoveredResource[],
+): Promise<LeftObject> {
+  const { group, kind, namespace, name } = parseKey(key);
+  const resource = served.find((one) => one.group === group && one.kind === kind && one.isPreferred);
+  if (resource === undefined) return { key, place: null, live: null, isInUse: false };
+  const place = placeOf(resource, { namespace, name });
+  const live = await client.find(place);
+  const isDefinition = resource.resource === resources.customResourceDefinitions.resource;
+  return { key, place, live, isInUse: isDefinition && live !== null && (await hasObjects(client, live)) };
+}
+
+/** Whether objects of a custom kind exist. Deleting the kind's definition would delete them too. */
+async function hasObjects(client: ApiClient, definition: ApiObject): Promise<boolean> {
+  const version = listAt(definition, 'spec', 'versions').find(
+    (one) => (one as { readonly served?: boolean }).served === true,
+  );
+  const of = {
+    group: stringAt(definition, 'spec', 'group'),
+    version: stringAt(version, 'name'),
+    resource: stringAt(definition, 'spec', 'names', 'plural'),
+    namespace: '',
+  };
+  return (await client.list(of, { limit: 1 })).items.length > 0;
+}

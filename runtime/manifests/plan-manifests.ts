@@ -1,0 +1,125 @@
+/** Decides which objects are applied, and which ones are deleted because they left the list. Pure. */
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { isSet, stringAt } from '../apiserver/objects/read-path.ts';
+import type { ObjectPlace } from '../controllers/client/places.ts';
+import { compareKinds } from './apply-order.ts';
+import { type Problem, partOfLabel } from './inventory.ts';
+import { parseKey } from './object-key.ts';
+
+/** Allows the deletion of a protected object, if its value is `true`. */
+export const pruneAnnotation = 'trivet/prune';
+
+/** An object of the list. */
+export interface WantedObject {
+  readonly key: string;
+  readonly manifest: ApiObject;
+  /** Null if the API does not serve this kind. */
+  readonly place: ObjectPlace | null;
+  /** The object in the API; null if there is none. */
+  readonly live: ApiObject | null;
+  /** The resource version that the last apply has returned; null if this node has not applied the object. */
+  readonly appliedVersion: string | null;
+}
+
+/** An object of the inventory that is not in the list. */
+export interface LeftObject {
+  readonly key: string;
+  /** Null if the API does not serve this kind. */
+  readonly place: ObjectPlace | null;
+  readonly live: ApiObject | null;
+  /** Whether this is a custom resource definition, and objects of its kind exist. */
+  readonly isInUse: boolean;
+}
+
+export interface Apply {
+  readonly key: string;
+  readonly manifest: ApiObject;
+  readonly place: ObjectPlace;
+  /** The manifest, with the label if the object belongs to the controller. */
+  readonly body: ApiObject;
+  /** The object as it was observed. */
+  readonly live: ApiObject | null;
+}
+
+export interface Removal {
+  readonly key: string;
+  readonly place: ObjectPlace;
+  readonly uid: string;
+}
+
+export interface ManifestsPlan {
+  readonly applies: readonly Apply[];
+  /** Carry these out only when all objects of the list are applied. */
+  readonly removals: readonly Removal[];
+  /** Objects that cannot be applied now. */
+  readonly problems: readonly Problem[];
+  /** The keys for the inventory. */
+  readonly keys: readonly string[];
+}
+
+/** @param setId the value of the label for objects that the controller creates */
+export function planManifests(
+  setId: string,
+  wanted: readonly WantedObject[],
+  left: readonly LeftObject[],
+): ManifestsPlan {
+  const judged = left.map((object) => ({
+    object,
+    fate: wanted.length === 0 ? 'keep' : fateOf(object, setId),
+  }));
+  const removals = judged.flatMap(({ object: { key, place, live }, fate }) =>
+    fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
+  );
+  return {
+    applies: wanted.flatMap((object) => applyOf(object, setId)).sort(byKind),
+    removals: removals.sort((a, b) => byKind(b, a)),
+    problems: wanted.flatMap(problemOf),
+    keys: [
+      ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
+      ...judged.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
+    ],
+  };
+}
+
+function applyOf({ key, manifest, place, live, appliedVersion }: WantedObject, setId: string): Apply[] {
+  const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
+  if (place === null || isUnchanged || isTerminating(live)) return [];
+  // Somebody else's object does not get the label, so it is never deleted.
+  const isOwn = live === null || isPartOf(live, setId);
+  return [{ key, manifest, place, live, body: isOwn ? withLabel(manifest, setId) : manifest }];
+}
+
+function problemOf({ key, manifest, place, live }: WantedObject): Problem[] {
+  const { apiVersion, kind } = manifest;
+  if (place === null) return [{ what: key, reason: `The API has no kind ${kind} in ${apiVersion} yet.` }];
+  return isTerminating(live) ? [{ what: key, reason: 'The old object is still being deleted.' }] : [];
+}
+
+/** `keep`: the object stays, and the inventory still lists it. `forget`: the inventory drops it. */
+function fateOf({ key, place, live, isInUse }: LeftObject, setId: string): 'remove' | 'keep' | 'forget' {
+  if (place === null) return 'keep';
+  if (live === null || !isPartOf(live, setId)) return 'forget';
+  const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
+  const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
+  return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';
+}
+
+/** These kinds contain data of users. */
+const protectedKinds = ['Namespace', 'PersistentVolumeClaim', 'PersistentVolume'];
+
+export function isTerminating(object: ApiObject | null): boolean {
+  return isSet(object, 'metadata', 'deletionTimestamp');
+}
+
+function isPartOf({ metadata }: ApiObject, setId: string): boolean {
+  return metadata.labels?.[partOfLabel] === setId;
+}
+
+function withLabel(manifest: ApiObject, setId: string): ApiObject {
+  const { metadata } = manifest;
+  return { ...manifest, metadata: { ...metadata, labels: { ...metadata.labels, [partOfLabel]: setId } } };
+}
+
+function byKind(a: { readonly key: string }, b: { readonly key: string }): number {
+  return compareKinds(parseKey(a.key).kind, parseKey(b.key).kind);
+}

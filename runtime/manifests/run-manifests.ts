@@ -1,0 +1,181 @@
+/**
+ * Keeps the objects of a list of manifests applied. It runs on one node, beside the scheduler.
+ * `plan-manifests.ts` decides. An idle cluster gets no writes, because an object is applied only if it has
+ * changed since the last apply.
+ */
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
+import { ApiError } from '../apiserver/status.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
+import type { ControllerContext } from '../controllers/controller-context.ts';
+import { pause } from '../controllers/machinery/clock.ts';
+import { eventRecorder, type RecordEvent } from '../controllers/machinery/record-events.ts';
+import { messageOf } from '../message-of.ts';
+import {
+  type InventoryContent,
+  inventoryPlace,
+  keysIn,
+  makeInventory,
+  type Problem,
+  partOfLabel,
+  setIdOf,
+} from './inventory.ts';
+import type { ManifestList } from './manifest-list.ts';
+import { observe } from './observe.ts';
+import { type Apply, type ManifestsPlan, planManifests, type Removal } from './plan-manifests.ts';
+
+export interface ManifestsOptions {
+  /** The name of the inventory. Each source of manifests needs its own. */
+  readonly inventory: string;
+  /** Returns the list that counts now; null if this node must not apply one. */
+  readonly list: () => Promise<ManifestList | null>;
+  /**
+   * A client without limits, because manifests may have any kind. The first part of its user agent must be
+   * `manifestsManager`.
+   */
+  readonly client: ApiClient;
+}
+
+/** The owner of the fields that the controller applies. */
+export const manifestsManager = 'trivet-manifests';
+
+/** The pause between two checks if everything is applied, and the longest one after an error. */
+const restMilliseconds = 120_000;
+const firstRetryMilliseconds = 1_000;
+/** Longer reasons are cut, because an answer can quote the whole object. */
+const maxReasonLength = 300;
+
+/** Runs until `context.signal` aborts. */
+export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
+  const { signal, clock, log } = context;
+  const keeper = new ManifestsKeeper(context, options);
+  for (let failures = 0; !signal.aborted; ) {
+    const isDone = await keeper.step().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the manifests wait for the next attempt');
+      return false;
+    });
+    const retryMilliseconds = Math.min(firstRetryMilliseconds * 2 ** failures, restMilliseconds);
+    failures = isDone ? 0 : failures + 1;
+    await pause(clock, isDone ? restMilliseconds : retryMilliseconds, signal);
+  }
+}
+
+class ManifestsKeeper {
+  readonly #context: ControllerContext;
+  readonly #options: ManifestsOptions;
+  readonly #record: RecordEvent;
+  /**
+   * The resource version after the last apply, by manifest. Another list has other objects, so it is applied
+   * completely.
+   */
+  readonly #appliedVersions = new WeakMap<ApiObject, string>();
+  /** The last reason why an object was refused, by key, so that each event is written only once. */
+  readonly #reported = new Map<string, string>();
+
+  constructor(context: ControllerContext, options: ManifestsOptions) {
+    this.#context = context;
+    this.#options = options;
+    const { clock, log } = context;
+    this.#record = eventRecorder({ client: options.client, component: manifestsManager, clock, log });
+  }
+
+  /** Returns whether nothing is left to do. */
+  async step(): Promise<boolean> {
+    const { client, inventory } = this.#options;
+    const list = await this.#options.list();
+    // Ask again soon: after a start, the machine has not published its version yet.
+    if (list === null) return false;
+    if (list.objects.length === 0) return true;
+    const { origin, objects } = list;
+    const before = await client.find(inventoryPlace(inventory));
+    const knownKeys = keysIn(before);
+    const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
+    const plan = planManifests(setIdOf(inventory), wanted, left);
+    const content = { origin, keys: plan.keys, count: objects.length };
+    // List the new objects before they exist. Otherwise, a node that fails in between would leave objects
+    // that nobody deletes later.
+    const isListed = plan.keys.every((key) => knownKeys.includes(key));
+    const problems = [...plan.problems];
+    const listed = isListed ? before : await this.#write(before, { ...content, problems: null });
+    for (const apply of plan.applies) problems.push(...(await this.#apply(apply, listed)));
+    // Until the new objects are applied, the old ones may still be needed.
+    if (problems.length === 0) problems.push(...(await this.#remove(plan)));
+    await this.#write(listed, { ...content, problems });
+    return problems.length === 0 && plan.removals.length === 0;
+  }
+
+  async #apply(
+    { key, manifest, place, body, live }: Apply,
+    inventory: ApiObject | null,
+  ): Promise<readonly Problem[]> {
+    const { client } = this.#options;
+    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force: true });
+    try {
+      let applied = await patch(body);
+      // Somebody else has created the object since it was observed: take the label away.
+      if (live === null && hasOtherManagers(applied)) applied = await patch(withoutLabel(body));
+      this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
+      this.#reported.delete(key);
+      return [];
+    } catch (error) {
+      const reason = reasonOf(error);
+      if (this.#reported.get(key) !== reason) {
+        this.#reported.set(key, reason);
+        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
+        const message = `${key} is not applied: ${reason}`;
+        await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
+      }
+      return [{ what: key, reason }];
+    }
+  }
+
+  async #remove({ removals }: ManifestsPlan): Promise<readonly Problem[]> {
+    const problems: Problem[] = [];
+    for (const removal of removals) {
+      const problem = await this.#removeOne(removal);
+      if (problem !== null) problems.push(problem);
+    }
+    return problems;
+  }
+
+  async #removeOne({ key, place, uid }: Removal): Promise<Problem | null> {
+    try {
+      await this.#options.client.remove(place, { uid, propagation: 'Background' });
+      this.#context.log.info({ object: key }, 'deleted an object that is no longer in the manifests');
+      return null;
+    } catch (error) {
+      if (error instanceof ApiError && error.reason === 'NotFound') return null;
+      return { what: key, reason: `It left the manifests, but cannot be deleted: ${reasonOf(error)}` };
+    }
+  }
+
+  /** Writes the inventory if it differs. Returns the stored one. */
+  async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
+    const { client, inventory } = this.#options;
+    const body = makeInventory(inventory, content);
+    if (before !== null && hasSameTexts(before, body)) return before;
+    return client.patch(inventoryPlace(inventory), { kind: 'apply', body, force: true });
+  }
+}
+
+function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
+  const paths = [['data'], ['metadata', 'labels'], ['metadata', 'annotations']];
+  return paths.every((path) => {
+    const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
+    return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
+  });
+}
+
+function hasOtherManagers({ metadata }: ApiObject): boolean {
+  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== manifestsManager);
+}
+
+function withoutLabel(body: ApiObject): ApiObject {
+  const { [partOfLabel]: _, ...labels } = body.metadata.labels ?? {};
+  return { ...body, metadata: { ...body.metadata, labels } };
+}
+
+function reasonOf(error: unknown): string {
+  const line = messageOf(error).replace(/\s+/g, ' ');
+  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line;
+}

@@ -1,0 +1,228 @@
+/**
+ * Updates the cluster from its update source. It runs on one node, beside the scheduler. `plan-rollout.ts`
+ * decides, and every machine carries out its own turn (`own-machine.ts`).
+ */
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { isSet, listAt, stringAt } from '../apiserver/objects/read-path.ts';
+import { ApiError } from '../apiserver/status.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
+import { placeIn, resources } from '../controllers/client/places.ts';
+import type { ControllerContext } from '../controllers/controller-context.ts';
+import { pause } from '../controllers/machinery/clock.ts';
+import { localProvisioner, provisionerAnnotation } from '../controllers/volumes/local-class.ts';
+import type { ChannelIndex } from '../fleet/channel-index.ts';
+import { messageOf } from '../message-of.ts';
+import { compareVersions } from '../updates/version-order.ts';
+import { podsToEvict } from './drain.ts';
+import { planRollout, type RolloutMachine, type RolloutRules } from './plan-rollout.ts';
+import type { ReadSource } from './source.ts';
+import type { RolloutState } from './state.ts';
+import { readStored, type StoredState, writeStored } from './stored-state.ts';
+import { factsIn, type SourceFacts } from './system-facts.ts';
+import { explainClosed, type Windows } from './window.ts';
+
+/** A node with this annotation was cordoned by the rollout. The value is the version. */
+export const cordonAnnotation = 'trivet/cordoned-for-update';
+
+export interface RolloutMember {
+  readonly name: string;
+  readonly isOnline: boolean;
+  readonly role: RolloutMachine['role'];
+  readonly isLeader: boolean;
+}
+
+export interface RolloutCluster {
+  readonly id: string;
+  readonly isHighlyAvailable: boolean;
+  readonly members: readonly RolloutMember[];
+}
+
+export interface RolloutSettings extends Windows {
+  readonly automatic: boolean;
+  readonly rules: RolloutRules;
+}
+
+export interface RolloutOptions {
+  /** Null while the cluster has no leader. */
+  readonly cluster: () => RolloutCluster | null;
+  readonly settings: () => RolloutSettings;
+  readonly read: (source: SourceFacts, state: RolloutState) => Promise<ReadSource>;
+  /** A client with all permissions, because a drain may evict the pods of every namespace. */
+  readonly client: ApiClient;
+}
+
+const busyMilliseconds = 5_000;
+const restMilliseconds = 30_000;
+const readMilliseconds = 3_600_000;
+const retryMilliseconds = 300_000;
+
+/** Runs until `context.signal` aborts. */
+export async function runRollout(context: ControllerContext, options: RolloutOptions): Promise<void> {
+  const { signal, clock, log } = context;
+  const rollout = new Rollout(context, options);
+  while (!signal.aborted) {
+    const isBusy = await rollout.step().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the update of the cluster waits for the next attempt');
+      return true;
+    });
+    await pause(clock, isBusy ? busyMilliseconds : restMilliseconds, signal);
+  }
+}
+
+class Rollout {
+  readonly #context: ControllerContext;
+  readonly #options: RolloutOptions;
+  #index: ChannelIndex | null = null;
+  /** Why the source could not be read; null if it could. */
+  #problem: string | null = null;
+  #readAtMs = Number.NEGATIVE_INFINITY;
+  /** The number of the operator's last request for which the source was read. */
+  #requestNumber = 0;
+  /** The current phase of the turn, and the time at which this node first saw it. */
+  #phase = { key: '', sinceMs: 0 };
+
+  constructor(context: ControllerContext, options: RolloutOptions) {
+    this.#context = context;
+    this.#options = options;
+  }
+
+  /** Returns whether a machine is being updated. */
+  async step(): Promise<boolean> {
+    const { informers, clock } = this.#context;
+    const { client, settings } = this.#options;
+    const cluster = this.#options.cluster();
+    if (cluster === null) return true;
+    const [nodes, pods] = [informers.of(resources.nodes), informers.of(resources.pods)];
+    await Promise.all([nodes.synced, pods.synced]);
+    const machines = cluster.members.map((member) => machineOf(member, nodes.lister.byKey(member.name)));
+    const source = newestSource(machines);
+    if (source === null) return false;
+    const stored = await readStored(client);
+    if (stored === null) return false;
+    const state = await this.#refresh(source, stored.state);
+    const { turn } = state;
+    const { automatic, rules, ...windows } = settings();
+    const isIdle = turn === null && !automatic && !state.startedByOperator;
+    const remaining = turn === null ? [] : await this.#podsOf(turn.node);
+    const plan = planRollout({
+      state,
+      index: isIdle ? null : this.#index,
+      clusterId: cluster.id,
+      machines,
+      isHighlyAvailable: cluster.isHighlyAvailable,
+      closedWindow: explainClosed(windows, clock.wallNow()),
+      hasWindows: windows.windows.length > 0,
+      phaseMilliseconds: this.#phaseMilliseconds(state, cluster.isHighlyAvailable),
+      podsLeft: remaining.length,
+      rules,
+    });
+    const text = isIdle ? 'Updates start only by hand (trivet update now).' : plan.text;
+    await this.#write(stored, { state: plan.state, text, problem: this.#problem });
+    for (const name of plan.uncordon) await this.#cordon(nodes.lister.byKey(name), null);
+    if (plan.drain !== null) {
+      await this.#cordon(nodes.lister.byKey(plan.drain), plan.state.turn?.version ?? '');
+      for (const pod of await this.#podsOf(plan.drain)) await this.#evict(pod);
+    }
+    return plan.state.turn !== null;
+  }
+
+  async #write(stored: StoredState, next: Pick<StoredState, 'state' | 'text' | 'problem'>): Promise<void> {
+    const before = stored.state.turn;
+    await writeStored(this.#options.client, stored, next);
+    const { turn } = next.state;
+    if (turn?.phase === before?.phase && turn?.node === before?.node) return;
+    this.#context.log.info(next.text);
+  }
+
+  /**
+   * Reads the source if it is due. Returns the state with the source's newest index number and root
+   * documents.
+   */
+  async #refresh(source: SourceFacts, state: RolloutState): Promise<RolloutState> {
+    const { clock } = this.#context;
+    const isAsked = state.requestNumber !== this.#requestNumber;
+    this.#requestNumber = state.requestNumber;
+    const waitMs = this.#problem === null ? readMilliseconds : retryMilliseconds;
+    if (!isAsked && clock.now() - this.#readAtMs < waitMs) return state;
+    this.#readAtMs = clock.now();
+    try {
+      const { index, roots } = await this.#options.read(source, state);
+      this.#index = index;
+      this.#problem = null;
+      return { ...state, indexNumber: index.number, roots: [...roots] };
+    } catch (error) {
+      this.#problem = messageOf(error);
+      return state;
+    }
+  }
+
+  /**
+   * Returns how long the turn has been in its phase. A new leader measures from the beginning again, so a
+   * phase may take longer than its limit, but never shorter.
+   */
+  #phaseMilliseconds({ turn }: RolloutState, isHighlyAvailable: boolean): number {
+    const nowMs = this.#context.clock.now();
+    const key = turn === null ? '' : `${turn.node} ${turn.version} ${turn.phase} ${isHighlyAvailable}`;
+    if (key !== this.#phase.key) this.#phase = { key, sinceMs: nowMs };
+    return nowMs - this.#phase.sinceMs;
+  }
+
+  async #podsOf(node: string): Promise<readonly ApiObject[]> {
+    const { informers } = this.#context;
+    const claims = informers.of(resources.persistentVolumeClaims);
+    const volumes = informers.of(resources.persistentVolumes);
+    await Promise.all([claims.synced, volumes.synced]);
+    const isLocal = (pod: ApiObject, claimName: string): boolean => {
+      const claim = claims.lister.get(pod.metadata.namespace ?? '', claimName);
+      const volume = volumes.lister.byKey(stringAt(claim, 'spec', 'volumeName'));
+      return stringAt(volume, 'metadata', 'annotations', provisionerAnnotation) === localProvisioner;
+    };
+    return podsToEvict(informers.of(resources.pods).lister.all(), node, (pod) =>
+      listAt(pod, 'spec', 'volumes').some((volume) =>
+        isLocal(pod, stringAt(volume as ApiObject, 'persistentVolumeClaim', 'claimName')),
+      ),
+    );
+  }
+
+  /**
+   * @param version null to let the node take pods again. A node that an operator has cordoned is left alone.
+   */
+  async #cordon(node: ApiObject | null, version: string | null): Promise<void> {
+    if (node === null) return;
+    const isCordoned = isSet(node.spec as object, 'unschedulable');
+    if (version !== null && isCordoned) return;
+    const body = {
+      metadata: { annotations: { [cordonAnnotation]: version } },
+      spec: { unschedulable: version === null ? null : true },
+    };
+    await this.#options.client.patch(placeIn(resources.nodes, node.metadata), { kind: 'merge', body });
+  }
+
+  async #evict(pod: ApiObject): Promise<void> {
+    if (isSet(pod.metadata, 'deletionTimestamp')) return;
+    const { namespace = '', name = '' } = pod.metadata;
+    const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
+    const place = { ...placeIn(resources.pods, pod.metadata), subresource: 'eviction' };
+    await this.#options.client.post(place, eviction).catch((error: unknown) => {
+      // Ignore the refusal by a disruption budget, and a pod that is already gone. The next step tries again.
+      if (error instanceof ApiError && ['TooManyRequests', 'NotFound'].includes(error.reason)) return;
+      throw error;
+    });
+  }
+}
+
+/**
+ * The update source of the machine with the newest version: a new version can name another source. The
+ * leader's own image may name none, for example on an ordinary Debian.
+ */
+function newestSource(machines: readonly RolloutMachine[]): SourceFacts | null {
+  const systems = machines.flatMap(({ system }) =>
+    system === null || system.source === null ? [] : [system],
+  );
+  return systems.toSorted((a, b) => compareVersions(b.version, a.version))[0]?.source ?? null;
+}
+
+function machineOf(member: RolloutMember, node: ApiObject | null): RolloutMachine {
+  const isCordoned = stringAt(node, 'metadata', 'annotations', cordonAnnotation) !== '';
+  return { ...member, system: factsIn(node), isCordoned };
+}

@@ -1,0 +1,61 @@
+/**
+ * The state of the cluster's updates. It is stored in a ConfigMap, so that any node can continue after a
+ * power loss or a change of the leader. A change is refused if another node has changed the ConfigMap
+ * meanwhile. Pure.
+ */
+import * as z from 'zod';
+import { signedDocumentSchema } from '../fleet/signed-document.ts';
+
+/** The ConfigMap with the state, in the namespace `kube-system`. */
+export const stateName = 'trivet-updates';
+
+const fileSchema = z.object({ path: z.string(), sizeBytes: z.int(), sha256: z.string() });
+const turnSchema = z.object({
+  /** The machine that is being updated. */
+  node: z.string(),
+  version: z.string(),
+  /** The update in the source. */
+  file: fileSchema,
+  /** The patch from the version that the machine runs; null if the source has none. */
+  patch: fileSchema.nullable().default(null),
+  /**
+   * `install`: the machine writes the version into the slot that does not run. `drain`: its pods move to
+   * other machines. `restart`: it starts the new version. `settle`: it must stay healthy for a while.
+   */
+  phase: z.enum(['install', 'drain', 'restart', 'settle']),
+});
+export type Turn = z.infer<typeof turnSchema>;
+
+const stateSchema = z.object({
+  format: z.literal(1),
+  /** An operator has paused the updates. */
+  paused: z.boolean().default(false),
+  /** The highest version that an operator allows. */
+  pin: z.string().nullable().default(null),
+  /** An operator has started the update: windows do not matter until all machines are up to date. */
+  startedByOperator: z.boolean().default(false),
+  /** Grows when an operator starts an update, so that each request makes the cluster read its source. */
+  requestNumber: z.int().default(0),
+  /** The highest number of an index that this cluster has seen. */
+  indexNumber: z.int().default(0),
+  /** The root documents that follow the one in the image. */
+  roots: z.array(signedDocumentSchema).default([]),
+  turn: turnSchema.nullable().default(null),
+  /** Versions that a machine has given up. No machine of the cluster tries them again. */
+  failures: z.array(z.object({ version: z.string(), node: z.string(), reason: z.string() })).default([]),
+  /** Machines that could not install a version. They are left out until the next version. */
+  skipped: z.array(z.object({ version: z.string(), node: z.string(), reason: z.string() })).default([]),
+});
+export type RolloutState = z.infer<typeof stateSchema>;
+
+export const firstState: RolloutState = stateSchema.parse({ format: 1 });
+
+/** Returns null if a later version of Trivet has written the state in another format. */
+export function readState(text: string | undefined): RolloutState | null {
+  if (text === undefined) return firstState;
+  try {
+    return stateSchema.safeParse(JSON.parse(text)).data ?? null;
+  } catch {
+    return firstState;
+  }
+}

@@ -1,0 +1,59 @@
+/**
+ * The facts that every machine publishes about its system, as an annotation of its Node. The node that runs
+ * the rollout uses them for its plan. Pure.
+ */
+import * as z from 'zod';
+import type { SystemStatus } from '../admin/protocol.ts';
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { stringAt } from '../apiserver/objects/read-path.ts';
+import { signedDocumentSchema } from '../fleet/signed-document.ts';
+
+export const systemAnnotation = 'trivet/system';
+
+const sourceSchema = z.object({
+  url: z.string(),
+  channel: z.string(),
+  /** The root document in the image. */
+  root: signedDocumentSchema,
+});
+export type SourceFacts = z.infer<typeof sourceSchema>;
+
+const factsSchema = z.object({
+  name: z.string(),
+  architecture: z.string(),
+  target: z.string(),
+  version: z.string(),
+  state: z.enum(['good', 'trial', 'unknown']),
+  /**
+   * The version in the slot that does not run. `trial`: the next start tries it. `failed`: it was given up.
+   */
+  other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
+  /** Why the machine cannot install the version of its turn; null if there is no problem. */
+  problem: z.string().nullable(),
+  /** The SHA-256 of an update that other machines can copy from this one; null if there is none. */
+  holds: z.string().nullable().default(null),
+  /** The update source that the image names; null if it names none. */
+  source: sourceSchema.nullable(),
+  /** A hash of the manifests in the image. Left out if it has none. */
+  manifests: z.string().optional(),
+});
+export type SystemFacts = z.infer<typeof factsSchema>;
+
+export function factsOf(
+  system: SystemStatus,
+  more: Pick<SystemFacts, 'problem' | 'holds' | 'source' | 'manifests'>,
+): SystemFacts {
+  const { name, architecture, target, version, state, other } = system;
+  const slot = other === null ? null : { version: other.version, state: other.state };
+  return { name, architecture, target, version, state, other: slot, ...more };
+}
+
+/** Returns null if the Node has no facts that this version understands. Then the machine is not updated. */
+export function factsIn(node: ApiObject | null): SystemFacts | null {
+  const annotation = stringAt(node, 'metadata', 'annotations', systemAnnotation);
+  try {
+    return factsSchema.safeParse(JSON.parse(annotation)).data ?? null;
+  } catch {
+    return null;
+  }
+}

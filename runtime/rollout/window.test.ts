@@ -1,0 +1,34 @@
+import t from 'tap';
+import { explainClosed } from './window.ts';
+
+const at = (text: string): number => Date.parse(text);
+const isOpen = (windows: readonly string[], time: string, timeZone = 'UTC'): boolean =>
+  explainClosed({ windows, timeZone }, at(time)) === null;
+
+t.test('a window is open on its days, from its first to its last minute', async (t) => {
+  // 2026-12-26 is a Saturday.
+  const windows = ['sat,sun 02:00-05:00'];
+  t.equal(isOpen(windows, '2026-12-26T01:59:59Z'), false);
+  t.equal(isOpen(windows, '2026-12-26T02:00:00Z'), true);
+  t.equal(isOpen(windows, '2026-12-27T04:59:59Z'), true);
+  t.equal(isOpen(windows, '2026-12-27T05:00:00Z'), false);
+  t.equal(isOpen(windows, '2026-12-28T03:00:00Z'), false);
+  t.equal(isOpen(['mon-fri 02:00-05:00'], '2026-12-28T03:00:00Z'), true);
+});
+
+t.test('a window can end on the next day', async (t) => {
+  t.equal(isOpen(['fri 22:00-04:00'], '2026-12-26T03:00:00Z'), true);
+  t.equal(isOpen(['fri 22:00-04:00'], '2026-12-27T03:00:00Z'), false);
+  t.equal(isOpen(['00:00-24:00'], '2026-12-27T13:00:00Z'), true, 'a window can cover the whole day');
+});
+
+t.test('a window follows the time zone, also in summer', async (t) => {
+  t.equal(isOpen(['02:00-03:00'], '2026-12-26T01:30:00Z', 'Europe/Berlin'), true);
+  t.equal(isOpen(['02:00-03:00'], '2027-07-01T00:30:00Z', 'Europe/Berlin'), true);
+  t.equal(isOpen(['02:00-03:00'], '2027-07-01T01:30:00Z', 'Europe/Berlin'), false);
+});
+
+t.test('without windows every time is allowed, and without a clock no window is open', async (t) => {
+  t.equal(isOpen([], '1970-01-01T00:00:00Z'), true);
+  t.match(explainClosed({ windows: ['00:00-24:00'], timeZone: 'UTC' }, 0), /clocks .* are not set/);
+});

@@ -1,0 +1,36 @@
+/**
+ * The times at which machines may restart for an update, such as `sat,sun 02:00-05:00`. Without a day, a time
+ * counts for every day. Pure.
+ */
+import { readSchedule } from '../controllers/cron-jobs/schedule.ts';
+
+const minuteMs = 60_000;
+const dayMinutes = 24 * 60;
+
+/** A clock that shows an earlier time was never set, because this version of Trivet did not exist then. */
+const earliestMs = Date.UTC(2026, 11, 1);
+
+export interface Windows {
+  readonly windows: readonly string[];
+  readonly timeZone: string;
+}
+
+/** Returns why no window is open now, as a sentence. Returns null if one is open, or if there are none. */
+export function explainClosed({ windows, timeZone }: Windows, nowMs: number): string | null {
+  if (windows.length === 0) return null;
+  if (nowMs < earliestMs)
+    return 'No window for updates is open, because the clocks of the machines are not set: they need a time server.';
+  if (windows.some((text) => isOpen(text, timeZone, nowMs))) return null;
+  return `It waits for the next window for updates: ${windows.join('; ')} (${timeZone}).`;
+}
+
+function isOpen(text: string, timeZone: string, nowMs: number): boolean {
+  const [, days = '*', fromHour, fromMinute, toHour, toMinute] =
+    /^(?:([a-z,-]+) )?(\d\d):(\d\d)-(\d\d):(\d\d)$/.exec(text) ?? [];
+  const from = Number(fromHour) * 60 + Number(fromMinute);
+  const to = Number(toHour) * 60 + Number(toMinute);
+  // A window such as 22:00-04:00 ends on the next day.
+  const minutes = (to - from + dayMinutes) % dayMinutes || dayMinutes;
+  const schedule = readSchedule(`${Number(fromMinute)} ${Number(fromHour)} * * ${days}`, timeZone);
+  return schedule.lastIn(nowMs - minutes * minuteMs, nowMs) !== null;
+}

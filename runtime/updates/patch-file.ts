@@ -1,0 +1,210 @@
+/**
+ * Reads a patch: makes the parts of the new version from the running version and the pieces in the patch.
+ * Every part must have the digest in the signed manifest, as with a full update.
+ */
+import { createHash } from 'node:crypto';
+import { promisify } from 'node:util';
+import { zstdDecompress } from 'node:zlib';
+import { requireOldVersion } from './decide.ts';
+import { partOf, type UpdateManifest, type UpdatePart } from './format.ts';
+import { buildTree, hashBlocks, saltOf } from './hash-tree.ts';
+import {
+  damagedPatch,
+  decodeDescription,
+  decodePatchHead,
+  type PatchDescription,
+  type PatchPiece,
+  patchHeadBytes,
+  pieceBytes,
+} from './patch-format.ts';
+import type { RunningVersion } from './running-version.ts';
+import { UpdateError } from './update-error.ts';
+import type { UpdateSource } from './update-file.ts';
+
+const unpack = promisify(zstdDecompress);
+
+/** The beginning of a patch. */
+export interface PatchStart {
+  readonly description: PatchDescription;
+  /** The beginning of the full update: enough to open it, but without its parts. */
+  readonly update: UpdateSource;
+  /** The offset of the first stored piece. */
+  readonly piecesOffset: number;
+}
+
+/** @throws `UpdateError` `damaged` or `notAnUpdate` */
+export async function readPatchStart(source: UpdateSource): Promise<PatchStart> {
+  const head = decodePatchHead(await source.read(0, patchHeadBytes));
+  const { descriptionBytes, updateStartBytes } = head;
+  const bytes = await source.read(patchHeadBytes, descriptionBytes + updateStartBytes);
+  const updateStart = bytes.subarray(descriptionBytes);
+  return {
+    description: decodeDescription(head, bytes),
+    update: {
+      read: async (offset, length) => updateStart.subarray(offset, offset + length),
+      close: () => source.close(),
+    },
+    piecesOffset: patchHeadBytes + bytes.length,
+  };
+}
+
+interface PlacedPiece extends PatchPiece {
+  /** The offset of the stored piece in the patch. */
+  readonly offset: number;
+}
+
+interface PartRecipe {
+  readonly pieces: readonly PlacedPiece[];
+  readonly isHashTree: boolean;
+}
+
+export class PatchFile {
+  readonly manifest: UpdateManifest;
+  readonly #source: UpdateSource;
+  readonly #description: PatchDescription;
+  readonly #running: RunningVersion;
+  readonly #recipes: ReadonlyMap<UpdatePart, PartRecipe>;
+  /** The hash tree, after it was computed once. */
+  #tree: Buffer | null = null;
+
+  /**
+   * @param manifest the manifest in `start`, after its signature was checked
+   * @throws `UpdateError` `damaged`
+   */
+  constructor(source: UpdateSource, start: PatchStart, manifest: UpdateManifest, running: RunningVersion) {
+    const { description } = start;
+    const { parts } = description;
+    if (parts.length !== manifest.parts.length) throw damagedPatch();
+    // The root is read to compute the tree, so the root itself must not need the tree.
+    if (parts.some(({ isHashTree }, index) => isHashTree && manifest.parts[index]?.kind !== 'verity')) {
+      throw damagedPatch();
+    }
+    this.manifest = manifest;
+    this.#source = source;
+    this.#description = description;
+    this.#running = running;
+    let next = start.piecesOffset;
+    this.#recipes = new Map(
+      parts.map(({ pieces, isHashTree }, index) => {
+        const placed = pieces.map((piece) => {
+          const offset = next;
+          next += piece.storedBytes;
+          return { ...piece, offset };
+        });
+        return [manifest.parts[index]!, { pieces: placed, isHashTree }];
+      }),
+    );
+  }
+
+  /**
+   * Makes the whole new version once, without writing it, and compares it with the signed digests.
+   * @throws `UpdateError` `otherBase` if this machine needs the full update file; `damaged`
+   */
+  async checkWhole(): Promise<void> {
+    requireOldVersion(this.#description, this.manifest, this.#running);
+    const computesTree = this.#description.parts.some(({ isHashTree }) => isHashTree);
+    try {
+      for (const part of this.manifest.parts) {
+        // The hash tree is computed from the root. If it is right, the root is right too.
+        if (part.kind === 'root' && computesTree) continue;
+        for await (const _piece of this.content(part));
+      }
+    } catch (error) {
+      if (!(error instanceof UpdateError) || error.code !== 'otherBase') throw error;
+      await this.#checkStored();
+      throw error;
+    }
+  }
+
+  /**
+   * Yields the part's content. The digest is checked only after the last piece, so a caller can have used
+   * wrong content before the error.
+   * @throws `UpdateError` `otherBase` or `damaged`
+   */
+  async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {
+    const hash = createHash('sha256');
+    for await (const piece of this.#makePart(part)) {
+      hash.update(piece);
+      yield piece;
+    }
+    if (hash.digest('hex') !== part.sha256) throw this.#wrongContent();
+  }
+
+  async close(): Promise<void> {
+    await this.#source.close();
+  }
+
+  /** Yields the part's content in its signed size, without checking the digest. */
+  async *#makePart(part: UpdatePart): AsyncGenerator<Uint8Array> {
+    const { pieces, isHashTree } = this.#recipes.get(part)!;
+    let size = 0;
+    let last: Uint8Array = new Uint8Array();
+    for (const piece of pieces) {
+      last = await this.#makePiece(part, piece);
+      size += last.length;
+      if (size > part.sizeBytes) throw this.#wrongContent();
+      yield last;
+    }
+    if (isHashTree) {
+      this.#tree ??= await this.#computeTree(last);
+      size += this.#tree.length;
+      yield this.#tree;
+    }
+    if (size !== part.sizeBytes) throw this.#wrongContent();
+  }
+
+  async #makePiece(part: UpdatePart, piece: PlacedPiece): Promise<Uint8Array> {
+    const { oldOffset, oldBytes, storedBytes } = piece;
+    // A new device tree has no old file.
+    const old = oldBytes === 0 ? Buffer.alloc(0) : await this.#readOld(part, oldOffset, oldBytes);
+    if (storedBytes === 0) return old;
+    const stored = await this.#readStored(piece);
+    // The large chunk avoids a second copy of the content.
+    const options = { dictionary: old, maxOutputLength: pieceBytes, chunkSize: pieceBytes };
+    return unpack(stored, options).catch((cause: unknown) => {
+      throw this.#wrongContent(cause);
+    });
+  }
+
+  async #readOld(part: UpdatePart, offset: number, length: number): Promise<Buffer> {
+    const bytes = await this.#running.readPart(part, offset, length).catch((cause: unknown) => {
+      throw this.#wrongContent(cause);
+    });
+    if (bytes.length < length) throw this.#wrongContent();
+    return bytes;
+  }
+
+  async #readStored({ offset, storedBytes }: PlacedPiece): Promise<Buffer> {
+    const bytes = await this.#source.read(offset, storedBytes);
+    if (bytes.length < storedBytes) throw damagedPatch();
+    return bytes;
+  }
+
+  async #computeTree(superblock: Uint8Array): Promise<Buffer> {
+    const salt = saltOf(superblock);
+    if (salt === null) throw this.#wrongContent();
+    const leaves: Buffer[] = [];
+    for await (const piece of this.#makePart(partOf(this.manifest, 'root'))) {
+      leaves.push(hashBlocks(piece, salt));
+    }
+    return buildTree(Buffer.concat(leaves), salt);
+  }
+
+  /** @throws `UpdateError` `damaged` if the stored pieces are not those that the patch was written with */
+  async #checkStored(): Promise<void> {
+    const hash = createHash('sha256');
+    for (const { pieces } of this.#recipes.values()) {
+      for (const piece of pieces) hash.update(await this.#readStored(piece));
+    }
+    if (hash.digest('hex') !== this.#description.storedSha256) throw damagedPatch();
+  }
+
+  #wrongContent(cause?: unknown): UpdateError {
+    const { version } = this.manifest;
+    return new UpdateError(
+      'otherBase',
+      `This patch cannot make version ${version} from the running version ${this.#running.version}, because the data of the running version is not as expected. Install the full update file of version ${version}.`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,138 @@
+/**
+ * The format of a patch, for its writer (`image/updates/`) and its reader: a head of fixed size, a
+ * description, the beginning of the full update (its head and its signed manifest), then the stored pieces.
+ * The README.md in this folder describes it in words. Pure.
+ *
+ * The description is not signed. A reader relies only on the signed manifest, and uses the description to
+ * make content that has the manifest's digests.
+ */
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { headBytes } from './format.ts';
+import { UpdateError } from './update-error.ts';
+
+/** Offsets and sizes in bytes; numbers are little endian. */
+const head = {
+  magic: { offset: 0, size: 8 },
+  descriptionBytes: { offset: 8, size: 4 },
+  /** The size of the full update's head and manifest. */
+  updateStartBytes: { offset: 12, size: 4 },
+  /** SHA-256 of the description and of the full update's head and manifest. */
+  sha256: { offset: 16, size: 32 },
+} as const;
+export const patchHeadBytes = 48;
+const magic = Buffer.from('TRIVETPA', 'latin1');
+const longestDescriptionBytes = 4 * 1024 * 1024;
+const longestUpdateStartBytes = headBytes + 1024 * 1024;
+
+/**
+ * A part is made in pieces of at most this much content, each from at most `longestRangeBytes` of the old
+ * version. This bounds the reader's memory. Larger pieces and ranges do not make smaller patches.
+ */
+export const pieceBytes = 2 * 1024 * 1024;
+export const longestRangeBytes = 4 * 1024 * 1024;
+/** The limit for a stored piece: content that cannot be compressed grows a little. */
+const longestStoredBytes = pieceBytes + 64 * 1024;
+
+const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');
+const pieceSchema = z.strictObject({
+  /** The size of the zstd frame in the patch. 0: the piece is equal to the range. */
+  storedBytes: z.int().min(0).max(longestStoredBytes),
+  /** A range of the same part in the old version. It is the dictionary of the zstd frame. */
+  oldOffset: z
+    .int()
+    .min(0)
+    .max(2 ** 40),
+  oldBytes: z.int().min(0).max(longestRangeBytes),
+});
+const descriptionSchema = z.strictObject({
+  format: z.literal('trivet-patch-1'),
+  /** The version that must run, and its root hash. */
+  fromVersion: z.string().max(64),
+  fromRootHash: digest,
+  /** One digest over all stored pieces. */
+  storedSha256: digest,
+  /** In the order of the manifest's parts. */
+  parts: z
+    .array(
+      z.strictObject({
+        pieces: z.array(pieceSchema),
+        /** The pieces are only the first block of the hash tree. The rest is computed from the new root. */
+        isHashTree: z.boolean(),
+      }),
+    )
+    .max(1000),
+});
+
+export type PatchPiece = z.infer<typeof pieceSchema>;
+export type PatchDescription = z.infer<typeof descriptionSchema>;
+
+/** Whether the first bytes of a file are those of a patch. */
+export function isPatch(start: Uint8Array): boolean {
+  return magic.equals(start.subarray(0, magic.length));
+}
+
+/**
+ * Returns everything in front of the stored pieces.
+ * @param updateStart the head and the manifest of the full update
+ */
+export function encodePatchStart(description: PatchDescription, updateStart: Uint8Array): Uint8Array {
+  const text = Buffer.from(`${JSON.stringify(descriptionSchema.parse(description))}\n`, 'utf8');
+  const start = Buffer.alloc(patchHeadBytes);
+  magic.copy(start, head.magic.offset);
+  start.writeUInt32LE(text.length, head.descriptionBytes.offset);
+  start.writeUInt32LE(updateStart.length, head.updateStartBytes.offset);
+  start.set(digestOf(text, updateStart), head.sha256.offset);
+  return Buffer.concat([start, text, updateStart]);
+}
+
+export interface PatchHead {
+  readonly descriptionBytes: number;
+  readonly updateStartBytes: number;
+  readonly sha256: Uint8Array;
+}
+
+/**
+ * @param bytes the beginning of a file for which `isPatch` is true
+ * @throws `UpdateError` `damaged` or `notAnUpdate`
+ */
+export function decodePatchHead(bytes: Uint8Array): PatchHead {
+  if (bytes.length < patchHeadBytes) throw damagedPatch();
+  const buffer = Buffer.from(bytes);
+  const descriptionBytes = buffer.readUInt32LE(head.descriptionBytes.offset);
+  const updateStartBytes = buffer.readUInt32LE(head.updateStartBytes.offset);
+  if (descriptionBytes > longestDescriptionBytes || updateStartBytes > longestUpdateStartBytes) {
+    throw damagedPatch();
+  }
+  const { offset, size } = head.sha256;
+  return { descriptionBytes, updateStartBytes, sha256: buffer.subarray(offset, offset + size) };
+}
+
+/**
+ * Checks and reads the description.
+ * @param start the description and the beginning of the full update
+ * @throws `UpdateError` `damaged` or `notAnUpdate`
+ */
+export function decodeDescription(patchHead: PatchHead, start: Uint8Array): PatchDescription {
+  const text = start.subarray(0, patchHead.descriptionBytes);
+  const updateStart = start.subarray(patchHead.descriptionBytes);
+  if (updateStart.length !== patchHead.updateStartBytes) throw damagedPatch();
+  if (!digestOf(text, updateStart).equals(patchHead.sha256)) throw damagedPatch();
+  try {
+    return descriptionSchema.parse(JSON.parse(Buffer.from(text).toString('utf8')));
+  } catch (cause) {
+    throw new UpdateError(
+      'notAnUpdate',
+      'This version does not know the format of the patch. Install the full update file.',
+      { cause },
+    );
+  }
+}
+
+export function damagedPatch(cause?: unknown): UpdateError {
+  return new UpdateError('damaged', 'The patch is damaged or incomplete. Copy it again.', { cause });
+}
+
+function digestOf(text: Uint8Array, updateStart: Uint8Array): Buffer {
+  return createHash('sha256').update(text).update(updateStart).digest();
+}

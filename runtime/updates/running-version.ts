@@ -1,0 +1,53 @@
+/** Reads the version that runs, from which a patch makes the new version. Its slot is never written. */
+import { readFileSync } from 'node:fs';
+import { open } from 'node:fs/promises';
+import path from 'node:path';
+import { bootFilesDirectory, kernelImagesOf } from './boot-state.ts';
+import { type Device, partitionFile } from './device.ts';
+import type { UpdatePart } from './format.ts';
+import { isStartable } from './kernel-image.ts';
+
+export interface RunningVersion {
+  readonly version: string;
+  /** The root hash that dm-verity uses now. Null if the kernel's command line has none. */
+  readonly rootHash: string | null;
+  /** Reads a range of the running version's part of the same kind and name. Fewer bytes mean its end. */
+  readPart(part: UpdatePart, offset: number, length: number): Promise<Buffer>;
+}
+
+export function runningVersion(device: Device): RunningVersion {
+  const commandLine = readFileSync(device.paths.kernelCommandLine, 'latin1');
+  return {
+    version: device.image.version,
+    rootHash: /(?:^|\s)roothash=([0-9a-f]{64})(?:\s|$)/.exec(commandLine)?.[1] ?? null,
+    readPart: (part, offset, length) => readRange(fileOf(device, part), offset, length),
+  };
+}
+
+function fileOf(device: Device, part: UpdatePart): string {
+  switch (part.kind) {
+    case 'root':
+    case 'verity':
+      return partitionFile(device, `${part.kind}-${device.slot}`);
+    case 'kernel':
+      return kernelImagesOf(device, device.slot).find(isStartable) ?? '';
+    case 'file':
+      return path.join(bootFilesDirectory(device, device.slot), part.path);
+  }
+}
+
+async function readRange(file: string, offset: number, length: number): Promise<Buffer> {
+  const handle = await open(file);
+  try {
+    const buffer = Buffer.allocUnsafe(length);
+    let filled = 0;
+    while (filled < length) {
+      const { bytesRead } = await handle.read(buffer, filled, length - filled, offset + filled);
+      if (bytesRead === 0) break;
+      filled += bytesRead;
+    }
+    return buffer.subarray(0, filled);
+  } finally {
+    await handle.close();
+  }
+}
