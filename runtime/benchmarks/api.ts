@@ -3,15 +3,19 @@
  * `--help` lists the options.
  */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { parseArgs } from 'node:util';
 import type { TestNode } from '../agent/stories/testing/test-cluster.ts';
 import { messageOf } from '../message-of.ts';
 import { ApiConnection, type ApiTarget } from './api/api-client.ts';
+import { compareWith, findProgram } from './api/compare.ts';
+import { formatComparison } from './api/comparison-table.ts';
+import { ask, configMapOf, configMapsIn, createNamespace, watchPath } from './api/config-maps.ts';
 import { measureRequests, type RequestFigures } from './api/measure-requests.ts';
 import { measureFanOut, openWatches } from './api/measure-watches.ts';
+import { megabytesOf } from './api/process-use.ts';
 import { startAgents } from './api/start-agents.ts';
 
 const help = `Usage: npm run bench:api -- [OPTIONS]
@@ -19,17 +23,20 @@ const help = `Usage: npm run bench:api -- [OPTIONS]
 Measures the Kubernetes API of agents on loopback.
 For comparison, also measures a minimal Node.js server that stores nothing.
 
+  --against FILE  compares with another executable of Trivet (may be compressed with zstd), in turns
   --quick         short rounds, for a rough impression
   --size N        number of agents (default 3)
-  --watches N     number of watches whose memory is measured (default 10000)
+  --watches N     number of watches whose memory is measured (default 10000; not with --against)
   --json          prints JSON
   --help          prints this text
 `;
 
-const base = '/api/v1/namespaces/bench/configmaps';
-const namespaceText = JSON.stringify({ kind: 'Namespace', apiVersion: 'v1', metadata: { name: 'bench' } });
+const base = configMapsIn('bench');
+/** An object of about one kilobyte, which is a usual size. */
+const configMap = (name: string, number = 0): Buffer => configMapOf({ name, number, textBytes: 700 });
 
 interface Options {
+  readonly against: string | null;
   readonly quick: boolean;
   readonly size: number;
   readonly watches: number;
@@ -46,6 +53,7 @@ function readOptions(words: readonly string[]): Options | null {
   const { values } = parseArgs({
     args: [...words],
     options: {
+      against: { type: 'string' },
       quick: { type: 'boolean' },
       size: { type: 'string', default: '3' },
       watches: { type: 'string', default: '10000' },
@@ -58,11 +66,15 @@ function readOptions(words: readonly string[]): Options | null {
   if (!Number.isInteger(size) || size < 1 || size > 7)
     throw new Error('--size: must be a whole number from 1 to 7');
   if (!Number.isInteger(watches) || watches < 1) throw new Error('--watches: must be a whole number from 1');
-  return { quick: values.quick === true, size, watches, json: values.json === true };
+  const against = values.against === undefined ? null : findProgram(values.against);
+  return { against, quick: values.quick === true, size, watches, json: values.json === true };
+}
+
+function say(line: string): void {
+  process.stderr.write(`${line}\n`);
 }
 
 async function run(options: Options, directory: string): Promise<Row[]> {
-  const say = (line: string): void => void process.stderr.write(`${line}\n`);
   const { nodes, target, stop } = await startAgents(options.size, directory, say);
   try {
     const rows: Row[] = nodes.map((node, i) => ({
@@ -72,7 +84,7 @@ async function run(options: Options, directory: string): Promise<Row[]> {
     const floor = await startBareServer(target);
     try {
       const first = nodes[0] as TestNode;
-      rows.push(...(await measureAll({ options, target, floor: floor.target, first, say })));
+      rows.push(...(await measureAll({ options, target, floor: floor.target, first })));
     } finally {
       floor.stop();
     }
@@ -87,10 +99,9 @@ interface Measuring {
   readonly target: ApiTarget;
   readonly floor: ApiTarget;
   readonly first: TestNode;
-  readonly say: (line: string) => void;
 }
 
-async function measureAll({ options, target, floor, first, say }: Measuring): Promise<Row[]> {
+async function measureAll({ options, target, floor, first }: Measuring): Promise<Row[]> {
   const rows: Row[] = [];
   const milliseconds = options.quick ? 2_000 : 8_000;
   const api = new ApiConnection(target);
@@ -103,7 +114,7 @@ async function measureAll({ options, target, floor, first, say }: Measuring): Pr
   };
   const create = () => ({ method: 'POST', path: base, body: configMap(`c${made++}`) });
   const createBare = (number: number) => ({ method: 'POST', path: base, body: configMap(`c${number}`) });
-  await ask(api, { method: 'POST', path: '/api/v1/namespaces', body: Buffer.from(namespaceText) });
+  await createNamespace(api, 'bench');
   for (const inFlight of [1, 32]) {
     const ours = await measureRequests(api, inFlight, milliseconds, create);
     add(
@@ -127,12 +138,8 @@ async function measureAll({ options, target, floor, first, say }: Measuring): Pr
   rows.push({ name: `resident memory with ${made.toLocaleString('en')} objects`, value: memoryOf(first) });
   const list = () => ({ method: 'GET', path: `${base}?limit=5000` });
   add('list of 5,000 objects', await measureRequests(api, 1, milliseconds, list), null);
-  rows.push(...(await measureWatching({ options, target, api, say })));
-  const idleWatches = await openWatches(
-    target,
-    options.watches,
-    `${base}?watch=1&resourceVersion=${await newest(api)}`,
-  );
+  rows.push(...(await measureWatching({ options, target, api })));
+  const idleWatches = await openWatches(target, options.watches, await watchPath(api, base));
   rows.push({
     name: `resident memory with ${options.watches.toLocaleString('en')} watches`,
     value: memoryOf(first),
@@ -147,11 +154,10 @@ async function measureWatching({
   options,
   target,
   api,
-  say,
-}: Pick<Measuring, 'options' | 'target' | 'say'> & { readonly api: ApiConnection }): Promise<Row[]> {
+}: Pick<Measuring, 'options' | 'target'> & { readonly api: ApiConnection }): Promise<Row[]> {
   const rows: Row[] = [];
   for (const count of [50, 1_000]) {
-    const watches = await openWatches(target, count, `${base}?watch=1&resourceVersion=${await newest(api)}`);
+    const watches = await openWatches(target, count, await watchPath(api, base));
     const write = async (round: number): Promise<void> => {
       await ask(api, { method: 'PUT', path: `${base}/c1`, body: configMap('c1', 1_000_000 + round + count) });
     };
@@ -164,42 +170,13 @@ async function measureWatching({
   return rows;
 }
 
-async function newest(api: ApiConnection): Promise<string> {
-  const { body } = await ask(api, { method: 'GET', path: `${base}?limit=1` });
-  return (JSON.parse(body.toString()) as { metadata: { resourceVersion: string } }).metadata.resourceVersion;
-}
-
-async function ask(api: ApiConnection, request: { method: string; path: string; body?: Uint8Array }) {
-  const reply = await api.ask(request.method, request.path, request.body);
-  if (reply.code >= 300)
-    throw new Error(
-      `${request.method} ${request.path}: ${reply.code} ${reply.body.toString().slice(0, 300)}`,
-    );
-  return reply;
-}
-
-/** An object of about one kilobyte, which is a usual size. */
-function configMap(name: string, number = 0): Buffer {
-  const data = { number: String(number), text: 'x'.repeat(700) };
-  return Buffer.from(
-    JSON.stringify({
-      kind: 'ConfigMap',
-      apiVersion: 'v1',
-      metadata: { name, namespace: 'bench', labels: { app: 'bench' } },
-      data,
-    }),
-  );
-}
-
 function format({ perSecond, median, p99 }: RequestFigures): string {
   return `${Math.round(perSecond).toLocaleString('en')} per second, median ${median.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`;
 }
 
 function memoryOf(node: TestNode): string {
-  const status = readFileSync(`/proc/${node.pid}/status`, 'utf8');
-  const of = (field: string): number =>
-    Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024;
-  return `${of('VmRSS').toFixed(0)} MB, of which ${of('RssAnon').toFixed(0)} MB are anonymous memory`;
+  const [resident, anonymous] = [megabytesOf(node, 'VmRSS'), megabytesOf(node, 'RssAnon')];
+  return `${resident.toFixed(0)} MB, of which ${anonymous.toFixed(0)} MB are anonymous memory`;
 }
 
 /**
@@ -222,30 +199,46 @@ async function startBareServer({
   return { target: { port, ca, certificate, key }, stop: () => void child.kill() };
 }
 
-async function main(): Promise<void> {
-  const options = readOptions(process.argv.slice(2));
+function formatRows(rows: readonly Row[]): string {
+  const width = Math.max(...rows.map(({ name }) => name.length));
+  const line = ({ name, value, floor }: Row): string =>
+    `${name.padEnd(width)}  ${value}${floor === undefined ? '' : `   [bare server: ${floor}]`}`;
+  return rows.map(line).join('\n');
+}
+
+async function report(options: Options, directory: string): Promise<string> {
+  const { against, size, quick, json } = options;
+  if (against === null) {
+    const rows = await run(options, directory);
+    return json ? JSON.stringify(rows, null, 2) : formatRows(rows);
+  }
+  const rows = await compareWith(against, { size, quick, directory, say });
+  return json ? JSON.stringify(rows, null, 2) : formatComparison(rows);
+}
+
+/** @returns the exit code */
+async function main(): Promise<number> {
+  let options: Options | null;
+  try {
+    options = readOptions(process.argv.slice(2));
+  } catch (error) {
+    say(`bench:api: ${messageOf(error)}`);
+    return 2;
+  }
   if (options === null) {
     process.stdout.write(help);
-    return;
+    return 0;
   }
   const directory = mkdtempSync(path.join(os.tmpdir(), 'trivet-bench-'));
   try {
-    const rows = await run(options, directory);
-    if (options.json) process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
-    else {
-      const width = Math.max(...rows.map(({ name }) => name.length));
-      for (const { name, value, floor } of rows) {
-        process.stdout.write(
-          `${name.padEnd(width)}  ${value}${floor === undefined ? '' : `   [bare server: ${floor}]`}\n`,
-        );
-      }
-    }
+    process.stdout.write(`${await report(options, directory)}\n`);
+    return 0;
+  } catch (error) {
+    say(`bench:api: ${messageOf(error)}`);
+    return 1;
   } finally {
     rmSync(directory, { recursive: true, force: true });
   }
 }
 
-main().catch((error: unknown) => {
-  process.stderr.write(`bench:api: ${messageOf(error)}\n`);
-  process.exitCode = 1;
-});
+process.exitCode = await main();

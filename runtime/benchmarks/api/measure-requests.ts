@@ -3,6 +3,7 @@ import { percentile } from '../statistics.ts';
 import type { ApiConnection } from './api-client.ts';
 
 export interface RequestFigures {
+  readonly count: number;
   readonly perSecond: number;
   /** In milliseconds. */
   readonly median: number;
@@ -35,5 +36,6 @@ export async function measureRequests(
   await Promise.all(Array.from({ length: inFlight }, work));
   const seconds = (performance.now() - startedAt) / 1000;
   taken.sort((a, b) => a - b);
-  return { perSecond: taken.length / seconds, median: percentile(taken, 0.5), p99: percentile(taken, 0.99) };
+  const count = taken.length;
+  return { count, perSecond: count / seconds, median: percentile(taken, 0.5), p99: percentile(taken, 0.99) };
 }

@@ -12,13 +12,14 @@ export interface FanOutFigures {
 const watchesPerConnection = 200;
 
 export interface OpenWatches {
-  /** The number of events that all watchers together have received. */
-  readonly told: () => number;
+  /** Resolves when the watchers together have received `count` more events. Rejects after a minute. */
+  readonly received: (count: number) => Promise<void>;
   readonly close: () => void;
 }
 
 export async function openWatches(target: ApiTarget, count: number, path: string): Promise<OpenWatches> {
-  let told = 0;
+  let missing = 0;
+  let onComplete = (): void => {};
   const connections = Array.from(
     { length: Math.ceil(count / watchesPerConnection) },
     () => new ApiConnection(target),
@@ -29,7 +30,8 @@ export async function openWatches(target: ApiTarget, count: number, path: string
       Array.from({ length: batch }, (_, index) => {
         const connection = connections[Math.floor((opened + index) / watchesPerConnection)] as ApiConnection;
         return connection.watch(path, (events) => {
-          told += events;
+          missing -= events;
+          if (missing <= 0) onComplete();
         });
       }),
     );
@@ -37,7 +39,18 @@ export async function openWatches(target: ApiTarget, count: number, path: string
   const close = (): void => {
     for (const connection of connections) connection.close();
   };
-  return { told: () => told, close };
+  const received = (events: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      missing = events;
+      const late = (): void =>
+        reject(new Error(`${missing} of ${events} watchers did not receive the event`));
+      const timer = setTimeout(late, 60_000);
+      onComplete = () => {
+        clearTimeout(timer);
+        resolve();
+      };
+    });
+  return { received, close };
 }
 
 /**
@@ -52,14 +65,8 @@ export async function measureFanOut(
 ): Promise<FanOutFigures> {
   const taken: number[] = [];
   for (let round = 0; round < rounds; round += 1) {
-    const wanted = watches.told() + count;
     const before = performance.now();
-    await write(round);
-    while (watches.told() < wanted) {
-      if (performance.now() - before > 60_000)
-        throw new Error(`${wanted - watches.told()} of ${count} watchers did not receive the event`);
-      await new Promise((resolve) => setImmediate(resolve));
-    }
+    await Promise.all([watches.received(count), write(round)]);
     taken.push(performance.now() - before);
   }
   taken.sort((a, b) => a - b);

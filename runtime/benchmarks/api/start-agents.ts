@@ -19,11 +19,16 @@ export interface StartedAgents {
   readonly stop: () => Promise<void>;
 }
 
-/**
- * Wait this long after all agents are members, because the first leader creates several hundred default
- * objects.
- */
-const settledMilliseconds = 45_000;
+export interface StartOptions {
+  /** The executable. Default: the one that `image/host/agent-program.ts` has built. */
+  readonly program?: string | undefined;
+  /**
+   * How long to wait after all agents are members. The default lets the agents create the default objects,
+   * and free the memory that this takes.
+   */
+  readonly settledMilliseconds?: number;
+}
+
 const mainFile = path.resolve(import.meta.dirname, '../../main.ts');
 const programFile = path.resolve(import.meta.dirname, '../../../out/agent/trivet');
 
@@ -32,8 +37,11 @@ export async function startAgents(
   size: number,
   directory: string,
   say: (line: string) => void,
+  {
+    program = existsSync(programFile) ? programFile : undefined,
+    settledMilliseconds = 45_000,
+  }: StartOptions = {},
 ): Promise<StartedAgents> {
-  const program = existsSync(programFile) ? programFile : undefined;
   const home = path.join(directory, 'home');
   const { publicKey } = provideOperatorKey(path.join(home, 'trivet'));
   const ports = await freePorts(2 * size);

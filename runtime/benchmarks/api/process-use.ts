@@ -1,0 +1,33 @@
+/** Reads from /proc how much memory and processor time an agent has used. */
+import { readdirSync, readFileSync } from 'node:fs';
+import type { TestNode } from '../../agent/stories/testing/test-cluster.ts';
+
+export function megabytesOf({ pid }: TestNode, field: 'VmRSS' | 'RssAnon'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8');
+  return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024;
+}
+
+export interface ProcessorUse {
+  readonly milliseconds: number;
+  /** How often a thread was given a processor. */
+  readonly switches: number;
+}
+
+/** The sum of all threads that these agents have now. */
+export function processorUseOf(nodes: readonly TestNode[]): ProcessorUse {
+  const threads = nodes.flatMap(({ pid }) =>
+    readdirSync(`/proc/${pid}/task`).map((thread) => readThread(`/proc/${pid}/task/${thread}/schedstat`)),
+  );
+  const sum = (column: number): number => threads.reduce((all, thread) => all + (thread[column] ?? 0), 0);
+  return { milliseconds: sum(0) / 1e6, switches: sum(2) };
+}
+
+/** Nanoseconds on a processor, nanoseconds of waiting for one, and the number of time slices. */
+function readThread(file: string): readonly number[] {
+  try {
+    return readFileSync(file, 'utf8').split(' ').map(Number);
+  } catch {
+    // The thread has just ended.
+    return [];
+  }
+}
