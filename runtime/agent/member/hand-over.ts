@@ -30,20 +30,24 @@ export async function handOver(parts: HandOverParts): Promise<void> {
   const startedAt = performance.now();
   let lastLed = startedAt;
   let gave = false;
+  const logNewLeader = (): void => {
+    const leader = reporter.leader();
+    if (!gave || leader === null || leader === replica.status().id) return;
+    parts.log.info({ to: leader }, 'leadership handed over');
+    gave = false;
+  };
   reporter.leave();
   while (performance.now() - startedAt < limitMilliseconds) {
     const status = replica.status();
-    const leader = reporter.leader();
-    if (leader !== null) lastLed = performance.now();
+    if (reporter.leader() !== null) lastLed = performance.now();
     gave ||= status.role === 'leader';
-    if (gave && leader !== null && leader !== status.id) {
-      parts.log.info({ to: leader }, 'leadership handed over');
-      gave = false;
-    }
     // Give up if there has been no leader for three election timeouts, because only a leader can change
     // roles.
     if (performance.now() - lastLed > 3 * replica.electionMilliseconds) return;
-    if (status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave()) return;
+    const mayStop = status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave();
+    // This node may have learnt of the new leader only while it asked.
+    logNewLeader();
+    if (mayStop) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
   }
 }
