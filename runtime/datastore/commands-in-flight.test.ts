@@ -29,6 +29,8 @@ function begin(commands: Commands) {
   return { session, sequence, acknowledged, end };
 }
 
+const follower = '00000000000000ff' as NodeId;
+
 t.test('Commands acknowledges all commands before the oldest unanswered one', async (t) => {
   const commands = new Commands(() => 0.5);
   const [first, second, third] = [begin(commands), begin(commands), begin(commands)];
@@ -105,7 +107,7 @@ function nodeWith({ leader, propose, request, obstacle, linearize = async () => 
     machine: openStateMachine(':memory:'),
     propose,
     linearize,
-    tellCommit: () => {},
+    hurry: () => {},
     refusalOf: () => obstacle ?? null,
     obstacle: obstacle ?? null,
   } as unknown as Replica;
@@ -171,7 +173,7 @@ t.test('a write through a follower waits, and the leader proposes it only once',
     leader: other,
     request: async (method, params) => {
       asked.push(method);
-      return encodeResult(decodeResult((await leading.core.serve(method, params)) as Uint8Array));
+      return encodeResult(decodeResult((await leading.core.serve(method, params, follower)) as Uint8Array));
     },
   });
   t.same(await following.store.compact(1), { revision: 7 });
@@ -205,7 +207,7 @@ t.test(
     const { store } = nodeWith({
       leader: other,
       request: async (method, params, milliseconds) => {
-        const answer = await core.serve(method, params);
+        const answer = await core.serve(method, params, follower);
         requests += 1;
         if (requests > 1) return answer;
         await later(milliseconds / 1000, null);
@@ -251,7 +253,7 @@ t.test(
         leader: other,
         request: () => Promise.reject(Object.assign(new Error('x'), { code: 'unreachable' })),
       },
-      { leader: other, request: async (method, params) => full.core.serve(method, params) },
+      { leader: other, request: async (method, params) => full.core.serve(method, params, follower) },
     ];
     for (const options of notTaken) {
       const error = await nodeWith(options)

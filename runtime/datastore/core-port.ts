@@ -1,27 +1,16 @@
-/**
- * A `StoreCore` on another thread: both ends of the message port between the threads. All calls and results
- * of one turn of the event loop are sent as one message, because a message costs more than most requests.
- */
+/** A `StoreCore` on another thread: both ends of the message port between the threads. */
 import type { MessagePort } from 'node:worker_threads';
+import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { messageOf } from '../message-of.ts';
 import { OutcomeUnknownError } from './commands-in-flight.ts';
-import {
-  decodeLive,
-  decodePage,
-  decodePageQuery,
-  encodeLive,
-  encodePage,
-  encodePageQuery,
-  type Packet,
-  pack,
-  unpack,
-} from './port-codec.ts';
+import { readLive, readPage, readPageQuery, writeLive, writePage, writePageQuery } from './port-codec.ts';
+import { Outbox, type RecordType, receive } from './port-outbox.ts';
 import { encodeBody } from './state-machine/command-codec.ts';
-import { decodeResult, encodeResult } from './state-machine/result-codec.ts';
+import { readResult, writeResult } from './state-machine/result-codec.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
-import type { LiveChanges, StoreCore } from './store-core.ts';
+import type { CorePageQuery, LiveChanges, StoreCore } from './store-core.ts';
 
-/** Methods that are called rarely. Their arguments and results are sent as objects, not as packed bytes. */
+/** Methods that are called rarely. Their arguments and results are sent as objects, not as bytes. */
 type Method = Exclude<keyof StoreCore, 'listen' | 'execute' | 'executeEncoded' | 'page'>;
 
 type ToCore =
@@ -31,7 +20,6 @@ type ToCore =
       readonly method: Method;
       readonly values: readonly unknown[];
     }
-  | { readonly type: 'executions' | 'pages'; readonly packed: Uint8Array }
   | { readonly type: 'listen'; readonly id: number; readonly previous: boolean }
   | { readonly type: 'stop'; readonly id: number };
 
@@ -45,60 +33,13 @@ type FromCore =
       readonly revision: number | undefined;
       /** Whether the error is an `OutcomeUnknownError`. */
       readonly isOutcomeUnknown: boolean;
-    }
-  | { readonly type: 'executions' | 'pages' | 'live'; readonly packed: Uint8Array };
-
-type PackedType = Extract<ToCore | FromCore, { packed: Uint8Array }>['type'];
-
-/** Sends all messages of one turn of the event loop together. */
-class Outbox {
-  readonly #port: MessagePort;
-  #waiting: (ToCore | FromCore)[] = [];
-  #packets = new Map<PackedType, Packet[]>();
-  #scheduled = false;
-
-  constructor(port: MessagePort) {
-    this.#port = port;
-  }
-
-  send(message: ToCore | FromCore): void {
-    this.#waiting.push(message);
-    this.#schedule();
-  }
-
-  sendPacked(type: PackedType, id: number, data: Uint8Array): void {
-    const packets = this.#packets.get(type);
-    if (packets === undefined) this.#packets.set(type, [{ id, data }]);
-    else packets.push({ id, data });
-    this.#schedule();
-  }
-
-  #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    setImmediate(() => this.#flush());
-  }
-
-  #flush(): void {
-    this.#scheduled = false;
-    const messages = this.#waiting;
-    const buffers: ArrayBuffer[] = [];
-    for (const [type, packets] of this.#packets) {
-      const packed = pack(packets);
-      buffers.push(packed.buffer);
-      messages.push({ type, packed } as ToCore | FromCore);
-    }
-    this.#waiting = [];
-    this.#packets.clear();
-    this.#port.postMessage(messages, buffers);
-  }
-}
+    };
 
 /**
  * Serves the port on the core's thread. `find` returns the core, or throws `StoreError` while there is none.
  */
 export function serveCore(port: MessagePort, find: () => StoreCore): void {
-  const outbox = new Outbox(port);
+  const outbox = new Outbox<FromCore>(port);
   const streams = new Map<number, () => void>();
   const fail = (id: number, error: unknown): void => {
     const { code, message, revision } = asStoreError(error);
@@ -107,32 +48,27 @@ export function serveCore(port: MessagePort, find: () => StoreCore): void {
   };
   const listen = ({ id, previous }: Extract<ToCore, { type: 'listen' }>): void => {
     try {
-      const hear = (live: LiveChanges): void => outbox.sendPacked('live', id, encodeLive(live));
+      const hear = (live: LiveChanges): void =>
+        outbox.sendRecord('live', id, (writer) => writeLive(writer, live));
       streams.set(id, find().listen(previous, hear));
     } catch (error) {
       fail(id, error);
     }
   };
-  const execute = ({ id, data }: Packet): void => {
-    whenFound(find, (core) => core.executeEncoded(data)).then(
-      (result) => outbox.sendPacked('executions', id, encodeResult(result)),
-      (error: unknown) => fail(id, error),
-    );
+  const onRecord = (type: RecordType, id: number, reader: ByteReader): void => {
+    const served = type === 'page' ? servePage(id, readPageQuery(reader)) : execute(id, reader.bytes());
+    served.catch((error: unknown) => fail(id, error));
   };
-  const readPage = ({ id, data }: Packet): void => {
-    whenFound(find, (core) => core.page(decodePageQuery(data))).then(
-      (page) => outbox.sendPacked('pages', id, encodePage(page)),
-      (error: unknown) => fail(id, error),
-    );
+  const execute = async (id: number, body: Uint8Array): Promise<void> => {
+    const result = await find().executeEncoded(body);
+    outbox.sendRecord('execution', id, (writer) => writeResult(writer, result));
   };
-  const serve = (message: ToCore): void => {
+  const servePage = async (id: number, query: CorePageQuery): Promise<void> => {
+    const page = await find().page(query);
+    outbox.sendRecord('page', id, (writer) => writePage(writer, page));
+  };
+  const onMessage = (message: ToCore): void => {
     switch (message.type) {
-      case 'executions':
-        for (const packet of unpack(message.packed)) execute(packet);
-        break;
-      case 'pages':
-        for (const packet of unpack(message.packed)) readPage(packet);
-        break;
       case 'call':
         call(find, message).then(
           (result) => outbox.send({ type: 'result', id: message.id, result }),
@@ -148,16 +84,7 @@ export function serveCore(port: MessagePort, find: () => StoreCore): void {
         break;
     }
   };
-  port.on('message', (messages: readonly ToCore[]) => {
-    for (const message of messages) serve(message);
-  });
-}
-
-async function whenFound<Result>(
-  find: () => StoreCore,
-  work: (core: StoreCore) => Promise<Result>,
-): Promise<Result> {
-  return work(find());
+  receive(port, { onMessage, onRecord });
 }
 
 async function call(
@@ -180,23 +107,23 @@ interface Waiting {
 
 /** The core as seen from the other thread. */
 export class RemoteCore implements StoreCore {
-  readonly #outbox: Outbox;
+  readonly #outbox: Outbox<ToCore>;
   readonly #waiting = new Map<number, Waiting>();
   readonly #listeners = new Map<number, (live: LiveChanges) => void>();
   #lastId = 0;
 
   constructor(port: MessagePort) {
     this.#outbox = new Outbox(port);
-    port.on('message', (messages: readonly FromCore[]) => {
-      for (const message of messages) this.#hear(message);
+    receive<FromCore>(port, {
+      onMessage: (message) => this.#hear(message),
+      onRecord: (type, id, reader) => this.#hearRecord(type, id, reader),
     });
   }
 
   execute: StoreCore['execute'] = (body) => this.executeEncoded(encodeBody(body));
-  executeEncoded: StoreCore['executeEncoded'] = async (body) =>
-    decodeResult(await this.#callPacked('executions', body));
-  page: StoreCore['page'] = async (query) =>
-    decodePage(await this.#callPacked('pages', encodePageQuery(query)));
+  executeEncoded: StoreCore['executeEncoded'] = (body) =>
+    this.#ask('execution', (writer) => writer.bytes(body));
+  page: StoreCore['page'] = (query) => this.#ask('page', (writer) => writePageQuery(writer, query));
   changes: StoreCore['changes'] = (from, previous) => this.#call('changes', from, previous);
   revision: StoreCore['revision'] = (query) => this.#call('revision', query);
   keepLeaseAlive: StoreCore['keepLeaseAlive'] = (id) => this.#call('keepLeaseAlive', id);
@@ -228,11 +155,11 @@ export class RemoteCore implements StoreCore {
     });
   }
 
-  #callPacked(type: 'executions' | 'pages', data: Uint8Array): Promise<Uint8Array> {
+  #ask<Result>(type: RecordType, write: (writer: ByteWriter) => void): Promise<Result> {
     const id = this.#nextId();
-    return new Promise<Uint8Array>((resolve, reject) => {
+    return new Promise<Result>((resolve, reject) => {
+      this.#outbox.sendRecord(type, id, write);
       this.#waiting.set(id, { resolve, reject });
-      this.#outbox.sendPacked(type, id, data);
     });
   }
 
@@ -241,15 +168,19 @@ export class RemoteCore implements StoreCore {
     return this.#lastId;
   }
 
+  #hearRecord(type: RecordType, id: number, reader: ByteReader): void {
+    // Read the record even if nobody waits for it, because the next one follows it.
+    if (type === 'live') {
+      const live = readLive(reader);
+      this.#listeners.get(id)?.(live);
+      return;
+    }
+    const result = type === 'page' ? readPage(reader) : readResult(reader);
+    this.#take(id)?.resolve(result as never);
+  }
+
   #hear(message: FromCore): void {
     switch (message.type) {
-      case 'live':
-        for (const { id, data } of unpack(message.packed)) this.#listeners.get(id)?.(decodeLive(data));
-        break;
-      case 'executions':
-      case 'pages':
-        for (const { id, data } of unpack(message.packed)) this.#take(id)?.resolve(data as never);
-        break;
       case 'result':
         this.#take(message.id)?.resolve(message.result as never);
         break;

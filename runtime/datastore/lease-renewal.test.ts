@@ -43,12 +43,14 @@ function coreThatLeads(confirms: () => Promise<boolean>): ReplicatedCore {
   return core;
 }
 
+const follower = '00000000000000bb' as NodeId;
+
 t.test('a leader renews a lease only after a quorum has confirmed its leadership', async (t) => {
   const sure = coreThatLeads(async () => true);
-  t.equal(await sure.serve('store.keepLeaseAlive', { id: 5 }), 60);
+  t.equal(await sure.serve('store.keepLeaseAlive', { id: 5 }, follower), 60);
   // Another node may already be the leader and measure the lease's time with its own clock.
   const unsure = coreThatLeads(async () => false);
-  await t.rejects(unsure.serve('store.keepLeaseAlive', { id: 5 })!, { code: 'notLeader' });
+  await t.rejects(unsure.serve('store.keepLeaseAlive', { id: 5 }, follower)!, { code: 'notLeader' });
 });
 
 t.test(

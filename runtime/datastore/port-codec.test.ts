@@ -1,15 +1,7 @@
 import t from 'tap';
-import {
-  decodeLive,
-  decodePage,
-  decodePageQuery,
-  encodeLive,
-  encodePage,
-  encodePageQuery,
-  pack,
-  unpack,
-} from './port-codec.ts';
-import type { CorePage, LiveChanges } from './store-core.ts';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import { readLive, readPage, readPageQuery, writeLive, writePage, writePageQuery } from './port-codec.ts';
+import type { CorePage, CorePageQuery, LiveChanges } from './store-core.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 const item = {
@@ -31,19 +23,23 @@ const plain = (value: unknown): unknown =>
     ),
   );
 
-t.test('pack puts packets into a buffer of their own, and unpack returns them in order', async (t) => {
-  const packets = [
-    { id: 1, data: bytes('one') },
-    { id: 2 ** 40, data: bytes('') },
-  ];
-  const packed = pack(packets);
-  t.equal(packed.byteLength, packed.buffer.byteLength, 'the transferred buffer contains only the packets');
-  t.same(plain(unpack(packed)), plain(packets));
-});
+/** Writes the value and reads it again. Throws if the reader leaves bytes, which would spoil the next record. */
+function copy<Value>(
+  value: Value,
+  write: (to: ByteWriter, value: Value) => void,
+  read: (from: ByteReader) => Value,
+): Value {
+  const writer = new ByteWriter();
+  write(writer, value);
+  const reader = new ByteReader(writer.finish());
+  const result = read(reader);
+  reader.end();
+  return result;
+}
 
 t.test('queries, pages and live changes are unchanged after encoding and decoding', async (t) => {
   for (const end of [undefined, bytes('z')]) {
-    const query = {
+    const query: CorePageQuery = {
       key: bytes('k'),
       end,
       revision: 7,
@@ -52,7 +48,7 @@ t.test('queries, pages and live changes are unchanged after encoding and decodin
       serializable: false,
       count: true,
     };
-    t.same(plain(decodePageQuery(encodePageQuery(query))), plain(query));
+    t.same(plain(copy(query, writePageQuery, readPageQuery)), plain(query));
   }
   const pages: CorePage[] = [
     { kind: 'page', revision: 5, readAt: 4, items: [item, item], next: bytes('n'), count: 12 },
@@ -60,7 +56,7 @@ t.test('queries, pages and live changes are unchanged after encoding and decodin
     { kind: 'compacted', oldest: 8 },
     { kind: 'future', revision: 8 },
   ];
-  for (const page of pages) t.same(plain(decodePage(encodePage(page))), plain(page));
+  for (const page of pages) t.same(plain(copy(page, writePage, readPage)), plain(page));
   const live: LiveChanges = {
     since: 1,
     through: 3,
@@ -71,5 +67,5 @@ t.test('queries, pages and live changes are unchanged after encoding and decodin
       { ...item, type: 'put', previous: item },
     ],
   };
-  t.same(plain(decodeLive(encodeLive(live))), plain(live));
+  t.same(plain(copy(live, writeLive, readLive)), plain(live));
 });

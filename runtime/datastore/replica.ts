@@ -25,6 +25,7 @@ import { ApplyQueue } from './apply-queue.ts';
 import type { Cancel, Surroundings } from './clock.ts';
 import { type DiskProblem, judgeDisk } from './disk-health.ts';
 import { growthOf } from './growing-commands.ts';
+import { HeldMessages } from './held-messages.ts';
 import { KeptBytes } from './kept-bytes.ts';
 import type { LogStorage, LogStorageOptions } from './log/log-storage.ts';
 import { type CompactionBounds, LogCompaction } from './log-compaction.ts';
@@ -62,7 +63,6 @@ export interface ReplicaOptions extends Omit<CompactionBounds, 'keepBytes'> {
 
 /** If a write to the log takes longer than this, the state is not committed to the disk meanwhile. */
 const silentMilliseconds = 1_000;
-const commitNewsMilliseconds = 5;
 /** After a process has ended, all nodes that were connected to it notice that within this time. */
 const noticeMilliseconds = 10;
 const defaultKeepBytes = 32 * 1024 * 1024;
@@ -81,8 +81,8 @@ export class Replica {
   readonly #cancelTicks: Cancel;
   readonly #kept = new KeptBytes();
   readonly #alarmPause: AlarmPause;
+  readonly #held: HeldMessages;
   #raft: Raft;
-  #cancelNews: Cancel | null = null;
   /** Contains `log` or `state` while a write to it fails because the disk is full. */
   readonly #full = new Set<'log' | 'state'>();
   #closed = false;
@@ -103,6 +103,7 @@ export class Replica {
     this.#options = options;
     this.#log = storage.log;
     this.#pending = new PendingWork(options.surroundings);
+    this.#held = new HeldMessages(clock, () => this.#actSoon());
     const { hardState } = storage.log.recovered;
     const lastIndex = storage.entries.at(-1)?.index ?? storage.base.index;
     this.#persisting = new PersistQueue(storage.log, hardState, lastIndex, clock, {
@@ -286,9 +287,9 @@ export class Replica {
     return outcome;
   }
 
-  /** Sends the newest commit index to the followers now, because one of them waits for it. */
-  tellCommit(): void {
-    this.#raft.releaseCommitNews();
+  /** Sends the newest entries and commit index to a follower now, because it waits for them. */
+  hurry(follower: NodeId): void {
+    this.#raft.hurry(follower);
     this.#actSoon();
   }
 
@@ -363,7 +364,7 @@ export class Replica {
     this.#persisting.close();
     this.#cancelTicks();
     this.#applying.stop();
-    this.#cancelNews?.();
+    this.#held.close();
     this.#snapshots.close();
     this.#pending.failAll();
     await this.#settled();
@@ -379,6 +380,7 @@ export class Replica {
       electionTicks: this.#timing.electionTicks,
       heartbeatTicks: 1,
       holdCommitNews: true,
+      paceFollowers: true,
       random: surroundings.random,
     });
     raft.applied(this.machine.applied().index);
@@ -464,20 +466,7 @@ export class Replica {
     }
     void this.#persisting.run();
     this.#apply();
-    if (this.#cancelNews === null && this.#raft.holdsCommitNews) this.#tellSoon();
-  }
-
-  /**
-   * Sends the new commit index after a short delay. Usually the next append request is sent first and already
-   * contains it.
-   */
-  #tellSoon(): void {
-    this.#cancelNews = this.#options.surroundings.clock.after(commitNewsMilliseconds, () => {
-      this.#cancelNews = null;
-      if (this.#closed || this.#paused) return;
-      this.#raft.releaseCommitNews();
-      this.#act();
-    });
+    if (!this.#closed && !this.#paused) this.#held.consider(this.#raft);
   }
 
   #durable(batch: readonly Ready[]): void {

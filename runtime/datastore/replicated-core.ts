@@ -3,6 +3,7 @@
  * and requests for a lease, and asks the leader for the commit index before it serves a linearizable read. A
  * spare also forwards reads, because it has no data. During elections, requests wait up to a time limit.
  */
+import type { NodeId } from '../raft/types.ts';
 import { pause, type Surroundings } from './clock.ts';
 import { Commands, Proposals } from './commands-in-flight.ts';
 import { copyAtLeader } from './copy-at-leader.ts';
@@ -148,7 +149,7 @@ export class ReplicatedCore implements StoreCore {
       clock,
     );
     const { live, snapshots } = { live: this.#live, snapshots: this.#snapshots };
-    this.#service = new StoreService({ local, live, snapshots, tellCommit: () => replica.tellCommit() });
+    this.#service = new StoreService({ local, live, snapshots, hurry: (id) => replica.hurry(id) });
   }
 
   /** Must be called after the replica has applied entries, so that watches can read the changes. */
@@ -157,12 +158,12 @@ export class ReplicatedCore implements StoreCore {
   }
 
   /** Handles another node's request. Returns null if the method does not belong to the store. */
-  serve(method: string, params: Record<string, unknown>): Promise<unknown> | null {
+  serve(method: string, params: Record<string, unknown>, from: NodeId): Promise<unknown> | null {
     // The code `notLeader` tells the other node that its write was not accepted.
     const isCommand = method === 'store.propose' && params.command instanceof Uint8Array;
     const refusal = isCommand ? this.#replica.refusalOf(params.command as Uint8Array) : null;
     if (refusal !== null) return Promise.reject(new StoreError('notLeader', refusal));
-    return this.#service.serve(method, params);
+    return this.#service.serve(method, params, from);
   }
 
   close(): void {

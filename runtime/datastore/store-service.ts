@@ -1,5 +1,6 @@
 /** Handles requests of other nodes to this node's store, as the leader or as a follower. */
 import * as z from 'zod';
+import type { NodeId } from '../raft/types.ts';
 import type { LiveStream } from './live-stream.ts';
 import type { LocalCore } from './local-core.ts';
 import type { SnapshotReaders } from './snapshot-readers.ts';
@@ -14,10 +15,10 @@ export interface StoreServiceParts {
   readonly live: LiveStream;
   readonly snapshots: SnapshotReaders;
   /**
-   * Sends the newest commit index to the followers now. The follower that forwarded a command needs the index
-   * to apply the command.
+   * Sends the newest entries and commit index to a follower now. The follower that forwarded a command answers
+   * its client only after it has applied the command.
    */
-  readonly tellCommit: () => void;
+  readonly hurry: (follower: NodeId) => void;
 }
 
 const bytes = z.custom<Uint8Array>((value) => value instanceof Uint8Array);
@@ -43,11 +44,11 @@ export class StoreService {
   }
 
   /** Returns null if the method does not belong to the store. */
-  serve(method: string, params: Record<string, unknown>): Promise<unknown> | null {
+  serve(method: string, params: Record<string, unknown>, from: NodeId): Promise<unknown> | null {
     const { local, snapshots } = this.#parts;
     switch (method) {
       case 'store.propose':
-        return this.#propose(params.command);
+        return this.#propose(params.command, from);
       case 'store.page':
         return requireReadable(
           local.page({ end: undefined, ...pageParams.parse(params), serializable: false }),
@@ -75,16 +76,17 @@ export class StoreService {
     }
   }
 
-  async #propose(data: unknown): Promise<Uint8Array> {
-    const { local, tellCommit } = this.#parts;
+  async #propose(data: unknown, from: NodeId): Promise<Uint8Array> {
+    const { local, hurry } = this.#parts;
     const command = data instanceof Uint8Array ? decodeCommand(data) : null;
     if (command === null) throw new StoreError('invalid', 'the command cannot be read by this version');
     const problem = findProblem(command.body);
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     if (!local.leads) throw new StoreError('notLeader', 'This node does not lead.');
+    hurry(from);
     const result = await local.propose(data as Uint8Array);
     if (result === null) throw new StoreError('unavailable', 'The leader could not commit the command now.');
-    tellCommit();
+    hurry(from);
     return encodeResult(result);
   }
 

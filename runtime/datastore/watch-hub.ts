@@ -4,12 +4,14 @@
  * reads history again. Nothing is queued for slow watchers, so they cannot fill the memory. No change is
  * missed or repeated.
  */
-import { after, type Change, type KeyRange } from './state-machine/model.ts';
+import { after, type Change } from './state-machine/model.ts';
 import { StoreError, type WatchHandlers, type WatchRequest } from './store.ts';
 import type { LiveChanges, StoreCore } from './store-core.ts';
 
 interface Watcher {
-  readonly range: Required<Pick<KeyRange, 'key'>> & { readonly end: Uint8Array };
+  /** The first key of the range, and its end, as `textOf` returns them. */
+  readonly key: string;
+  readonly end: string;
   readonly previous: boolean;
   readonly onBatch: WatchHandlers['onBatch'];
   /** The next revision to deliver. */
@@ -45,7 +47,8 @@ export class WatchHub {
     // yet.
     const newest = await this.#core.revision({ serializable: request.startRevision !== 0 });
     const watcher: Watcher = {
-      range: { key: request.key, end: request.end ?? after(request.key) },
+      key: textOf(request.key),
+      end: textOf(request.end ?? after(request.key)),
       previous: request.previous === true,
       onBatch: handlers.onBatch,
       next: request.startRevision === 0 ? newest + 1 : request.startRevision,
@@ -93,21 +96,26 @@ export class WatchHub {
       throw new StoreError('compacted', text, page.oldest);
     }
     if (signal.aborted) return;
-    await this.#deliver(watcher, page.changes, page.through);
+    await this.#deliver(watcher, page.changes, keysOf(page.changes), page.through);
     if (this.#through === null) await this.#firstWord.promise;
   }
 
-  #deliver(watcher: Watcher, changes: readonly Change[], through: number): void | Promise<void> {
-    const { key, end } = watcher.range;
-    const from = watcher.next;
-    const wanted = changes.filter(
-      (change) =>
-        change.modifyRevision >= from &&
-        Buffer.compare(change.key, key) >= 0 &&
-        Buffer.compare(change.key, end) < 0,
-    );
-    watcher.next = Math.max(watcher.next, through + 1);
-    if (wanted.length === 0) return;
+  /** @param keys the key of each change */
+  #deliver(
+    watcher: Watcher,
+    changes: readonly Change[],
+    keys: readonly string[],
+    through: number,
+  ): void | Promise<void> {
+    const { key, end, next } = watcher;
+    watcher.next = Math.max(next, through + 1);
+    let wanted: Change[] | null = null;
+    for (let index = 0; index < keys.length; index += 1) {
+      if (keys[index]! < key || keys[index]! >= end || changes[index]!.modifyRevision < next) continue;
+      wanted ??= [];
+      wanted.push(changes[index]!);
+    }
+    if (wanted === null) return;
     const seen = watcher.previous ? wanted : wanted.map(withoutPrevious);
     return watcher.onBatch({ changes: seen, revision: through });
   }
@@ -117,13 +125,20 @@ export class WatchHub {
     // After a gap, the stream may continue from an older state.
     this.#through = gap ? through : Math.max(this.#through ?? 0, through);
     this.#firstWord.resolve();
+    const keys = keysOf(changes);
     for (const watcher of this.#watchers) {
       if (!watcher.live) continue;
-      const busy = followsOn && watcher.next > since ? this.#deliver(watcher, changes, through) : null;
-      // A watcher that is behind reads the missing changes from history now. A watcher that is still handling
-      // this batch checks afterwards whether it is behind.
-      if (busy === null) watcher.wake();
-      else if (busy !== undefined) this.#waitFor(watcher, busy);
+      try {
+        const busy =
+          followsOn && watcher.next > since ? this.#deliver(watcher, changes, keys, through) : null;
+        // A watcher that is behind reads the missing changes from history now. A watcher that is still
+        // handling this batch checks afterwards whether it is behind.
+        if (busy === null) watcher.wake();
+        else if (busy !== undefined) this.#waitFor(watcher, busy);
+      } catch (error) {
+        watcher.live = false;
+        watcher.fail(error);
+      }
     }
   }
 
@@ -150,6 +165,15 @@ export class WatchHub {
     this.#firstWord = Promise.withResolvers();
     this.#previous = false;
   }
+}
+
+function keysOf(changes: readonly Change[]): readonly string[] {
+  return changes.map(({ key }) => textOf(key));
+}
+
+/** Strings with one character for each byte sort like the bytes, and are compared much faster. */
+function textOf(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
 }
 
 const stripped = new WeakMap<Change, Change>();

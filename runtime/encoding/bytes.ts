@@ -82,6 +82,23 @@ export class ByteWriter {
     return Buffer.from(this.#buffer.subarray(0, this.#length));
   }
 
+  /** The number of bytes that were written. */
+  get length(): number {
+    return this.#length;
+  }
+
+  /** Forgets all but the first bytes. The writer keeps its memory for the next ones. */
+  truncate(length: number): void {
+    this.#length = Math.min(length, this.#length);
+  }
+
+  /** Returns a copy of the written bytes that shares no memory, and so can be transferred to another thread. */
+  toArrayBuffer(): ArrayBuffer {
+    const copy = Buffer.allocUnsafeSlow(this.#length);
+    this.#buffer.copy(copy, 0, 0, this.#length);
+    return copy.buffer;
+  }
+
   #reserve(bytes: number): void {
     if (this.#length + bytes <= this.#buffer.length) return;
     const larger = Buffer.allocUnsafe(Math.max(this.#buffer.length * 2, this.#length + bytes));
@@ -154,11 +171,17 @@ export class ByteReader {
     // Every item has at least one byte, so a list cannot have more items than there are unread bytes. Without
     // this check, a wrong count would allocate much memory.
     if (count > this.#buffer.length - this.#offset) throw new BytesError('a list reaches past the end');
-    return Array.from({ length: count }, read);
+    const items: Item[] = [];
+    while (items.length < count) items.push(read());
+    return items;
+  }
+
+  get isAtEnd(): boolean {
+    return this.#offset === this.#buffer.length;
   }
 
   /** Throws if there are unread bytes. */
   end(): void {
-    if (this.#offset !== this.#buffer.length) throw new BytesError('there are bytes after the end');
+    if (!this.isAtEnd) throw new BytesError('there are bytes after the end');
   }
 }

@@ -129,8 +129,8 @@ function readEntry(reader: ByteReader): Entry {
   const term = reader.whole() as Term;
   const kind = entryKinds[reader.byte()];
   if (kind === undefined) throw new BytesError('an entry has an unknown kind');
-  // Copy the data: entries are kept, and a view would keep the whole receive buffer in memory.
-  return { index, term, kind, data: Buffer.from(reader.bytes()) };
+  // The data is a view of the receive buffer. The replica copies the entries that it keeps.
+  return { index, term, kind, data: reader.bytes() };
 }
 
 function readSnapshot(reader: ByteReader): SnapshotMeta {

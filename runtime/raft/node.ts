@@ -68,6 +68,8 @@ export interface RaftNode {
    */
   readonly holdCommitNews: boolean;
   commitNewsReleased: boolean;
+  /** Whether followers that a commit does not need get their entries in batches (`pacing.ts`). */
+  readonly paceFollowers: boolean;
   readonly log: RaftLog;
   electionTicks: number;
 
@@ -91,6 +93,8 @@ export interface RaftNode {
   /** The fields from here to `transfer` are used only on the leader. */
   progress: Map<NodeId, FollowerProgress>;
   sessions: number;
+  /** Counts the responses that confirmed entries. */
+  matches: number;
   heartbeatElapsed: number;
   uncommittedBytes: number;
   transfer: { readonly to: NodeId; elapsed: number; asked: boolean } | null;

@@ -8,6 +8,7 @@ import { invariant } from './invariant.ts';
 import { RaftLog } from './log.ts';
 import { isChanging, type MembershipTarget, proposeConfiguration } from './membership.ts';
 import { emptyOutbox, isReplacing, type RaftNode, restartElectionTimer } from './node.ts';
+import { hurry } from './pacing.ts';
 import { propose } from './proposals.ts';
 import { emptyReads, requestRead } from './reads.ts';
 import { hasReady, onPersisted, type SavedVote, takeReady } from './ready.ts';
@@ -60,6 +61,11 @@ export interface RaftOptions {
    * two of the four messages that a single write otherwise needs for each follower.
    */
   readonly holdCommitNews?: boolean;
+  /**
+   * If true, followers that a commit does not need get their entries in batches. While `hasRests` is true,
+   * the driver must call `endRests` every few milliseconds.
+   */
+  readonly paceFollowers?: boolean;
   /** Maximum number of messages with entries on their way to one follower. Default: 64. */
   readonly maxInflight?: number;
   /** Maximum size of the entries on their way to one follower; one message may exceed it. Default: 8 MiB. */
@@ -141,6 +147,21 @@ export class Raft {
   /** Sends the commit index to followers now, instead of with the next entries. */
   releaseCommitNews(): void {
     this.#node.commitNewsReleased = true;
+  }
+
+  /** Sends entries and the commit index to this follower at once, because it has forwarded a write. */
+  hurry(follower: NodeId): void {
+    hurry(this.#node, follower);
+  }
+
+  /** Whether a follower gets no further entries until `endRests`. */
+  get hasRests(): boolean {
+    for (const { resting } of this.#node.progress.values()) if (resting) return true;
+    return false;
+  }
+
+  endRests(): void {
+    for (const progress of this.#node.progress.values()) progress.resting = false;
   }
 
   /** Changes the election timeout, to adapt to slower or faster disks and machines. */
@@ -267,6 +288,7 @@ function createNode(options: RaftOptions): RaftNode {
     maxAppendBytes: options.maxAppendBytes ?? 256 * 1024,
     holdCommitNews: options.holdCommitNews ?? false,
     commitNewsReleased: false,
+    paceFollowers: options.paceFollowers ?? false,
     maxInflight: options.maxInflight ?? 64,
     maxInflightBytes: options.maxInflightBytes ?? 8 * 1024 * 1024,
     voteFloor,
@@ -282,6 +304,7 @@ function createNode(options: RaftOptions): RaftNode {
     verified: NO_INDEX,
     progress: new Map(),
     sessions: 0,
+    matches: 0,
     heartbeatElapsed: 0,
     uncommittedBytes: 0,
     transfer: null,

@@ -106,3 +106,26 @@ t.test('Raft answers a read during a leadership transfer, or says "ask again" (6
   network.settle();
   t.equal(answerTo(network, 'later'), network.checker.highestCommit);
 });
+
+t.test('Raft needs no heartbeats for the read of a follower that is a quorum with the leader', async (t) => {
+  const network = ledBy('abc');
+  network.passes = (m) => m.type !== 'heartbeat';
+  network.read('b', 'r');
+  network.settle();
+  t.equal(answerTo(network, 'r'), network.checker.highestCommit);
+});
+
+t.test('a replaced leader does not answer the read of a follower that is cut off with it', async (t) => {
+  const network = ledBy('abcde');
+  for (const inside of 'ab') {
+    for (const outside of 'cde') {
+      network.cut(inside, outside);
+      network.cut(outside, inside);
+    }
+  }
+  for (let ticks = 0; ticks < 100 && network.raft('c').status().leader === 'a'; ticks++)
+    for (const id of 'cde') network.tick(id);
+  network.read('b', 'r');
+  network.settle();
+  t.equal(answerTo(network, 'r'), undefined);
+});

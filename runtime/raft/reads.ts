@@ -6,6 +6,7 @@
  */
 import { votingMembers } from './configuration.ts';
 import { type RaftNode, type ReadState, send, type WaitingRead } from './node.ts';
+import { hurry } from './pacing.ts';
 import { hasQuorum } from './quorum.ts';
 import type { LogIndex, NodeId, ReadIndexRequest, ReadIndexResponse } from './types.ts';
 import { lowerIndex } from './units.ts';
@@ -35,8 +36,19 @@ export function requestRead(node: RaftNode, context: string): void {
 /** Handles a read that a follower forwarded. */
 export function onReadIndexRequest(node: RaftNode, message: ReadIndexRequest): void {
   const read = { from: message.from, context: message.context };
-  if (node.role === 'leader') queueRead(node, read);
-  else answer(node, read, null);
+  if (node.role !== 'leader') answer(node, read, null);
+  else if (isConfirmedBy(node, message.from)) answer(node, read, node.log.commit);
+  else queueRead(node, read);
+}
+
+/**
+ * Whether a follower's request needs no round of heartbeats, because this follower and the leader are a
+ * quorum. The request has the leader's term, so both were still in that term after the read began. So no
+ * later term had a leader when the read began.
+ */
+function isConfirmedBy(node: RaftNode, follower: NodeId): boolean {
+  const confirms = (id: NodeId) => id === node.id || id === follower;
+  return hasCommittedInTerm(node) && hasQuorum(node.log.configuration, confirms);
 }
 
 /** Handles the leader's response to a forwarded read. */
@@ -124,5 +136,7 @@ function answer(node: RaftNode, read: WaitingRead, index: LogIndex | null): void
     node.outbox.reads.push({ context: read.context, index });
     return;
   }
+  // The follower can serve the read only when it knows that the index is committed.
+  if (index !== null) hurry(node, read.from);
   send(node, read.from, { type: 'readIndexResponse', term: node.term, context: read.context, index });
 }

@@ -7,6 +7,7 @@
 import { entryBytes } from './log.ts';
 import { isLeaderRemoved, leaveCommittedJoint } from './membership.ts';
 import { type RaftNode, send } from './node.ts';
+import { isHeldBack, mayRest } from './pacing.ts';
 import type { FollowerProgress } from './progress.ts';
 import { quorumIndex } from './quorum.ts';
 import { finishReadRound, sendHeartbeat, startReadRound } from './reads.ts';
@@ -37,7 +38,9 @@ export function flushLeader(node: RaftNode): void {
 /** Whether a reachable follower in the state `replicate` has not been sent the newest commit index yet. */
 export function holdsCommitNews(node: RaftNode): boolean {
   if (node.role !== 'leader') return false;
-  return [...node.progress.values()].some((progress) => isBehindOnCommit(node, progress));
+  for (const progress of node.progress.values())
+    if (isBehindOnCommit(node, progress) && !isHeldBack(node, progress)) return true;
+  return false;
 }
 
 function isBehindOnCommit(node: RaftNode, progress: FollowerProgress): boolean {
@@ -157,6 +160,7 @@ function onAccepted(node: RaftNode, progress: FollowerProgress, index: LogIndex)
   // Ignore a response that confirms no further entries, unless it can be the answer to the current probe.
   if (!news && !(progress.state === 'probe' && index === progress.match)) return;
   progress.matched(index);
+  if (news) progress.matchOrder = ++node.matches;
   const goesOn = progress.state === 'probe' || index >= node.log.base.index;
   if (progress.state !== 'replicate' && goesOn) progress.becomeReplicate();
   if (news) advanceCommit(node);
@@ -183,17 +187,20 @@ function sendTo(node: RaftNode, progress: FollowerProgress): void {
     progress.waiting = sendAppend(node, progress, node.maxAppendBytes);
     return;
   }
+  if (isHeldBack(node, progress)) return;
   let sent = false;
   while (hasRoom(node, progress) && progress.next <= node.log.lastIndex) {
     if (!sendAppend(node, progress, node.maxAppendBytes)) return;
     sent = true;
   }
+  if (sent) progress.resting = mayRest(node, progress);
   // If there are no entries to send, send an empty append request to announce a new commit index, or to check
   // that all entries arrived. Nodes that seem to be offline get only heartbeats.
-  const mayTell = !node.holdCommitNews || node.commitNewsReleased;
+  const mayTell = !node.holdCommitNews || node.commitNewsReleased || progress.awaitsCommit;
   const news = progress.verify || (mayTell && isBehindOnCommit(node, progress));
   if (!sent && news) sendAppend(node, progress, 0);
   progress.verify = false;
+  progress.awaitsCommit = false;
 }
 
 /**

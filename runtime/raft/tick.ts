@@ -24,6 +24,7 @@ export function tick(node: RaftNode): void {
 function tickLeader(node: RaftNode): void {
   for (const progress of node.progress.values()) {
     progress.silentTicks++;
+    if (progress.hurriedTicks > 0) progress.hurriedTicks--;
     // Messages to a silent node are probably lost, so find out again which entries it has.
     const silent = progress.silentTicks >= node.electionTicks;
     if (silent && progress.state === 'replicate') progress.becomeProbe(toIndex(progress.match + 1));

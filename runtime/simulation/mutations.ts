@@ -200,6 +200,19 @@ export const mutations: readonly Mutation[] = [
   },
   {
     fault: 13,
+    name: "a follower's request for a read counts as a quorum, whatever the number of voters",
+    patches: [
+      {
+        file: 'runtime/raft/reads.ts',
+        find: 'return hasCommittedInTerm(node) && hasQuorum(node.log.configuration, confirms);',
+        replace: 'return hasCommittedInTerm(node) && confirms(follower);',
+      },
+    ],
+    simulation: false,
+    test: 'runtime/raft/reads.test.ts',
+  },
+  {
+    fault: 13,
     name: 'a read is served without a quorum, even by a leader that has been replaced',
     patches: [
       {

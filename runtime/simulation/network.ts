@@ -20,7 +20,7 @@ export interface Endpoint {
    */
   run(start: number, act: () => void): void;
   deliver(message: Message): void;
-  serve(method: string, params: Record<string, unknown>): Promise<unknown>;
+  serve(method: string, params: Record<string, unknown>, from: NodeId): Promise<unknown>;
 }
 
 export interface NetworkQuality {
@@ -113,7 +113,7 @@ export class VirtualNetwork {
           return;
         }
         target.run(target.start, () => {
-          target.serve(method, params).then(
+          target.serve(method, params, from.id).then(
             (result) => answer(() => resolve(result)),
             (error: { code?: string; message: string }) =>
               answer(() => reject(failure(error.code ?? 'internal', error.message))),

@@ -207,10 +207,10 @@ export class VirtualNode implements Endpoint {
     this.#running?.replica.step(message);
   }
 
-  async serve(method: string, params: Record<string, unknown>): Promise<unknown> {
+  async serve(method: string, params: Record<string, unknown>, from: NodeId): Promise<unknown> {
     if (this.#running === null) throw Object.assign(new Error('not yet'), { code: 'notMember' });
     const { replica, core } = this.#running;
-    const answer = replica.serve(method, params) ?? core.serve(method, params);
+    const answer = replica.serve(method, params) ?? core.serve(method, params, from);
     if (answer === null) throw Object.assign(new Error(method), { code: 'unknownMethod' });
     return answer;
   }

@@ -145,7 +145,7 @@ export class MemberRequests {
         return admit(this.#context, this.#issued, params, relaySchema.parse(params));
       }
       default: {
-        const answer = replica.serve(method, params) ?? core.serve(method, params);
+        const answer = replica.serve(method, params) ?? core.serve(method, params, from);
         if (answer === null)
           throw new RpcError('unknownMethod', `This version does not support "${method}".`);
         return answer.catch((error: { code?: string; message: string }) => {

@@ -83,21 +83,25 @@ function asLogFile(handle: FileHandle): LogFile {
  */
 class SyncedWriter {
   readonly #path: string;
-  #descriptor: Promise<number> | null = null;
+  #opening: Promise<number> | null = null;
+  #descriptor: number | null = null;
 
   constructor(path: string) {
     this.#path = path;
   }
 
   async write(bytes: Uint8Array, offset: number): Promise<void> {
-    this.#descriptor ??= openSynced(this.#path);
-    const descriptor = await this.#descriptor;
+    this.#opening ??= openSynced(this.#path);
+    // If the file is open, the write begins in this call, so that the disk works while the caller continues.
+    const descriptor = this.#descriptor ?? (await this.#opening);
+    this.#descriptor = descriptor;
     for (let done = 0; done < bytes.length; )
       done += await writeSome(descriptor, bytes.subarray(done), offset + done);
   }
 
   async close(): Promise<void> {
-    if (this.#descriptor !== null) await closeDescriptor(await this.#descriptor);
+    if (this.#opening !== null) await closeDescriptor(await this.#opening);
+    this.#opening = null;
     this.#descriptor = null;
   }
 }

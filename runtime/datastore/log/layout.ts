@@ -83,3 +83,8 @@ export function getWideField(bytes: Buffer, start: number, field: Field & { read
 export function alignUp(offset: number): number {
   return Math.ceil(offset / FRAME_ALIGNMENT) * FRAME_ALIGNMENT;
 }
+
+/** Like `Buffer.alloc`, but small buffers come from Node's pool, which saves the garbage collector much work. */
+export function zeroBytes(length: number): Buffer {
+  return Buffer.allocUnsafe(length).fill(0);
+}

@@ -171,8 +171,6 @@ class SegmentedLog implements LogStorage {
   }
 
   async #work(): Promise<void> {
-    // Wait, so that requests that are made directly after each other go into one group.
-    await Promise.resolve();
     while (this.#queue.length > 0) {
       const group = this.#nextGroup();
       try {

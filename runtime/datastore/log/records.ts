@@ -12,6 +12,7 @@ import {
   RECORD_HEADER_BYTES,
   RecordKind,
   recordHeader,
+  zeroBytes,
 } from './layout.ts';
 
 export type LogRecord =
@@ -35,7 +36,7 @@ const entryKinds = Object.keys(EntryVariant) as EntryKind[];
 
 export function encodeRecord(record: LogRecord): Buffer {
   const { kind, variant, index, term, body } = toFields(record);
-  const bytes = Buffer.alloc(RECORD_HEADER_BYTES + body.length);
+  const bytes = zeroBytes(RECORD_HEADER_BYTES + body.length);
   putField(bytes, 0, recordHeader.kind, kind);
   putField(bytes, 0, recordHeader.variant, variant);
   putField(bytes, 0, recordHeader.bodyBytes, body.length);

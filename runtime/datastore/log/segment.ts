@@ -16,6 +16,7 @@ import {
   SEGMENT_HEADER_BYTES,
   SEGMENT_MAGIC,
   segmentHeader,
+  zeroBytes,
 } from './layout.ts';
 import { decodeRecords, encodeRecord, type LogRecord } from './records.ts';
 
@@ -71,7 +72,7 @@ export function encodeFrame(
 ): Buffer {
   const bodies = records.map(encodeRecord);
   const payloadBytes = bodies.reduce((sum, body) => sum + body.length, 0);
-  const bytes = Buffer.alloc(alignUp(FRAME_HEADER_BYTES + payloadBytes));
+  const bytes = zeroBytes(alignUp(FRAME_HEADER_BYTES + payloadBytes));
   putField(bytes, 0, frameHeader.magic, FRAME_MAGIC);
   putField(bytes, 0, frameHeader.number, number);
   putField(bytes, 0, frameHeader.payloadBytes, payloadBytes);
@@ -114,7 +115,7 @@ export function findFrame(segment: Buffer, nonce: bigint, from: number): Frame |
 }
 
 function frameChecksum(nonce: bigint, frameOffset: number, bytes: Buffer): number {
-  const seed = Buffer.alloc(16);
+  const seed = zeroBytes(16);
   seed.writeBigUInt64LE(nonce, 0);
   seed.writeBigUInt64LE(BigInt(frameOffset), 8);
   const { offset, size } = frameHeader.checksum;

@@ -105,6 +105,17 @@ export interface Change extends KeyValue {
   readonly previous?: KeyValue | null;
 }
 
+/** @param previous undefined if the previous version was not requested */
+export function changeOf(type: Change['type'], item: KeyValue, previous?: KeyValue | null): Change {
+  // The fields are named one by one, because spreading an object takes several times as long.
+  const { key, value, createRevision, modifyRevision, version, lease } = item;
+  if (previous === undefined) return { type, key, value, createRevision, modifyRevision, version, lease };
+  return { type, key, value, createRevision, modifyRevision, version, lease, previous };
+}
+
+/** The value of a deleted key. */
+export const noBytes = new Uint8Array();
+
 export const longestKeyBytes = 4096;
 /** Maximum total size of the keys and values of one request, as in etcd. */
 export const largestRequestBytes = 1536 * 1024;

@@ -5,9 +5,10 @@
 import type Database from 'better-sqlite3';
 import type { AlarmKind } from './commands.ts';
 import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
-import { after, type Change, type KeyRange, type KeyValue } from './model.ts';
+import { after, type Change, changeOf, type KeyRange, type KeyValue, noBytes } from './model.ts';
 import { isOwnKey, OwnKeyCache } from './own-key-cache.ts';
 import { RangeReader } from './range-reading.ts';
+import { RecentChanges } from './recent-changes.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
 
 /** A part of a range at one revision. It is small, so that reading it does not block other work. */
@@ -59,14 +60,13 @@ interface ItemsOptions {
 /** The default: all items at the newest revision. */
 const newestItems: ItemsOptions = {};
 
-interface Row {
-  readonly key: Uint8Array;
-  readonly value: Uint8Array | null;
-  readonly createRevision: number;
-  readonly id: number;
-  readonly version: number;
-  readonly lease: number;
-}
+type Row = readonly [
+  value: Uint8Array | null,
+  createRevision: number,
+  id: number,
+  version: number,
+  lease: number,
+];
 
 export class StateView {
   /**
@@ -79,6 +79,8 @@ export class StateView {
    * changes.
    */
   readonly ownKeys = new OwnKeyCache();
+  /** `Versions` adds each change. */
+  readonly recent = new RecentChanges();
   readonly #connection: Database.Database;
   readonly #meta;
   readonly #ranges: RangeReader;
@@ -91,17 +93,19 @@ export class StateView {
 
   constructor(connection: Database.Database) {
     this.#connection = connection;
-    this.#meta = connection.prepare<[string], { value: unknown }>('SELECT value FROM meta WHERE name = ?');
+    this.#meta = connection.prepare<[string], unknown>('SELECT value FROM meta WHERE name = ?').pluck();
     this.#ranges = new RangeReader(connection);
     this.#changes = new JoinedRows(
       connection,
       `SELECT key, value, createRevision, id, version, lease FROM revisions
        WHERE id >= ? AND id < ? ORDER BY id LIMIT -1`,
     );
-    this.#before = connection.prepare<[Uint8Array, number], Row>(
-      `SELECT key, value, createRevision, id, version, lease FROM revisions
+    this.#before = connection
+      .prepare<[Uint8Array, number], Row>(
+        `SELECT value, createRevision, id, version, lease FROM revisions
        WHERE key = ? AND id < ? ORDER BY id DESC LIMIT 1`,
-    );
+      )
+      .raw();
     this.#lease = connection.prepare<[number], StoredLease>('SELECT * FROM leases WHERE id = ?');
     this.#leases = connection.prepare<[], StoredLease>('SELECT * FROM leases ORDER BY id');
     this.#leaseKeys = connection.prepare<[number], { key: Uint8Array }>(
@@ -114,11 +118,11 @@ export class StateView {
 
   number(fact: Fact): number {
     if (fact === 'revision' && this.newest !== null) return this.newest;
-    return Number(this.#meta.get(fact)?.value ?? 0);
+    return Number(this.#meta.get(fact) ?? 0);
   }
 
   text(name: 'configuration'): string | null {
-    const value = this.#meta.get(name)?.value;
+    const value = this.#meta.get(name);
     return typeof value === 'string' ? value : null;
   }
 
@@ -135,12 +139,13 @@ export class StateView {
       if (revision < oldest) return { kind: 'compacted', oldest };
     }
     const isNewest = revision === 0 || revision === newest;
-    const head = { kind: 'page', revision: newest, readAt: isNewest ? newest : revision } as const;
+    const readAt = isNewest ? newest : revision;
     if (end === undefined && isNewest && mostItems > 0 && !keysOnly) {
       const item = this.#ranges.get(key);
-      return { ...head, items: item === null ? [] : [item], next: null };
+      return { kind: 'page', revision: newest, readAt, items: item === null ? [] : [item], next: null };
     }
-    return { ...head, ...this.#ranges.read({ key, end }, isNewest ? null : revision, mostItems, keysOnly) };
+    const { items, next } = this.#ranges.read({ key, end }, isNewest ? null : revision, mostItems, keysOnly);
+    return { kind: 'page', revision: newest, readAt, items, next };
   }
 
   /**
@@ -181,23 +186,37 @@ export class StateView {
     const oldest = this.number('compactedRevision');
     // The changes of the compacted revision itself are still available.
     if (from < oldest) return { kind: 'compacted', oldest };
-    let through = Math.min(this.number('revision'), from + mostRevisions - 1);
-    while (through > from && this.#changes.weight(firstId(from), firstId(through + 1)) > mostPageBytes)
-      through = from + Math.floor((through - from) / 2);
-    const changes = this.#changes.read(firstId(from), firstId(through + 1)).map(toChange);
+    const last = Math.min(this.number('revision'), from + mostRevisions - 1);
+    const recent = this.recent.between(from, last);
+    const { changes, through } =
+      recent === null ? this.#readChanges(from, last) : { changes: recent, through: last };
     if (!previous) return { kind: 'changes', changes, through };
-    const complete = changes.map((change) => ({ ...change, previous: this.versionBefore(change) }));
+    const complete = changes.map((change) =>
+      changeOf(change.type, change, this.#versionBefore(change, oldest)),
+    );
     return { kind: 'changes', changes: complete, through };
   }
 
+  #readChanges(
+    from: number,
+    last: number,
+  ): { readonly changes: readonly Change[]; readonly through: number } {
+    let through = last;
+    while (through > from && this.#changes.weight(firstId(from), firstId(through + 1)) > mostPageBytes)
+      through = from + Math.floor((through - from) / 2);
+    return { changes: this.#changes.read(firstId(from), firstId(through + 1)).map(toChange), through };
+  }
+
   /** The version of a key before one of its changes. Null if there was none, or if it is compacted. */
-  versionBefore({ key, modifyRevision }: Pick<KeyValue, 'key' | 'modifyRevision'>): KeyValue | null {
-    const row = this.#before.get(key, firstId(modifyRevision));
+  #versionBefore({ key, modifyRevision, version }: Change, compactedRevision: number): KeyValue | null {
     // Versions before the oldest available revision may be removed on one node and still exist on another, so
     // never return them.
-    if (row === undefined || row.value === null || modifyRevision <= this.number('compactedRevision'))
-      return null;
-    return toKeyValue(row);
+    if (version === 1 || modifyRevision <= compactedRevision) return null;
+    const row = this.#before.get(key, firstId(modifyRevision));
+    if (row === undefined) return null;
+    const [value, createRevision, id, earlier, lease] = row;
+    if (value === null) return null;
+    return { key, value, createRevision, modifyRevision: revisionOf(id), version: earlier, lease };
   }
 
   lease(id: number): StoredLease | null {
@@ -225,13 +244,6 @@ export class StateView {
   }
 }
 
-function toKeyValue(row: Row): KeyValue {
-  const { key, value, createRevision, id, version, lease } = row;
-  return { key, value: value ?? noBytes, createRevision, modifyRevision: revisionOf(id), version, lease };
-}
-
 function toChange(row: VersionRow): Change {
   return { ...row, value: row.value ?? noBytes, type: row.value === null ? 'delete' : 'put' };
 }
-
-const noBytes = new Uint8Array();

@@ -21,7 +21,13 @@ const codes: readonly RefusalCode[] = [
 ];
 
 export function encodeResult(result: CommandResult): Uint8Array {
-  const writer = new ByteWriter().byte(resultKinds.indexOf(result.kind)).whole(result.revision);
+  const writer = new ByteWriter();
+  writeResult(writer, result);
+  return writer.finish();
+}
+
+export function writeResult(writer: ByteWriter, result: CommandResult): void {
+  writer.byte(resultKinds.indexOf(result.kind)).whole(result.revision);
   switch (result.kind) {
     case 'transaction':
       writer.flag(result.succeeded).list(result.results, (each) => writeOperation(writer, each));
@@ -32,12 +38,14 @@ export function encodeResult(result: CommandResult): Uint8Array {
       writer.byte(codes.indexOf(result.code)).text(result.reason).whole(result.at);
       break;
   }
-  return writer.finish();
 }
 
 /** Throws `BytesError` if the bytes are not a valid result. */
 export function decodeResult(bytes: Uint8Array): CommandResult {
-  const reader = new ByteReader(bytes);
+  return readResult(new ByteReader(bytes));
+}
+
+export function readResult(reader: ByteReader): CommandResult {
   const kind = pick(resultKinds, reader.byte());
   const revision = reader.whole();
   switch (kind) {

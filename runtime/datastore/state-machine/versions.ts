@@ -2,7 +2,7 @@
  * Writes versions of keys. The changes of one command share one revision, and each has a position in it. Only
  * the end of a lease with very many keys takes several revisions.
  */
-import type { KeyValue, PutOperation } from './model.ts';
+import { type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
 import { mostChangesInARevision, type Writer } from './tables.ts';
@@ -59,6 +59,7 @@ export class Versions {
   reload(): void {
     this.#view.newest = null;
     this.#view.ownKeys.clear();
+    this.#view.recent.clear();
     this.#revision = this.#view.number('revision');
     this.#changes = 0;
   }
@@ -75,6 +76,15 @@ export class Versions {
     const version = (present?.version ?? 0) + 1;
     this.#insert.run(id, key, value, createRevision, version, lease);
     this.#setCurrent.run(key, id, createRevision, version, lease);
+    this.#view.recent.add({
+      type: 'put',
+      key,
+      value,
+      createRevision,
+      modifyRevision: revisionOf(id),
+      version,
+      lease,
+    });
     this.#view.ownKeys.forget(key);
     const before = present?.lease ?? 0;
     if (before !== lease && before !== 0) this.#detach.run(before, key);
@@ -86,7 +96,17 @@ export class Versions {
   remove(key: Uint8Array): void {
     const present = this.#find.get(key);
     if (present === undefined) return;
-    this.#insert.run(this.#nextId(), key, null, 0, 0, 0);
+    const id = this.#nextId();
+    this.#insert.run(id, key, null, 0, 0, 0);
+    this.#view.recent.add({
+      type: 'delete',
+      key,
+      value: noBytes,
+      createRevision: 0,
+      modifyRevision: revisionOf(id),
+      version: 0,
+      lease: 0,
+    });
     this.#deleteCurrent.run(key);
     this.#view.ownKeys.forget(key);
     if (present.lease !== 0) this.#detach.run(present.lease, key);

@@ -1,0 +1,49 @@
+/**
+ * The timers for the messages that a Raft leader holds back: a new commit index, and the entries of followers
+ * that rest (`raft/pacing.ts`).
+ */
+import type { Raft } from '../raft/raft.ts';
+import type { Cancel, Clock } from './clock.ts';
+
+/** Usually the next append request is sent within this time, and already contains the commit index. */
+const commitNewsMilliseconds = 5;
+/** A follower that rests, and the watches on it, are behind by this time at most. */
+const restMilliseconds = 20;
+
+export class HeldMessages {
+  readonly #clock: Clock;
+  readonly #onReleased: () => void;
+  #cancelNews: Cancel | null = null;
+  #cancelRests: Cancel | null = null;
+
+  /** @param onReleased called when the core has messages to send */
+  constructor(clock: Clock, onReleased: () => void) {
+    this.#clock = clock;
+    this.#onReleased = onReleased;
+  }
+
+  /** Must be called after the output of the core was carried out. */
+  consider(raft: Raft): void {
+    if (raft.holdsCommitNews) {
+      this.#cancelNews ??= this.#clock.after(commitNewsMilliseconds, () => {
+        this.#cancelNews = null;
+        raft.releaseCommitNews();
+        this.#onReleased();
+      });
+    } else {
+      this.#cancelNews?.();
+      this.#cancelNews = null;
+    }
+    if (!raft.hasRests) return;
+    this.#cancelRests ??= this.#clock.after(restMilliseconds, () => {
+      this.#cancelRests = null;
+      raft.endRests();
+      this.#onReleased();
+    });
+  }
+
+  close(): void {
+    this.#cancelNews?.();
+    this.#cancelRests?.();
+  }
+}

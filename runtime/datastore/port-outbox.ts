@@ -1,0 +1,76 @@
+/**
+ * Sends everything that one turn of the event loop produces to another thread as one message, because a
+ * message costs more than most requests. Frequent data is written as records of bytes, and other data as
+ * objects.
+ */
+import type { MessagePort } from 'node:worker_threads';
+import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+
+const recordTypes = ['execution', 'page', 'live'] as const;
+export type RecordType = (typeof recordTypes)[number];
+
+/** A message without objects is only the buffer, which is the fastest to send. */
+type Batch<Message> = ArrayBuffer | readonly [objects: readonly Message[], records: ArrayBuffer];
+
+/** The writer's memory is used again for the next message, unless a message was larger than this. */
+const maxKeptBytes = 256 * 1024;
+
+export class Outbox<Message> {
+  readonly #port: MessagePort;
+  #objects: Message[] = [];
+  #records = new ByteWriter();
+  #scheduled = false;
+
+  constructor(port: MessagePort) {
+    this.#port = port;
+  }
+
+  send(message: Message): void {
+    this.#objects.push(message);
+    this.#schedule();
+  }
+
+  /** If `write` throws, nothing is sent. */
+  sendRecord(type: RecordType, id: number, write: (writer: ByteWriter) => void): void {
+    const { length } = this.#records;
+    try {
+      write(this.#records.byte(recordTypes.indexOf(type)).whole(id));
+    } catch (error) {
+      this.#records.truncate(length);
+      throw error;
+    }
+    this.#schedule();
+  }
+
+  #schedule(): void {
+    if (this.#scheduled) return;
+    this.#scheduled = true;
+    setImmediate(() => this.#flush());
+  }
+
+  #flush(): void {
+    this.#scheduled = false;
+    const records = this.#records.toArrayBuffer();
+    if (records.byteLength > maxKeptBytes) this.#records = new ByteWriter();
+    else this.#records.truncate(0);
+    const batch: Batch<Message> = this.#objects.length === 0 ? records : [this.#objects, records];
+    this.#objects = [];
+    this.#port.postMessage(batch, [records]);
+  }
+}
+
+export interface Inbox<Message> {
+  readonly onMessage: (message: Message) => void;
+  /** Must read the whole record. */
+  readonly onRecord: (type: RecordType, id: number, reader: ByteReader) => void;
+}
+
+/** Receives what the other thread's `Outbox` sends. The objects of a message come before its records. */
+export function receive<Message>(port: MessagePort, { onMessage, onRecord }: Inbox<Message>): void {
+  port.on('message', (batch: Batch<Message>) => {
+    const [objects, records] = Array.isArray(batch) ? batch : [[], batch];
+    for (const message of objects) onMessage(message);
+    const reader = new ByteReader(new Uint8Array(records));
+    while (!reader.isAtEnd) onRecord(recordTypes[reader.byte()] as RecordType, reader.whole(), reader);
+  });
+}

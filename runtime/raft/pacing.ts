@@ -1,0 +1,44 @@
+/**
+ * Decides which followers get their entries in batches. A commit needs only the fastest quorum. After another
+ * follower was sent entries, it rests: it gets no further entries until the driver calls `endRests`. So it
+ * syncs its disk once for many writes. If a faster follower fails, a commit waits for one rest at most.
+ */
+import { isChanging } from './membership.ts';
+import type { RaftNode } from './node.ts';
+import type { FollowerProgress } from './progress.ts';
+import { hasQuorum } from './quorum.ts';
+import type { NodeId } from './types.ts';
+
+/** A follower does not rest for this many ticks after it has forwarded a request of a client. */
+const HURRIED_TICKS = 2;
+
+/** Sends new entries and the commit index to this follower at once, because its client waits for them. */
+export function hurry(node: RaftNode, id: NodeId): void {
+  const progress = node.progress.get(id);
+  if (progress === undefined) return;
+  progress.hurriedTicks = HURRIED_TICKS;
+  progress.awaitsCommit = true;
+}
+
+/** Whether the follower lacks entries that must wait for the end of its rest. */
+export function isHeldBack(node: RaftNode, progress: FollowerProgress): boolean {
+  return progress.resting && progress.next <= node.log.lastIndex && mayRest(node, progress);
+}
+
+/** Whether no client waits for this follower, and the leader has a quorum of faster ones. */
+export function mayRest(node: RaftNode, progress: FollowerProgress): boolean {
+  if (!node.paceFollowers || progress.hurriedTicks > 0 || node.transfer !== null || isChanging(node))
+    return false;
+  return hasQuorum(node.log.configuration, (id) => {
+    const other = node.progress.get(id);
+    return id === node.id || (other?.state === 'replicate' && isAhead(other, progress));
+  });
+}
+
+/** No two followers are ahead of each other, so the first ones of a quorum never rest. */
+function isAhead(other: FollowerProgress, progress: FollowerProgress): boolean {
+  if (other.hurriedTicks > 0) return true;
+  return other.match === progress.match
+    ? other.matchOrder < progress.matchOrder
+    : other.match > progress.match;
+}
