@@ -87,5 +87,10 @@ function tableOf(
 ): object {
   const { includeObject, nowMs } = answerOptionsOf(service, request, form);
   const printer = printerOf({ group: '', resource: 'componentstatuses' });
-  return makeTable(printer, objects, { resourceVersion: '' }, { includeObject, nowMs, withColumns: true });
+  return makeTable(
+    printer,
+    objects,
+    { resourceVersion: '' },
+    { includeObject, nowMs: nowMs(), withColumns: true },
+  );
 }

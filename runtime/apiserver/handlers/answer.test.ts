@@ -21,7 +21,12 @@ function formOf(accept: string): AnswerForm {
 }
 
 function options(accept: string) {
-  return { registry, form: formOf(accept), includeObject: 'Metadata', nowMs: Date.UTC(2026, 0, 2) } as const;
+  return {
+    registry,
+    form: formOf(accept),
+    includeObject: 'Metadata',
+    nowMs: () => Date.UTC(2026, 0, 2),
+  } as const;
 }
 
 function text(pieces: Pieces): string {

@@ -19,7 +19,8 @@ export interface AnswerOptions {
   readonly form: AnswerForm;
   /** How much of each object a table includes. */
   readonly includeObject: IncludedObject;
-  readonly nowMs: number;
+  /** The time for the ages in a table. A watch asks again for each event. */
+  readonly nowMs: () => number;
 }
 
 /** Buffers to be sent one after the other. */
@@ -143,7 +144,7 @@ export function makeTableOf(
 ): JsonValue {
   const table = makeTable(printer, objects, metadata, {
     includeObject,
-    nowMs,
+    nowMs: nowMs(),
     withColumns,
   });
   return table as unknown as JsonValue;

@@ -54,7 +54,12 @@ export function formOf({ accept, info, query, userAgent }: ApiRequest, kind?: An
 
 export function answerOptionsOf(service: Service, { query }: ApiRequest, form: AnswerForm): AnswerOptions {
   const includeObject = includedObjects.find((one) => one === query.get('includeObject')) ?? 'Metadata';
-  return { registry: service.registry, form, includeObject, nowMs: Date.parse(service.surroundings.now()) };
+  return {
+    registry: service.registry,
+    form,
+    includeObject,
+    nowMs: () => Date.parse(service.surroundings.now()),
+  };
 }
 
 /** The prefix of a list's objects in the store: the namespace and a slash, or '' for all namespaces. */

@@ -172,9 +172,11 @@ export function decodeBody(registry: Registry, bytes: Uint8Array, expected: ApiT
   }
 }
 
+const utf8 = new TextDecoder('utf-8', { fatal: true });
+
 function decodeUtf8(bytes: Uint8Array): string {
   try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+    return utf8.decode(bytes);
   } catch {
     throw new ApiError('BadRequest', 'the body is not UTF-8');
   }

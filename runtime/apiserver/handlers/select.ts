@@ -1,6 +1,7 @@
 /** Lists the objects that match a namespace and selectors, completely or in pages. */
 import { checkFields, hasFields } from '../fields/select-fields.ts';
 import { decodeFromStore } from '../objects/object-bytes.ts';
+import { jsonOfWord, labelsTextOf, mayContain } from '../objects/search-stored.ts';
 import { type FieldSelector, parseFieldSelector } from '../selectors/field-selector.ts';
 import {
   type LabelSelector,
@@ -12,6 +13,7 @@ import { ApiError } from '../status.ts';
 import { continueAfter, decodeContinue } from '../storage/continue-token.ts';
 import type { ListPlan } from '../storage/list-plan.ts';
 import type { StoredList, StoredObject } from '../storage/object-store.ts';
+import type { Selects } from '../storage/watch-events.ts';
 import type { ServedKind } from './served-kind.ts';
 
 export interface Selection {
@@ -54,8 +56,8 @@ export async function listSelected(
   plan: ListPlan,
   selection: Selection,
 ): Promise<StoredList> {
-  if (selection.labels.length === 0 && selection.fields.length === 0)
-    return await kind.objects.list(below, plan);
+  const selects = selectsOf(kind, selection);
+  if (selects === null) return await kind.objects.list(below, plan);
   const items: StoredObject[] = [];
   let next: ListPlan = plan;
   let length = Math.min(plan.limit, pageLength);
@@ -64,7 +66,7 @@ export async function listSelected(
     // The number of remaining matches is unknown: to count them, all remaining objects would have to be read.
     const list = { ...page, items, remaining: null };
     for (const item of page.items) {
-      if (!isSelected(kind, item, selection)) continue;
+      if (!selects(item.bytes)) continue;
       items.push(item);
       if (items.length !== plan.limit) continue;
       const isLast = page.continue === '' && item === page.items.at(-1);
@@ -77,8 +79,30 @@ export async function listSelected(
   }
 }
 
-export function isSelected(kind: ServedKind, item: StoredObject, { labels, fields }: Selection): boolean {
-  const object = decodeFromStore(item.bytes, item.revision);
-  const has = (object.metadata.labels ?? {}) as Readonly<Record<string, string>>;
-  return matchesLabels(labels, has) && hasFields(kind.fieldRules, fields, object);
+/** `selectsOf` remembers its result for this many different sets of labels, and then forgets all. */
+const maxKnownLabels = 64;
+
+/** Returns a function that tells whether an object is selected. Null if the selection has all objects. */
+export function selectsOf(
+  { fieldRules }: Pick<ServedKind, 'fieldRules'>,
+  { labels, fields }: Selection,
+): Selects | null {
+  if (labels.length === 0 && fields.length === 0) return null;
+  // Objects of one application have the same labels, so most sets are parsed only once.
+  const known = new Map<string, boolean>();
+  const hasLabels = (text: string): boolean => {
+    if (known.size >= maxKnownLabels) known.clear();
+    const matches = known.get(text) ?? matchesLabels(labels, JSON.parse(text));
+    known.set(text, matches);
+    return matches;
+  };
+  const words = fields.flatMap(({ equal, value }) => (equal ? (jsonOfWord(value) ?? []) : []));
+  return (bytes) => {
+    for (const word of words) if (!mayContain(bytes, word)) return false;
+    const text = labels.length === 0 ? '{}' : labelsTextOf(bytes);
+    if (text !== null && !hasLabels(text)) return false;
+    if (text !== null && fields.length === 0) return true;
+    const object = decodeFromStore(bytes, 0);
+    return matchesLabels(labels, object.metadata.labels ?? {}) && hasFields(fieldRules, fields, object);
+  };
 }

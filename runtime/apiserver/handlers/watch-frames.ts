@@ -16,6 +16,8 @@ import type { ServedKind } from './served-kind.ts';
 export interface WatchFrames {
   readonly mediaType: string;
   readonly event: (event: ObjectEvent) => Uint8Array;
+  /** Like `event`, for a change that other watches get too. It is encoded only once for all of them. */
+  readonly sharedEvent: (event: ObjectEvent) => Uint8Array;
   /** @param endsInitialEvents true for the bookmark after the last of the existing objects */
   readonly bookmark: (revision: number, endsInitialEvents: boolean) => Uint8Array;
   readonly error: (status: Status) => Uint8Array;
@@ -42,6 +44,25 @@ function initialEventsEnd(kind: ServedKind, { form, registry }: AnswerOptions): 
   };
 }
 
+/** The frames of the changes that are being delivered, by their stored bytes. */
+const sharedFrames = new WeakMap<
+  Uint8Array,
+  (Omit<ObjectEvent, 'bytes'> & { form: string; frame: Uint8Array })[]
+>();
+
+/** @param form is the same for all watches that encode an event alike */
+function shared(form: string, encode: WatchFrames['event']): WatchFrames['event'] {
+  return (event) => {
+    const { type, bytes, revision } = event;
+    const frames = sharedFrames.get(bytes) ?? [];
+    const known = frames.find((one) => one.form === form && one.type === type && one.revision === revision);
+    if (known !== undefined) return known.frame;
+    const frame = encode(event);
+    sharedFrames.set(bytes, [...frames, { form, type, revision, frame }]);
+    return frame;
+  };
+}
+
 export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFrames {
   const { form } = options;
   const frame = form.encoding === 'protobuf' ? protobufFrame(options) : jsonFrame;
@@ -62,14 +83,17 @@ export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFram
     withColumns = false;
     return table as JsonObject;
   };
+  const event: WatchFrames['event'] = ({ type, bytes, revision }) => {
+    const pieces = isPlain ? servedPieces(bytes, head, revision, { inTypedList: false }) : null;
+    if (pieces !== null) return joinLine(type, pieces);
+    return frame(type, inForm(decodeFromStore(bytes, revision)));
+  };
   return {
     // Like kube-apiserver, adds `stream=watch` only to media types other than JSON.
     mediaType: form.encoding === 'json' ? form.mediaType : `${form.mediaType};stream=watch`,
-    event: ({ type, bytes, revision }) => {
-      const pieces = isPlain ? servedPieces(bytes, head, revision, { inTypedList: false }) : null;
-      if (pieces !== null) return joinLine(type, pieces);
-      return frame(type, inForm(decodeFromStore(bytes, revision)));
-    },
+    event,
+    // A table depends on the watch: only its first event has the columns.
+    sharedEvent: form.as === 'Table' ? event : shared(`${form.encoding} ${form.as}`, event),
     bookmark: (revision, endsInitialEvents) => {
       const zero = kind.managed.zero as ApiObject;
       const annotations = endsInitialEvents ? { annotations: initialEventsEnd(kind, options) } : {};

@@ -8,7 +8,7 @@ import { watchObjects } from '../storage/object-watch.ts';
 import type { Selects } from '../storage/watch-events.ts';
 import { planWatch, type WatchPlan } from '../storage/watch-plan.ts';
 import { type ApiRequest, answerOptionsOf, belowOf, formOf, type Service } from './api-request.ts';
-import { isSelected, readSelection, type Selection } from './select.ts';
+import { readSelection, selectsOf } from './select.ts';
 import type { ServedKind } from './served-kind.ts';
 import { type WatchFrames, watchFrames } from './watch-frames.ts';
 
@@ -51,7 +51,7 @@ export function openWatch(
   const answered = plan.kind === 'fromState' && plan.marksEnd ? { type: kind.type, hasTable: false } : kind;
   // An event must be a single line, so it is never indented.
   const form = { ...formOf(request, answered), pretty: false };
-  const selection = readSelection(kind, request.query);
+  const selects = selectsOf(kind, readSelection(kind, request.query));
   const seconds = readTimeout(request.query.get('timeoutSeconds') ?? '', random);
   const frames = watchFrames(kind, answerOptionsOf(service, request, form));
   const bookmarks =
@@ -65,7 +65,7 @@ export function openWatch(
     for (const one of endings) one.addEventListener('abort', end, { once: true });
     if (endings.some((one) => one.aborted)) end();
     const ended = over.signal;
-    const watch = { kind, below, selection, plan, frames, bookmarks, sink, store: service.store };
+    const watch = { kind, below, selects, plan, frames, bookmarks, sink, store: service.store };
     try {
       await follow(watch, ended);
     } catch (error) {
@@ -83,7 +83,7 @@ interface Watch {
   readonly kind: ServedKind;
   readonly store: Store;
   readonly below: string;
-  readonly selection: Selection;
+  readonly selects: Selects | null;
   readonly plan: WatchPlan;
   readonly frames: WatchFrames;
   readonly bookmarks: boolean;
@@ -105,7 +105,9 @@ async function follow(watch: Watch, signal: AbortSignal): Promise<void> {
     }, bookmarkMilliseconds);
   };
   const onEvents: Parameters<typeof watchObjects>[1]['onEvents'] = (events) => {
-    const busy = events.map((event) => sink(frames.event(event))).filter((promise) => promise !== undefined);
+    const busy = events
+      .map((event) => sink(frames.sharedEvent(event)))
+      .filter((promise) => promise !== undefined);
     if (busy.length === 0) return;
     sending = Promise.all(busy).then(() => {});
     return sending;
@@ -114,7 +116,7 @@ async function follow(watch: Watch, signal: AbortSignal): Promise<void> {
   const startRevision = after === null ? 0 : after + 1;
   try {
     await watchObjects(
-      { store, prefix, startRevision, selects: selectsOf(watch), conversion: kind.conversion },
+      { store, prefix, startRevision, selects: watch.selects, conversion: kind.conversion },
       { onStarted, onEvents },
       signal,
     );
@@ -128,7 +130,7 @@ async function follow(watch: Watch, signal: AbortSignal): Promise<void> {
  * @returns the revision at which the objects were read
  */
 async function sendState(
-  { kind, below, selection, frames, sink }: Watch,
+  { kind, below, selects, frames, sink }: Watch,
   plan: Extract<WatchPlan, { kind: 'fromState' }>,
 ): Promise<number> {
   const { least } = plan;
@@ -140,16 +142,11 @@ async function sendState(
         : ({ kind: 'notOlderThan', revision: least, limit: 0 } as const);
   const { items, revision } = await kind.objects.list(below, list);
   for (const item of items) {
-    if (!isSelected(kind, item, selection)) continue;
+    if (selects !== null && !selects(item.bytes)) continue;
     await sink(frames.event({ type: 'ADDED', bytes: item.bytes, revision: item.revision }));
   }
   if (plan.marksEnd) await sink(frames.bookmark(revision, true));
   return revision;
-}
-
-function selectsOf({ kind, selection }: Watch): Selects | null {
-  if (selection.labels.length === 0 && selection.fields.length === 0) return null;
-  return (bytes) => isSelected(kind, { place: '', bytes, revision: 0 }, selection);
 }
 
 function planOf(query: URLSearchParams): WatchPlan {

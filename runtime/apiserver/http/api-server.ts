@@ -21,7 +21,7 @@ import { type SpecialHandlers, specialName } from '../handlers/special.ts';
 import { openWatch } from '../handlers/watch.ts';
 import type { HealthMeter } from '../metrics/health-measures.ts';
 import type { WriteMeasures } from '../metrics/write-measures.ts';
-import { type ResourceRequest, readRequest } from '../request/request-info.ts';
+import { type RequestInfo, type ResourceRequest, readRequest } from '../request/request-info.ts';
 import type { Resource } from '../resources/resource.ts';
 import { ApiError } from '../status.ts';
 import type { Around } from './around.ts';
@@ -99,7 +99,9 @@ export function apiServer(options: ApiServerOptions): ApiServer {
       mayUpgrade(options.connections ?? {}, path) ||
       (protocol === 'websocket' && isWatch(path, query)),
     handleAs: async (user, request) => {
-      const answer = await answered(request, () => answerFor(options, request, user, {}));
+      const answer = await answered(request, () =>
+        answerFor(options, request, infoOf(request), { user, annotations: {} }),
+      );
       return identified(crypto.randomUUID(), answer);
     },
     handle: async (asked) => {
@@ -107,11 +109,13 @@ export function apiServer(options: ApiServerOptions): ApiServer {
       const request = { ...asked, rawHeaders: withAuditId(asked.rawHeaders, auditId) };
       const answer = await answered(request, async () => {
         const { asker, user } = await userOf(options.access, request);
-        const info = readRequest(request.method, request.path, request.query);
+        const info = infoOf(request);
         if (info === null) return undecodable();
         const annotations: Record<string, string> = {};
         return await options.around({ auditId, request, info, asker, user, annotations }, (seen) =>
-          answered(seen, () => inTime(seen, info, () => answerFor(options, seen, user, annotations))),
+          answered(seen, () =>
+            inTime(seen, info, () => answerFor(options, seen, info, { user, annotations })),
+          ),
         );
       });
       return await compressed(identified(auditId, answer), request.headers['accept-encoding']);
@@ -139,6 +143,10 @@ function withAuditId(rawHeaders: readonly string[], auditId: string): readonly s
   return [...others, 'Audit-ID', auditId];
 }
 
+function infoOf({ method, path, query }: HttpRequest): RequestInfo | null {
+  return readRequest(method, path, query);
+}
+
 function undecodable(): HttpAnswer {
   return textAnswer(400, 'the path cannot be decoded\n');
 }
@@ -164,9 +172,9 @@ async function userOf(access: Access, request: HttpRequest): Promise<Asker> {
   const identity = await access.authenticate(request);
   if (identity.kind === 'refused') throw new ApiError('Unauthorized', 'Unauthorized');
   const { user: asker } = identity;
-  const headers = readHeaders(request.rawHeaders);
-  if (!Object.keys(headers).some((name) => name.startsWith('impersonate-'))) return { asker, user: asker };
-  const impersonation = impersonate(asker, headers, await access.authorizer());
+  if (!Object.keys(request.headers).some((name) => name.startsWith('impersonate-')))
+    return { asker, user: asker };
+  const impersonation = impersonate(asker, readHeaders(request.rawHeaders), await access.authorizer());
   if (impersonation.kind === 'refused') throw impersonation.error;
   return { asker, user: impersonation.kind === 'user' ? impersonation.user : asker };
 }
@@ -174,11 +182,10 @@ async function userOf(access: Access, request: HttpRequest): Promise<Asker> {
 async function answerFor(
   options: ApiServerOptions,
   request: HttpRequest,
-  user: UserInfo,
-  annotations: Record<string, string>,
+  info: RequestInfo | null,
+  { user, annotations }: RequestBy,
 ): Promise<HttpAnswer> {
   const { access } = options;
-  const info = readRequest(request.method, request.path, request.query);
   if (info === null) return undecodable();
   const attributes = attributesOf(user, info, request.query);
   const { isAllowed, reason } = (await access.authorizer())(attributes);

@@ -29,9 +29,9 @@ export type Around = (
 
 /** Combines middleware. The first one is the outermost. */
 export function nested(arounds: readonly Around[]): Around {
-  return (asked, run) => {
-    const [first, ...others] = arounds;
-    if (first === undefined) return run(asked.request);
-    return first(asked, (request) => nested(others)({ ...asked, request }, run));
-  };
+  const [first, ...others] = arounds;
+  if (first === undefined) return (asked, run) => run(asked.request);
+  const inner = nested(others);
+  return (asked, run) =>
+    first(asked, (request) => inner(request === asked.request ? asked : { ...asked, request }, run));
 }

@@ -13,6 +13,7 @@ import { countRequest, limitSession, serverLimits } from './connection-limits.ts
 import type { HttpHandler, HttpRequest } from './exchange.ts';
 import { readBody } from './read-body.ts';
 import { sendAnswer } from './send-answer.ts';
+import { StreamAnswer } from './stream-answer.ts';
 import { serveUpgrade } from './upgrade.ts';
 
 export interface ServerCertificate {
@@ -169,7 +170,12 @@ async function serve(incoming: Incoming, outgoing: Outgoing, handle: HttpHandler
   if (!('stream' in incoming)) unanswered.set(incoming.socket, outgoing);
   const finished = countRequest('stream' in incoming ? incoming.stream.session : undefined);
   try {
-    await sendAnswer(outgoing, await handle(toRequest(incoming, gone.signal)), gone.signal);
+    const answer = await handle(toRequest(incoming, gone.signal));
+    await sendAnswer(
+      'stream' in outgoing ? new StreamAnswer(outgoing.stream) : outgoing,
+      answer,
+      gone.signal,
+    );
   } catch {
     // The handler has answered its own errors. The remaining ones mean that the client has disconnected or
     // the stream is broken.

@@ -25,7 +25,7 @@ export interface Outgoing {
 export async function sendAnswer(outgoing: Outgoing, answer: HttpAnswer, gone: AbortSignal): Promise<void> {
   if (gone.aborted) return;
   const { code, headers, body } = answer;
-  const fields = Object.fromEntries(Object.entries(headers)) as Record<string, string | string[]>;
+  const fields = headers as Record<string, string | string[]>;
   if (typeof body !== 'function') {
     const whole = body.length === 1 ? (body[0] as Uint8Array) : Buffer.concat(body);
     outgoing.writeHead(code, { ...fields, 'content-length': String(whole.length) });

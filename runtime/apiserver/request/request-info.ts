@@ -143,7 +143,7 @@ function decodeParts(path: string): readonly string[] | null {
     return path
       .split('/')
       .filter((part) => part !== '')
-      .map(decodeURIComponent);
+      .map((part) => (part.includes('%') ? decodeURIComponent(part) : part));
   } catch {
     return null;
   }

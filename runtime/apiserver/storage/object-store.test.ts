@@ -186,3 +186,33 @@ t.test('the error of a failed write asks the client to retry, unless the outcome
   const refused = await failing(new StoreError('unavailable', 'no leader'));
   t.match(refused, { code: 503, details: { retryAfterSeconds: 1 } });
 });
+
+t.test("a change is based on the newest state, even if this node's copy is outdated", async (t) => {
+  const { store, objects } = await open(t);
+  const never = (await store.status()).revision;
+  const old = (await objects.create('d/a', configMap('a', { k: 'old' })))?.revision;
+  const lagging = (revision: number | undefined): ObjectStore => {
+    const range: Store['range'] = (query, how) =>
+      store.range(how?.serializable ? { ...query, revision } : query);
+    const transact: Store['transact'] = (transaction) => store.transact(transaction);
+    return new ObjectStore({ store: { range, transact } as Store, prefix: '/registry/configmaps/' });
+  };
+  const dataOf = async () => read(await objects.get('d/a'))?.data;
+  await change(objects, (current) => ({ ...current, data: { k: 'new' } }));
+  await change(lagging(old), (current) => ({ ...current, data: { ...(current.data as object), more: '1' } }));
+  t.same(await dataOf(), { k: 'new', more: '1' }, 'a write keeps what was written meanwhile');
+  await change(lagging(old), (current) => ({ ...current, data: { k: 'old' } }));
+  t.same(await dataOf(), { k: 'old' }, 'a change that the copy seems to have already is written');
+  await change(lagging(old), (current) => {
+    if (current.metadata.resourceVersion === String(old))
+      throw outdated({ group: '', resource: 'configmaps' }, 'a');
+    return { ...current, data: { k: 'accepted' } };
+  });
+  t.same(await dataOf(), { k: 'accepted' }, 'a refusal that is based on the copy does not count');
+  t.equal((await lagging(never).change('d/a', remove))?.kind, 'deleted', 'the copy lacks the object');
+  t.equal(
+    await lagging(old).change('d/a', (object) => ({ kind: 'store', object })),
+    null,
+    'only the copy has it',
+  );
+});

@@ -40,6 +40,12 @@ export type Decision =
 /** Decides on the basis of the stored object. If it throws, nothing is written. */
 export type Decide = (current: ApiObject) => Decision | Promise<Decision>;
 
+/** A decision, with the stored object on which it is based. */
+type Step = { readonly current: StoredObject } & (
+  | { readonly kind: 'keep' }
+  | (Decision & { readonly before: ApiObject })
+);
+
 export interface Outcome {
   readonly kind: 'stored' | 'kept' | 'deleted';
   /** The current object. If it was deleted, its last state with the revision of the deletion. */
@@ -140,17 +146,20 @@ export class ObjectStore {
    * @returns null if there is no such object, or if another write has deleted it
    */
   async change(place: string, decide: Decide): Promise<Outcome | null> {
-    for (;;) {
+    // Begin with this node's copy, which saves asking the leader. A write proves that the copy was current,
+    // because it compares the revision. Any other result needs a linearizable read to prove this.
+    const copy = await this.get(place, '0');
+    const guess = copy === null ? null : this.#decideOn(copy, decide);
+    const step = (await guess?.catch(() => null)) ?? null;
+    let outcome =
+      step === null || step.kind === 'keep' ? null : await this.#carryOut(step).catch(ignoreClaims);
+    while (outcome === null) {
       const current = await this.get(place);
       if (current === null) return null;
-      const before = decodeFromStore(current.bytes, current.revision);
-      const decision = await decide(before);
-      const outcome =
-        decision.kind === 'delete'
-          ? await this.#delete(current, before)
-          : await this.#store(current, before, decision.object);
-      if (outcome !== null) return outcome;
+      const proven = current.revision === copy?.revision ? guess : null;
+      outcome = await this.#carryOut(await (proven ?? this.#decideOn(current, decide)));
     }
+    return outcome;
   }
 
   /** A dry run of `change`: writes nothing. The returned object has its current revision. */
@@ -162,10 +171,26 @@ export class ObjectStore {
     return { kind: 'stored', object: { ...current, bytes: encodeForStore(decision.object) } };
   }
 
-  async #store(current: StoredObject, before: ApiObject, next: ApiObject): Promise<Outcome | null> {
+  async #decideOn(current: StoredObject, decide: Decide): Promise<Step> {
+    const before = decodeFromStore(current.bytes, current.revision);
+    const decision = await decide(before);
     // An object that has not changed is not written, so it keeps its resource version.
-    if (Buffer.compare(encodeForStore(next), current.bytes) === 0) return { kind: 'kept', object: current };
-    const object = await this.#write(current.place, current.revision, next, this.#claimsOf(before));
+    const isSame =
+      decision.kind === 'store' && Buffer.compare(encodeForStore(decision.object), current.bytes) === 0;
+    return isSame ? { kind: 'keep', current } : { ...decision, current, before };
+  }
+
+  /** @returns null if the object has changed since it was read */
+  async #carryOut(step: Step): Promise<Outcome | null> {
+    const { current } = step;
+    if (step.kind === 'keep') return { kind: 'kept', object: current };
+    if (step.kind === 'delete') return await this.#delete(current, step.before);
+    const object = await this.#write(
+      current.place,
+      current.revision,
+      step.object,
+      this.#claimsOf(step.before),
+    );
     return object === null ? null : { kind: 'stored', object };
   }
 
@@ -320,6 +345,12 @@ function withoutOwners(object: ApiObject): ApiObject | null {
   const { managedFields, ...metadata } = object.metadata;
   if (!metadata.deletionTimestamp || !Array.isArray(managedFields)) return null;
   return { ...object, metadata };
+}
+
+/** An outdated copy of an object does not show all claims that the object itself holds. */
+function ignoreClaims(error: unknown): null {
+  if (error instanceof ClaimsTakenError) return null;
+  throw error;
 }
 
 function claimKey(claim: string): Uint8Array {

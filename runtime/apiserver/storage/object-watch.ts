@@ -41,19 +41,24 @@ export async function watchObjects(
 ): Promise<void> {
   const key = Buffer.from(prefix);
   const request = { key, end: prefixEnd(key), startRevision, previous: true };
+  const report = (changes: readonly Change[]): void | Promise<void> => {
+    const events: ObjectEvent[] = [];
+    for (const change of changes) {
+      const event = toEvent(change, selects);
+      if (event === 'lost') throw expired(startRevision, null);
+      if (event !== null) events.push(event);
+    }
+    if (events.length > 0) return handlers.onEvents(events);
+  };
   try {
     await store.watch(
       request,
       {
         onStarted: (_, through) => handlers.onStarted(through),
-        onBatch: async ({ changes }) => {
-          const events = (await asServed(changes, conversion))
-            .map((change) => toEvent(change, selects))
-            .filter((event) => event !== null);
-          if (events.includes('lost')) throw expired(startRevision, null);
-          const seen = events as readonly ObjectEvent[];
-          if (seen.length > 0) await handlers.onEvents(seen);
-        },
+        // Without a conversion, the events are reported at once. While a watch waits for a promise, it misses
+        // the live changes, and must then read them from the history.
+        onBatch: ({ changes }) =>
+          conversion === null ? report(changes) : asServed(changes, conversion).then(report),
       },
       signal,
     );
@@ -62,11 +67,7 @@ export async function watchObjects(
   }
 }
 
-async function asServed(
-  changes: readonly Change[],
-  conversion: Conversion | null,
-): Promise<readonly Change[]> {
-  if (conversion === null) return changes;
+async function asServed(changes: readonly Change[], conversion: Conversion): Promise<readonly Change[]> {
   const stored = changes.flatMap((change) => [
     change.type === 'delete' ? null : change.value,
     change.previous?.value,

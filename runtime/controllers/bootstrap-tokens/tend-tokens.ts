@@ -12,7 +12,9 @@ const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' };
 export function runBootstrapTokens(context: ControllerContext): void {
   const { clock, informers } = context;
   const secrets = informers.of(resources.secrets, { fieldSelector: `type=${tokenType}` });
-  const configMaps = informers.of(resources.configMaps);
+  const configMaps = informers.of(resources.configMaps, {
+    fieldSelector: `metadata.name=${clusterInfo.name}`,
+  });
   const isToken = ({ metadata }: ApiObject): boolean => metadata.namespace === namespace;
   const cleaner = context.clientOf('token-cleaner');
   runController<ApiObject | null, Write>(
@@ -36,8 +38,7 @@ export function runBootstrapTokens(context: ControllerContext): void {
         { informer: secrets, keysOf: (secret) => (isToken(secret) ? [name] : []) },
         {
           informer: configMaps,
-          keysOf: ({ metadata }) =>
-            metadata.name === name && metadata.namespace === clusterInfo.namespace ? [name] : [],
+          keysOf: ({ metadata }) => (metadata.namespace === clusterInfo.namespace ? [name] : []),
         },
       ],
       observe: () => {

@@ -47,7 +47,7 @@ const lookAgainMilliseconds = 30_000;
 export function runRootCa(context: ControllerContext, certificate: () => string): void {
   const client = context.clientOf('root-ca-cert-publisher');
   const namespaces = context.informers.of(resources.namespaces);
-  const configMaps = context.informers.of(resources.configMaps);
+  const configMaps = context.informers.of(resources.configMaps, { fieldSelector: `metadata.name=${name}` });
   runController(
     {
       name: 'root CA',
@@ -55,7 +55,7 @@ export function runRootCa(context: ControllerContext, certificate: () => string)
         { informer: namespaces, keysOf: namespaceKeys },
         {
           informer: configMaps,
-          keysOf: ({ metadata }) => (metadata.name === name ? [metadata.namespace ?? ''] : []),
+          keysOf: ({ metadata }) => [metadata.namespace ?? ''],
         },
       ],
       observe: (key): ObservedRootCa => ({

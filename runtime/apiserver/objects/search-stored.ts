@@ -1,0 +1,44 @@
+/**
+ * Searches the bytes of a stored object without parsing them, which would take most of the time of a list or
+ * watch with a selector. Pure.
+ */
+
+/** Only this many bytes at the start of an object are searched. Names and labels nearly always end there. */
+const searchedBytes = 2048;
+
+/**
+ * The order in which `encodeForStore` writes an object: the labels follow the plain fields of the metadata.
+ * Valid labels have no characters that JSON escapes.
+ */
+const plainField = String.raw`"\w+":(?:"[^"\\]*"|\d+|null),`;
+const label = String.raw`"[\w./-]+":"[\w.-]*"`;
+const start = new RegExp(
+  String.raw`^\{"kind":"\w+","apiVersion":"[\w./-]+","metadata":\{(?:${plainField})*"labels":(\{${label}(?:,${label})*\})`,
+);
+
+/** Returns the JSON of `metadata.labels`. Null if the object must be parsed to find its labels. */
+export function labelsTextOf(stored: Uint8Array): string | null {
+  const found = start.exec(asBuffer(stored).toString('latin1', 0, searchedBytes))?.[1];
+  return found ?? (mayContain(stored, labelsWord) ? null : '{}');
+}
+
+const [labelsWord, unicodeEscape] = [Buffer.from('"labels"'), Buffer.from('\\u')];
+
+/**
+ * Returns the JSON that an object must contain if one of its fields has this value. Null if the value can be
+ * spelled in several ways, or could be the default of a field that is left out, such as `false` or `0`.
+ */
+export function jsonOfWord(value: string): Buffer | null {
+  return /^(?!true$|false$)[A-Za-z][\w.:-]*$/.test(value) ? Buffer.from(`"${value}"`) : null;
+}
+
+/** False only if the object does not contain this string of JSON. */
+export function mayContain(stored: Uint8Array, json: Buffer): boolean {
+  const bytes = asBuffer(stored);
+  // JSON can spell any letter as an escape.
+  return bytes.includes(json) || bytes.includes(unicodeEscape);
+}
+
+function asBuffer(bytes: Uint8Array): Buffer {
+  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
