@@ -71,3 +71,8 @@ for (const name of architectureNames) {
     },
   );
 }
+
+t.test('trivet licenses in a checkout prints a licence of the executable', { timeout }, async (t) => {
+  const words = [path.join(checkout, 'image/main.ts'), 'licenses', 'zod'];
+  t.match(execFileSync(process.execPath, words, { encoding: 'utf8', stdio: 'pipe' }), /^MIT License/);
+});

@@ -157,3 +157,30 @@ t.test('trivet recipe check reads standard input, and files without the ending .
   t.match(check('factory'), { status: 0, stdout: /trivet-edge-x86_64-/ });
   t.match(check('site.yaml'), { status: 0, stdout: /trivet-site-x86_64-/ });
 });
+
+t.test('trivet recipe check --json prints the faults of each recipe with file, line and field', async (t) => {
+  const { status, stdout } = trivet(t, 'recipe', 'check', 'good.yaml', 'bad.yaml', 'absent.yaml', '--json');
+  t.equal(status, 1);
+  const faults = [
+    { file: 'bad.yaml', line: 1, field: 'name', message: String },
+    { file: 'bad.yaml', line: 2, field: 'architecture', message: /x86_64/ },
+  ];
+  t.match(JSON.parse(stdout), [
+    { ok: true },
+    { ok: false, recipe: 'bad.yaml', faults },
+    { ok: false, faults: [{ file: 'absent.yaml', line: null, message: /no such file/ }] },
+  ]);
+});
+
+t.test('trivet recipe check looks for the keys, and says what only the build can check', async (t) => {
+  const cwd = t.testdir({
+    'keys.yaml': `${recipe}keys: none\n`,
+    'units.yaml': `${recipe}packages: [chrony]\nenable: [none.service]\n`,
+  });
+  const words = [path.join(checkout, 'image/main.ts'), 'recipe', 'check', 'keys.yaml', 'units.yaml'];
+  t.match(spawnSync(process.execPath, words, { cwd, encoding: 'utf8' }), {
+    status: 1,
+    stderr: /keys\.yaml: keys: there is no directory \S+none\. .*trivet keys create/,
+    stdout: /Only the build looks up the packages and units in: packages, enable\n$/,
+  });
+});

@@ -4,13 +4,10 @@
  */
 import { stringify } from 'yaml';
 import { BuildError } from '../build-error.ts';
-import { version as builderVersion } from '../checkout.ts';
-import { planImage } from '../plan/plan.ts';
 import { findRecipe, isReadable } from '../recipe/find-recipe.ts';
 import { recipeJsonSchema } from '../recipe/json-schema.ts';
 import { readRecipe } from '../recipe/parse.ts';
-import { resolveRecipe } from '../recipe/resolve.ts';
-import { warnAbout } from '../recipe/warnings.ts';
+import { checkRecipes } from './check-recipes.ts';
 import { newRecipe } from './new-recipe.ts';
 
 export interface RecipeCommandOptions {
@@ -53,50 +50,4 @@ function fileOf(name: string): string {
 async function showRecipe(file: string, json: boolean): Promise<void> {
   const { extends: _, ...written } = (await readRecipe(file)).written;
   process.stdout.write(json ? `${JSON.stringify(written, null, 2)}\n` : stringify(written));
-}
-
-/** Checks all recipes, also if one of them has faults. */
-async function checkRecipes(files: readonly string[], json: boolean): Promise<void> {
-  const reports: RecipeReport[] = [];
-  const problems: string[] = [];
-  for (const file of files) {
-    try {
-      const report = await checkRecipe(file);
-      reports.push(report);
-      if (!json) printReport(report);
-    } catch (error) {
-      if (files.length === 1 || !(error instanceof BuildError)) throw error;
-      problems.push(error.message);
-    }
-  }
-  if (json) process.stdout.write(`${JSON.stringify(files.length === 1 ? reports[0] : reports, null, 2)}\n`);
-  if (problems.length > 0) throw new BuildError('recipe', problems.join('\n'));
-}
-
-interface RecipeReport {
-  readonly ok: true;
-  readonly recipe: string;
-  readonly images: readonly {
-    readonly file: string;
-    readonly architecture: string;
-    readonly target: string;
-  }[];
-  readonly warnings: readonly string[];
-}
-
-async function checkRecipe(file: string): Promise<RecipeReport> {
-  const parsed = await readRecipe(file);
-  // Also check that the files named in the recipe exist, as the build does.
-  await resolveRecipe(parsed, file);
-  const images = parsed.recipe.architecture.map((architecture) => {
-    const plan = planImage(parsed, builderVersion, architecture);
-    return { file: `${plan.fileName}.raw`, architecture, target: plan.target.name };
-  });
-  return { ok: true, recipe: file, images, warnings: warnAbout(parsed.recipe) };
-}
-
-function printReport({ recipe, images, warnings }: RecipeReport): void {
-  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
-  const lines = images.map((image) => `  ${image.file} (${image.target}, ${image.architecture})\n`);
-  process.stdout.write(`${recipe} is in order; it builds\n${lines.join('')}`);
 }

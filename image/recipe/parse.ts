@@ -74,6 +74,6 @@ export function parseRecipe(
   } catch (error) {
     if (!(error instanceof YamlFaultsError)) throw error;
     const heading = error.count === 1 ? '' : `The recipe has ${error.count} faults:\n`;
-    throw new BuildError('recipe', heading + error.message);
+    throw new BuildError('recipe', heading + error.message, { cause: error });
   }
 }

@@ -12,9 +12,12 @@ import { describeSyntaxError, type Trap } from './yaml-traps.ts';
 export class YamlFaultsError extends Error {
   override readonly name = 'YamlFaultsError';
   readonly count: number;
+  /** The faults in the message, for programs. Empty if only their sentences are known. */
+  readonly faults: readonly (Fault & { readonly file: string })[];
 
-  constructor(lines: readonly string[], count: number) {
+  constructor(lines: readonly string[], count: number, faults: YamlFaultsError['faults'] = []) {
     super(lines.join('\n'));
+    this.faults = faults;
     this.count = count;
   }
 }
@@ -117,7 +120,12 @@ function refusal(file: string, faults: readonly Fault[], count = faults.length):
   const sorted = [...faults].sort((a, b) => a.line - b.line).slice(0, maxFaults);
   const told = sorted.map((fault) => sentenceOf(file, fault));
   const more = count - told.length;
-  return new YamlFaultsError(more > 0 ? [...told, `${file}: and ${more} more faults`] : told, count);
+  const lines = more > 0 ? [...told, `${file}: and ${more} more faults`] : told;
+  return new YamlFaultsError(
+    lines,
+    count,
+    sorted.map((fault) => ({ file, ...fault })),
+  );
 }
 
 function sentenceOf(file: string, { line, field, message }: Fault): string {

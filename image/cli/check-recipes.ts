@@ -1,0 +1,93 @@
+/** `trivet recipe check`: finds the faults of recipes without building them. */
+import { statSync } from 'node:fs';
+import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
+import { BuildError } from '../build-error.ts';
+import { version as builderVersion } from '../checkout.ts';
+import { planImage } from '../plan/plan.ts';
+import { readRecipe } from '../recipe/parse.ts';
+import { resolveRecipe } from '../recipe/resolve.ts';
+import { warnAbout } from '../recipe/warnings.ts';
+import { chosenKeyDirectory } from '../signing/choose-signer.ts';
+
+interface Passed {
+  readonly ok: true;
+  readonly recipe: string;
+  readonly images: readonly {
+    readonly file: string;
+    readonly architecture: string;
+    readonly target: string;
+  }[];
+  readonly warnings: readonly string[];
+  /** The fields of the recipe whose values only a build can check, because it needs Debian's packages. */
+  readonly unchecked: readonly string[];
+}
+
+interface Failed {
+  readonly ok: false;
+  readonly recipe: string;
+  /** `line` is null, and `field` is empty, if the fault is not in the text of a recipe. */
+  readonly faults: readonly {
+    readonly file: string;
+    readonly line: number | null;
+    readonly field: string;
+    readonly message: string;
+  }[];
+}
+
+/**
+ * Checks all recipes, even if one of them has faults. With `json`, also prints the faults as JSON.
+ * @throws BuildError with the faults of all recipes
+ */
+export async function checkRecipes(files: readonly string[], json: boolean): Promise<void> {
+  const reports: (Passed | Failed)[] = [];
+  const errors: BuildError[] = [];
+  for (const file of files) {
+    try {
+      const report = await checkRecipe(file);
+      reports.push(report);
+      if (!json) printReport(report);
+    } catch (error) {
+      if (!(error instanceof BuildError)) throw error;
+      reports.push(failureOf(file, error));
+      errors.push(error);
+    }
+  }
+  if (json) process.stdout.write(`${JSON.stringify(files.length === 1 ? reports[0] : reports, null, 2)}\n`);
+  const [first] = errors;
+  if (first !== undefined) throw new BuildError(first.code, errors.map(({ message }) => message).join('\n'));
+}
+
+async function checkRecipe(file: string): Promise<Passed> {
+  const parsed = await readRecipe(file);
+  const { recipe } = parsed;
+  // Also check that the files named in the recipe exist, as the build does.
+  await resolveRecipe(parsed, file);
+  const keys = chosenKeyDirectory({ option: null, recipe: recipe.keys, recipeFile: file });
+  if (keys !== null && statSync(keys, { throwIfNoEntry: false })?.isDirectory() !== true) {
+    const remedy = `Correct the path, which is relative to the recipe, or run: trivet keys create --dir ${keys}`;
+    throw new BuildError('keys', `${file}: keys: there is no directory ${keys}. ${remedy}`);
+  }
+  const images = recipe.architecture.map((architecture) => {
+    const plan = planImage(parsed, builderVersion, architecture);
+    return { file: `${plan.fileName}.raw`, architecture, target: plan.target.name };
+  });
+  const unchecked = [
+    ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
+    ...(recipe.images.some(({ debian }) => debian !== undefined) ? ['images'] : []),
+  ];
+  return { ok: true, recipe: file, images, warnings: warnAbout(recipe), unchecked };
+}
+
+function failureOf(recipe: string, { cause, message }: BuildError): Failed {
+  const known = cause instanceof YamlFaultsError ? cause.faults : [];
+  const faults = known.length > 0 ? known : [{ file: recipe, line: null, field: '', message }];
+  return { ok: false, recipe, faults };
+}
+
+function printReport({ recipe, images, warnings, unchecked }: Passed): void {
+  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`);
+  const lines = images.map((image) => `  ${image.file} (${image.target}, ${image.architecture})\n`);
+  if (unchecked.length > 0)
+    lines.push(`Only the build looks up the packages and units in: ${unchecked.join(', ')}\n`);
+  process.stdout.write(`${recipe} is in order; it builds\n${lines.join('')}`);
+}
