@@ -52,12 +52,23 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // Like the rollout, this controller is a client of the API. It compares the versions of the machines.
   'runtime/manifests': [
+    'runtime/config',
+    'runtime/manifests/fetch',
     'runtime/rollout',
     'runtime/updates',
     'runtime/controllers',
     'runtime/apiserver',
     'runtime/apiserver/schemas',
     'runtime/logging',
+  ],
+  // The builder and the cluster read manifests with the same code.
+  'runtime/manifests/parse': ['runtime/config'],
+  // The sources of manifests can be tar archives, and are reached through the API server's proxy.
+  'runtime/manifests/fetch': [
+    'runtime/manifests/parse',
+    'runtime/config',
+    'runtime/apiserver',
+    'image/formats',
   ],
   'runtime/agent': [
     'runtime/manifests',
@@ -235,6 +246,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     // The executable contains the files of an installation.
     'runtime/install',
     'runtime/licenses',
+    'runtime/manifests/parse',
     'runtime/updates',
     'runtime/vouchers',
     'runtime/version.ts',

@@ -4,8 +4,8 @@
  */
 import { isPair, LineCounter, parseDocument, type Scalar, visit } from 'yaml';
 import * as z from 'zod';
-import { hasOnlyComments, parseCheckedYaml } from '../../runtime/config/checked-yaml.ts';
-import { refuseText, refuseTraps } from '../../runtime/config/yaml-faults.ts';
+import { hasOnlyComments, parseCheckedYaml } from '../../config/checked-yaml.ts';
+import { refuseText, refuseTraps, YamlFaultsError } from '../../config/yaml-faults.ts';
 
 export interface Manifest {
   readonly apiVersion: string;
@@ -21,27 +21,45 @@ export interface ParsedManifest {
 
 const noMap = 'a manifest is a map of fields, such as "kind: ConfigMap"';
 
-/**
- * Splits a text at the lines that begin with `---`. Each part begins with empty lines in place of those
- * before it, so that its line numbers are those of the file. Empty documents are left out.
- */
-export function splitDocuments(text: string): readonly string[] {
-  const parts: string[][] = [[]];
+export interface ManifestDocument {
+  readonly text: string;
+  /** The number of lines before the document in its file. */
+  readonly linesBefore: number;
+}
+
+/** Splits a text at the lines that begin with `---`. Empty documents are left out. */
+export function splitDocuments(text: string): readonly ManifestDocument[] {
+  const parts = [{ lines: [] as string[], linesBefore: 0 }];
   for (const [index, line] of text.split('\n').entries()) {
     const isBeginning = /^---(\s|$)/.test(line);
-    if (isBeginning) parts.push(Array<string>(index).fill(''));
-    parts.at(-1)?.push(isBeginning ? line.replace('---', '   ') : line);
+    if (isBeginning) parts.push({ lines: [], linesBefore: index });
+    parts.at(-1)?.lines.push(isBeginning ? line.replace('---', '   ') : line);
   }
-  return parts.map((lines) => lines.join('\n')).filter((part) => !hasOnlyComments(part));
+  return parts
+    .map(({ lines, linesBefore }) => ({ text: lines.join('\n'), linesBefore }))
+    .filter((part) => !hasOnlyComments(part.text));
 }
 
 /**
  * Returns the object in a document, or the items of a `List`.
- * @param document a part from `splitDocuments`
  * @param file the file's name for error messages
  * @throws YamlFaultsError
  */
-export function parseManifests(document: string, file: string): readonly ParsedManifest[] {
+export function parseManifests(
+  { text, linesBefore }: ManifestDocument,
+  file: string,
+): readonly ParsedManifest[] {
+  try {
+    return parseText(text, file).map((one) => ({ ...one, line: one.line + linesBefore }));
+  } catch (error) {
+    if (!(error instanceof YamlFaultsError)) throw error;
+    // Fail again behind empty lines, so that the message has the file's line numbers. Doing this for all
+    // documents would take minutes in a long file.
+    return parseText('\n'.repeat(linesBefore) + text, file);
+  }
+}
+
+function parseText(document: string, file: string): readonly ParsedManifest[] {
   const { lineOf, own } = parseCheckedYaml(document, file, z.looseObject({}), noMap);
   const value = plainValueOf(document, file);
   const [first = ''] = Object.keys(own);
