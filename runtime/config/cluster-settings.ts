@@ -11,6 +11,8 @@ export type Settings = Readonly<Record<string, unknown>>;
 /** The configuration in force. `base` is the configuration without the cluster's settings. */
 export interface ConfigInForce extends Config {
   readonly base: Config;
+  /** The cluster's settings at the start. Default: none. */
+  readonly settings?: Settings | null;
 }
 
 /**
@@ -25,6 +27,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'cluster.enrolment.nodes': 'now',
   'cluster.enrolment.hours': 'now',
   'cluster.enrolment.serials': 'now',
+  'manifests.sources': 'now',
   'updates.automatic': 'now',
   'updates.windows': 'now',
   'updates.timeZone': 'now',

@@ -8,6 +8,7 @@ import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
 import { enrolmentSchema } from './enrolment-schema.ts';
 import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
+import { manifestSettingsSchema } from './manifests-schema.ts';
 import { operatorsSchema } from './operators-schema.ts';
 import { rangesSchema } from './ranges-schema.ts';
 import { updatesSchema } from './updates-schema.ts';
@@ -365,6 +366,7 @@ export const configSchema = z.strictObject({
   updates: updatesSchema
     .prefault({})
     .describe('When and how the cluster updates itself from the update source of its image.'),
+  manifests: manifestSettingsSchema.prefault({}).describe('Manifests that the cluster fetches by itself.'),
   operators: operatorsSchema
     .default([])
     .describe('The operators, who may send requests from outside the cluster (`trivet status --server`).'),
