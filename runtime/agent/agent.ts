@@ -153,7 +153,7 @@ class Running {
     keepConfiguration(loaded, log);
     const isNode = isComplete(config) && isComplete(base);
     this.#work = isNode
-      ? await startNode({ ...config, base }, this.#systemd, this.#logging, {
+      ? await startNode({ ...config, base, settings: loaded.settings }, this.#systemd, this.#logging, {
           askStatus: () => this.answer(callOf('status')),
           fail: this.#ended.reject,
           onEnrolled: () => forgetSecrets(loaded, this.#places.bootPartition, log),

@@ -8,6 +8,7 @@ import {
   judgeSettings,
   overlaySettings,
   parseSettings,
+  type Settings,
 } from '../config/cluster-settings.ts';
 import { settingsFile } from '../config/member-file.ts';
 import type { Config } from '../config/schema.ts';
@@ -30,7 +31,7 @@ export interface SettingsKeeper {
 export function openSettingsKeeper(
   { dataDirectory, base, roles, cluster, updates }: ConfigInForce,
   log: Log,
-  onChange: (now: LiveSettings) => void,
+  onChange: (now: LiveSettings, settings: Settings) => void,
 ): SettingsKeeper {
   const file = settingsFile(dataDirectory);
   let known = readTextIfPresent(file) ?? '{}';
@@ -45,7 +46,7 @@ export function openSettingsKeeper(
       if (settings === null) return;
       known = text;
       now = overlaySettings(base, settings);
-      onChange(now);
+      onChange(now, settings);
       log.info({ settings }, 'the cluster’s settings have changed');
       for (const problem of judgeSettings(settings).problems)
         log.warn(`a setting of the cluster: ${problem}`);

@@ -1,8 +1,6 @@
 import t from 'tap';
 import type { SystemFacts } from '../rollout/system-facts.ts';
-import { isInForce } from './choose-list.ts';
-
-const own = { name: 'kitchen', version: '1.2', hash: 'b' };
+import { chooseList } from './choose-list.ts';
 
 function machine(version: string, more: Partial<SystemFacts> = {}): SystemFacts {
   return {
@@ -19,24 +17,21 @@ function machine(version: string, more: Partial<SystemFacts> = {}): SystemFacts 
   };
 }
 
-t.test('isInForce accepts only the list of the highest version', async (t) => {
-  const cases: readonly (readonly [string, SystemFacts | null, readonly SystemFacts[], boolean])[] = [
-    ['alone', machine('1.2'), [], true],
-    ['older and equal machines', machine('1.2'), [machine('1.1'), machine('1.2', { manifests: 'b' })], true],
-    ['a newer machine', machine('1.2'), [machine('1.10')], false],
-    ['a newer machine on trial', machine('1.2'), [machine('1.10', { state: 'trial' })], true],
-    ['this machine is on trial', machine('1.2', { state: 'trial' }), [], false],
-    ['this machine has not published its new version', machine('1.1'), [], false],
-    ['this machine has published nothing', null, [], false],
-    ['a newer image without manifests', machine('1.2'), [machine('2', { name: 'storage' })], true],
-    ['a newer image with others', machine('1.2'), [machine('2', { name: 'storage', manifests: 'a' })], false],
+t.test('chooseList chooses the list of the highest version that has passed its trial', async (t) => {
+  const own = machine('1.2', { manifests: 'b' });
+  const cases: readonly (readonly [string, readonly SystemFacts[], string | undefined])[] = [
+    ['alone', [], 'b'],
+    ['older and equal machines', [machine('1.1', { manifests: 'c' }), own], 'b'],
+    ['a newer machine', [machine('1.10', { manifests: 'a' })], 'a'],
+    ['a newer machine without manifests', [machine('1.10')], undefined],
+    ['a newer machine on trial', [machine('1.10', { state: 'trial', manifests: 'a' })], 'b'],
+    ['a newer image without manifests', [machine('2', { name: 'storage' })], 'b'],
+    ['a newer image with others', [machine('2', { name: 'storage', manifests: 'a' })], 'a'],
+    ['another list with the same version', [machine('1.2', { name: 'bath', manifests: 'c' })], 'c'],
   ];
-  for (const [name, published, others, expected] of cases)
-    t.equal(isInForce(own, published, others), expected, name);
-});
-
-t.test('isInForce accepts one of two lists with the same version', async (t) => {
-  const other = { name: 'bath', version: '1.2', hash: 'c' };
-  t.notOk(isInForce(own, machine('1.2'), [machine('1.2', { name: 'bath', manifests: 'c' })]));
-  t.ok(isInForce(other, machine('1.2', { name: 'bath' }), [machine('1.2', { manifests: 'b' })]));
+  for (const [name, others, expected] of cases) {
+    t.equal(chooseList([own, ...others])?.manifests, expected, name);
+    t.equal(chooseList([...others, own])?.manifests, expected, name);
+  }
+  t.equal(chooseList([{ ...own, state: 'trial' }]), null);
 });

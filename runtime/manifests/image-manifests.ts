@@ -1,83 +1,120 @@
-/** Applies the manifests in this machine's image while this node leads and its list counts. */
-import type { ApiServer } from '../apiserver/http/api-server.ts';
+/**
+ * Provides the manifests and the configured sources of the newest image on every node. A machine with that
+ * image stores a copy in the cluster, because a machine with another image may run the controllers.
+ */
+import { gzipSync } from 'node:zlib';
+import * as z from 'zod';
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { type ManifestSource, sourcesSchema } from '../config/manifests-schema.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
-import type { ControllerContext } from '../controllers/controller-context.ts';
-import { type ClientOptions, clientAs, masterUser } from '../controllers/open-context.ts';
+import { type Clock, pause } from '../controllers/machinery/clock.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
-import { factsIn } from '../rollout/system-facts.ts';
-import type { ImageFacts } from '../updates/device.ts';
-import { isInForce } from './choose-list.ts';
-import { imageInventory, inventoryPlace, problemsIn } from './inventory.ts';
-import { hashOfManifests, type ManifestList, manifestsFile, readManifestList } from './manifest-list.ts';
-import { manifestsManager, runManifests } from './run-manifests.ts';
+import { factsIn, type SystemFacts } from '../rollout/system-facts.ts';
+import { chooseList } from './choose-list.ts';
+import { limits } from './fetch/limits.ts';
+import { imageInventory } from './inventory.ts';
+import { type ManifestList, objectsIn, readListText } from './manifest-list.ts';
+import { openStoredList } from './stored-list.ts';
 
-export interface ImageManifestsOptions {
-  readonly server: Pick<ApiServer, 'handleAs'>;
-  readonly nodeName: () => string | null;
-  readonly log: Log;
-  /** Null if this machine runs no image of Trivet. */
-  readonly image: Pick<ImageFacts, 'name' | 'version'> | null;
-  /** The list in the image. Default: `manifestsFile`. */
-  readonly file?: string;
+export interface OwnManifests {
+  /** The file with the image's list. It may be missing. */
+  readonly file: string;
+  /** The sources in this machine's configuration. */
+  readonly sources: readonly ManifestSource[];
+  /** Whether this machine runs an image of Trivet. */
+  readonly isImage: boolean;
+  /** The hash that this machine publishes; null if it publishes none. */
+  readonly hash: string | null;
 }
 
 export interface ImageManifests {
-  /** A hash of the manifests; null if the image has none. */
-  readonly hash: string | null;
-  /** Keeps the manifests applied, until `context.signal` aborts. Writes only through `server`. */
-  readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
-  /** Returns a sentence for each object that is not applied, on every node. */
-  readonly warnings: () => Promise<readonly string[]>;
+  /** Null if no image has manifests. */
+  readonly list: ManifestList | null;
+  readonly sources: readonly ManifestSource[];
 }
 
-const userAgent = `${manifestsManager}/1`;
-/** `trivet status` shows at most this many objects. The inventory has all of them. */
-const maxWarnings = 5;
+const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
+const firstPauseMilliseconds = 2_000;
+const longestPauseMilliseconds = 120_000;
 
-export function openManifests(options: ImageManifestsOptions): ImageManifests {
-  const { server, nodeName, log, image, file = manifestsFile } = options;
-  const hash = image === null ? null : hashOfManifests(file);
-  const client = clientAs({ server, userAgent }, masterUser);
-  return {
-    hash,
-    lead: (context, tracked) => {
-      if (image === null || hash === null) return;
-      const { name, version } = image;
-      const list = readOrReport(`${name} ${version}`, file, log);
-      if (list === null) return;
-      void runManifests(context, {
-        inventory: imageInventory,
-        client: clientAs({ server: tracked, userAgent }, masterUser),
-        list: async () => {
-          const nodes = context.informers.of(resources.nodes);
-          await nodes.synced;
-          const own = nodeName();
-          const others = nodes.lister.all().filter(({ metadata }) => metadata.name !== own);
-          const facts = others.map(factsIn).filter((one) => one !== null);
-          const published = own === null ? null : factsIn(nodes.lister.byKey(own));
-          return isInForce({ name, version, hash }, published, facts) ? list : null;
-        },
-      });
-    },
-    warnings: async () => {
-      const problems = problemsIn(await client.find(inventoryPlace(imageInventory)));
-      const more = problems.length - maxWarnings;
-      return [
-        ...problems.slice(0, maxWarnings).map((problem) => `Not applied from the manifests: ${problem}`),
-        ...(more > 0 ? [`${more} more objects of the manifests are not applied.`] : []),
-      ];
-    },
+/**
+ * Returns a function that finds the manifests in force, from the cluster's Nodes. It resolves with null until
+ * a machine has stored them.
+ */
+export function imageManifestsReader(
+  client: ApiClient,
+  own: OwnManifests,
+  log: Log,
+): (nodes: readonly ApiObject[]) => Promise<ImageManifests | null> {
+  const copy = openStoredList(client, imageInventory, aboutSchema);
+  let known: {
+    readonly hash: string;
+    readonly objects: readonly ApiObject[];
+    readonly sources: readonly ManifestSource[];
+  } | null = null;
+  return async (nodes) => {
+    const { name, version, manifests: hash } = chooseList(factsOf(nodes)) ?? {};
+    if (hash === undefined) return { list: null, sources: own.isImage ? [] : own.sources };
+    if (known?.hash !== hash && hash === own.hash)
+      known = { hash, objects: readOrReport(own.file, log), sources: own.sources };
+    if (known?.hash !== hash) {
+      const stored = await copy.read();
+      if (stored?.about.hash !== hash) return null;
+      known = { ...stored.about, objects: stored.objects };
+    }
+    return { list: { origin: `${name} ${version}`, objects: known.objects }, sources: known.sources };
   };
 }
 
-function readOrReport(origin: string, file: string, log: Log): ManifestList | null {
+/** Nodes are parsed once, because the leader asks every few seconds. */
+const parsedFacts = new WeakMap<ApiObject, SystemFacts | null>();
+
+function factsOf(nodes: readonly ApiObject[]): readonly SystemFacts[] {
+  return nodes.flatMap((node) => {
+    if (!parsedFacts.has(node)) parsedFacts.set(node, factsIn(node));
+    return parsedFacts.get(node) ?? [];
+  });
+}
+
+function readOrReport(file: string, log: Log): readonly ApiObject[] {
   try {
-    return readManifestList(origin, file);
+    return objectsIn(readListText(file));
   } catch (error) {
     log.error(
       `The manifests in ${file} are damaged, so they are not applied: build the image again. ${messageOf(error)}`,
     );
-    return null;
+    return [];
+  }
+}
+
+/** Stores this machine's manifests whenever they count and are not stored, until `signal` aborts. */
+export async function shareImageManifests(
+  client: ApiClient,
+  { file, sources, hash }: OwnManifests,
+  { clock, log, signal }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
+): Promise<void> {
+  if (hash === null) return;
+  const copy = openStoredList(client, imageInventory, aboutSchema);
+  /** Returns false if the manifests can never be stored. */
+  const share = async (): Promise<boolean> => {
+    if ((await copy.about())?.hash === hash) return true;
+    const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
+    if (chooseList(factsOf(items))?.manifests !== hash) return true;
+    const packed = gzipSync(readListText(file));
+    if (packed.length > limits.packedBytes.max) return false;
+    await copy.write({ hash, sources: [...sources] }, packed);
+    return true;
+  };
+  for (let waitMs = firstPauseMilliseconds; !signal.aborted; ) {
+    const isPossible = await share().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the manifests of the image cannot be stored now');
+      return true;
+    });
+    if (!isPossible)
+      return log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
+    await pause(clock, waitMs, signal);
+    waitMs = Math.min(2 * waitMs, longestPauseMilliseconds);
   }
 }

@@ -13,10 +13,15 @@ const prefix = 'applyset.kubernetes.io';
 /** The label of the objects that the controller has created. Its value is the set's id. */
 export const partOfLabel = `${prefix}/part-of`;
 
-const namespace = 'kube-system';
+/** The namespace of the inventories and of the stored lists. */
+export const namespace = 'kube-system';
 
-/** The inventory of the objects from the image. Another source of manifests needs another name. */
+/** The inventory of the objects from the image. */
 export const imageInventory = 'trivet-manifests';
+
+export function inventoryOf(sourceName: string): string {
+  return `${imageInventory}-${sourceName}`;
+}
 
 export function inventoryPlace(name: string): ObjectPlace {
   return { ...resources.configMaps, namespace, name };

@@ -1,12 +1,10 @@
-/**
- * Reads the list of manifests in this machine's image, which the build writes
- * (image/recipe/read-manifests.ts).
- */
+/** A list of manifests. The build writes the one in the image (image/recipe/read-manifests.ts). */
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt } from '../apiserver/objects/read-path.ts';
 import { parseJson } from '../apiserver/schemas/json-text.ts';
+import type { ManifestSource } from '../config/manifests-schema.ts';
 
 export interface ManifestList {
   /** The origin, for people, such as `kitchen 1.2`. */
@@ -17,19 +15,21 @@ export interface ManifestList {
 /** The place in the image. */
 export const manifestsFile = '/usr/lib/trivet/manifests.json';
 
-/** @throws SyntaxError if the file is damaged, or the error of the file system */
-export function readManifestList(origin: string, file: string): ManifestList {
-  const list = parseJson(readFileSync(file, 'utf8'));
-  return { origin, objects: listAt(list, 'items') as readonly ApiObject[] };
-}
-
-/** Returns a hash that differs between lists; null if the image has no manifests. */
-export function hashOfManifests(file: string): string | null {
-  try {
-    return createHash('sha256').update(readFileSync(file)).digest('hex').slice(0, hashLength);
-  } catch {
-    return null;
-  }
-}
-
 const hashLength = 16;
+
+/** Returns the text of the image's list, which is empty if the image has none. */
+export function readListText(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '{"items":[]}';
+}
+
+/** @throws SyntaxError if the text is damaged */
+export function objectsIn(text: string): readonly ApiObject[] {
+  return listAt(parseJson(text), 'items') as readonly ApiObject[];
+}
+
+/** Returns a hash of a machine's list and configured sources; null if it has neither. */
+export function hashOfManifests(file: string, sources: readonly ManifestSource[]): string | null {
+  if (sources.length === 0 && !existsSync(file)) return null;
+  const hash = createHash('sha256').update(readListText(file)).update(JSON.stringify(sources));
+  return hash.digest('hex').slice(0, hashLength);
+}

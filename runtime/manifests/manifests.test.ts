@@ -10,7 +10,7 @@ import { fastClock } from '../rollout/testing/fast-clock.ts';
 import { until } from '../testing/until.ts';
 import { imageInventory, inventoryPlace, partOfLabel, setIdOf } from './inventory.ts';
 import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
-import { manifestsManager, runManifests } from './run-manifests.ts';
+import { runManifests } from './run-manifests.ts';
 
 const object = (kind: string, name: string, more: object = {}, apiVersion = 'v1'): ApiObject => {
   return { apiVersion, kind, metadata: { name }, ...more };
@@ -33,11 +33,12 @@ async function openSite(t: Test) {
       { ...openContext({ server, ...surroundings }), informers },
       {
         inventory: imageInventory,
+        inventories: async () => [imageInventory],
         list: async () => {
           checks += 1;
           return objects === null ? null : { origin: 'kitchen 1', objects };
         },
-        client: clientAs({ server, userAgent: `${manifestsManager}/1` }, masterUser),
+        client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
       },
     );
     t.teardown(() => term.abort());

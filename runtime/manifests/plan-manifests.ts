@@ -39,6 +39,8 @@ export interface Apply {
   readonly body: ApiObject;
   /** The object as it was observed. */
   readonly live: ApiObject | null;
+  /** Whether to take over fields that others have set. */
+  readonly force: boolean;
 }
 
 export interface Removal {
@@ -57,21 +59,25 @@ export interface ManifestsPlan {
   readonly keys: readonly string[];
 }
 
-/** @param setId the value of the label for objects that the controller creates */
+/**
+ * @param setId the value of the label for objects that the controller creates
+ * @param shared the keys in the inventories of the other sources
+ */
 export function planManifests(
   setId: string,
   wanted: readonly WantedObject[],
   left: readonly LeftObject[],
+  shared: ReadonlySet<string> = new Set(),
 ): ManifestsPlan {
   const judged = left.map((object) => ({
     object,
-    fate: wanted.length === 0 ? 'keep' : fateOf(object, setId),
+    fate: wanted.length === 0 ? 'keep' : fateOf(object, setId, shared),
   }));
   const removals = judged.flatMap(({ object: { key, place, live }, fate }) =>
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
   );
   return {
-    applies: wanted.flatMap((object) => applyOf(object, setId)).sort(byKind),
+    applies: wanted.flatMap((object) => applyOf(object, setId, shared)).sort(byKind),
     removals: removals.sort((a, b) => byKind(b, a)),
     problems: wanted.flatMap(problemOf),
     keys: [
@@ -81,12 +87,18 @@ export function planManifests(
   };
 }
 
-function applyOf({ key, manifest, place, live, appliedVersion }: WantedObject, setId: string): Apply[] {
+function applyOf(
+  { key, manifest, place, live, appliedVersion }: WantedObject,
+  setId: string,
+  shared: ReadonlySet<string>,
+): Apply[] {
   const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
   if (place === null || isUnchanged || isTerminating(live)) return [];
   // Somebody else's object does not get the label, so it is never deleted.
   const isOwn = live === null || isPartOf(live, setId);
-  return [{ key, manifest, place, live, body: isOwn ? withLabel(manifest, setId) : manifest }];
+  // Two sources that both force different values would overwrite each other forever.
+  const force = isOwn || !shared.has(key);
+  return [{ key, manifest, place, live, force, body: isOwn ? withLabel(manifest, setId) : manifest }];
 }
 
 function problemOf({ key, manifest, place, live }: WantedObject): Problem[] {
@@ -96,9 +108,13 @@ function problemOf({ key, manifest, place, live }: WantedObject): Problem[] {
 }
 
 /** `keep`: the object stays, and the inventory still lists it. `forget`: the inventory drops it. */
-function fateOf({ key, place, live, isInUse }: LeftObject, setId: string): 'remove' | 'keep' | 'forget' {
+function fateOf(
+  { key, place, live, isInUse }: LeftObject,
+  setId: string,
+  shared: ReadonlySet<string>,
+): 'remove' | 'keep' | 'forget' {
   if (place === null) return 'keep';
-  if (live === null || !isPartOf(live, setId)) return 'forget';
+  if (live === null || !isPartOf(live, setId) || shared.has(key)) return 'forget';
   const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
   const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
   return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';

@@ -27,23 +27,25 @@ import { type Apply, type ManifestsPlan, planManifests, type Removal } from './p
 export interface ManifestsOptions {
   /** The name of the inventory. Each source of manifests needs its own. */
   readonly inventory: string;
+  /** Returns the names of the inventories of all sources in force. */
+  readonly inventories: () => Promise<readonly string[]>;
   /** Returns the list that counts now; null if this node must not apply one. */
   readonly list: () => Promise<ManifestList | null>;
   /**
    * A client without limits, because manifests may have any kind. The first part of its user agent must be
-   * `manifestsManager`.
+   * the name of the inventory, which then owns the applied fields.
    */
   readonly client: ApiClient;
 }
-
-/** The owner of the fields that the controller applies. */
-export const manifestsManager = 'trivet-manifests';
 
 /** The pause between two checks if everything is applied, and the longest one after an error. */
 const restMilliseconds = 120_000;
 const firstRetryMilliseconds = 1_000;
 /** Longer reasons are cut, because an answer can quote the whole object. */
 const maxReasonLength = 300;
+/** The inventory shows an error of the API only after this many attempts, because most errors pass soon. */
+const maxSilentFaults = 3;
+const contested = 'Another source has this object with other values: keep it in only one source. ';
 
 /** Runs until `context.signal` aborts. */
 export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
@@ -71,54 +73,87 @@ class ManifestsKeeper {
   readonly #appliedVersions = new WeakMap<ApiObject, string>();
   /** The last reason why an object was refused, by key, so that each event is written only once. */
   readonly #reported = new Map<string, string>();
+  /** The number of steps in a row that have ended with an error. */
+  #faults = 0;
 
   constructor(context: ControllerContext, options: ManifestsOptions) {
     this.#context = context;
     this.#options = options;
     const { clock, log } = context;
-    this.#record = eventRecorder({ client: options.client, component: manifestsManager, clock, log });
+    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
   }
 
   /** Returns whether nothing is left to do. */
   async step(): Promise<boolean> {
-    const { client, inventory } = this.#options;
     const list = await this.#options.list();
     // Ask again soon: after a start, the machine has not published its version yet.
     if (list === null) return false;
     if (list.objects.length === 0) return true;
-    const { origin, objects } = list;
+    try {
+      const isDone = await this.#keep(list);
+      this.#faults = 0;
+      return isDone;
+    } catch (error) {
+      this.#faults += 1;
+      if (this.#faults >= maxSilentFaults) await this.#reportFault(list, error);
+      throw error;
+    }
+  }
+
+  async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
+    const before = await this.#options.client.find(inventoryPlace(this.#options.inventory));
+    const problems = [{ what: 'The list cannot be compared with the cluster', reason: reasonOf(error) }];
+    await this.#write(before, { origin, keys: keysIn(before), count: objects.length, problems });
+  }
+
+  async #keep({ origin, objects }: ManifestList): Promise<boolean> {
+    const { client, inventory } = this.#options;
     const before = await client.find(inventoryPlace(inventory));
     const knownKeys = keysIn(before);
     const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
-    const plan = planManifests(setIdOf(inventory), wanted, left);
+    const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys());
     const content = { origin, keys: plan.keys, count: objects.length };
     // List the new objects before they exist. Otherwise, a node that fails in between would leave objects
     // that nobody deletes later.
     const isListed = plan.keys.every((key) => knownKeys.includes(key));
     const problems = [...plan.problems];
     const listed = isListed ? before : await this.#write(before, { ...content, problems: null });
-    for (const apply of plan.applies) problems.push(...(await this.#apply(apply, listed)));
+    for (const apply of plan.applies) {
+      // A newer list may be waiting.
+      if (this.#context.signal.aborted) return false;
+      problems.push(...(await this.#apply(apply, listed)));
+    }
     // Until the new objects are applied, the old ones may still be needed.
     if (problems.length === 0) problems.push(...(await this.#remove(plan)));
     await this.#write(listed, { ...content, problems });
     return problems.length === 0 && plan.removals.length === 0;
   }
 
+  async #sharedKeys(): Promise<ReadonlySet<string>> {
+    const { client, inventory, inventories } = this.#options;
+    const others = (await inventories()).filter((name) => name !== inventory);
+    return new Set(
+      (await Promise.all(others.map((name) => client.find(inventoryPlace(name))))).flatMap(keysIn),
+    );
+  }
+
   async #apply(
-    { key, manifest, place, body, live }: Apply,
+    { key, manifest, place, body, live, force }: Apply,
     inventory: ApiObject | null,
   ): Promise<readonly Problem[]> {
     const { client } = this.#options;
-    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force: true });
+    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
     try {
       let applied = await patch(body);
       // Somebody else has created the object since it was observed: take the label away.
-      if (live === null && hasOtherManagers(applied)) applied = await patch(withoutLabel(body));
+      if (live === null && hasOtherManagers(applied, this.#options.inventory))
+        applied = await patch(withoutLabel(body));
       this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
       this.#reported.delete(key);
       return [];
     } catch (error) {
-      const reason = reasonOf(error);
+      const isContested = !force && error instanceof ApiError && error.reason === 'Conflict';
+      const reason = (isContested ? contested : '') + reasonOf(error);
       if (this.#reported.get(key) !== reason) {
         this.#reported.set(key, reason);
         this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
@@ -166,8 +201,8 @@ function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
   });
 }
 
-function hasOtherManagers({ metadata }: ApiObject): boolean {
-  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== manifestsManager);
+function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
+  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
 }
 
 function withoutLabel(body: ApiObject): ApiObject {

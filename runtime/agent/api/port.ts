@@ -12,6 +12,7 @@ import { certificateThread } from '../../cluster/certificates/thread.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
@@ -68,7 +69,11 @@ export class ApiPort {
   constructor(config: ConfigInForce, store: Store, log: Log, cluster: ApiCluster) {
     this.#cluster = cluster;
     this.#config = config;
-    this.#settings = { evictAfterSeconds: config.cluster.evictAfterSeconds, updates: config.updates };
+    this.#settings = {
+      evictAfterSeconds: config.cluster.evictAfterSeconds,
+      updates: config.updates,
+      manifestSources: sourcesSetIn(config.settings ?? {}),
+    };
     this.#store = store;
     this.#log = log;
     this.#certificate = new ApiCertificate({

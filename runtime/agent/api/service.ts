@@ -39,7 +39,7 @@ import { openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import type { Store } from '../../datastore/store.ts';
 import { logUnits } from '../../journal/read-journal.ts';
 import type { Log } from '../../logging/log.ts';
-import { openManifests } from '../../manifests/image-manifests.ts';
+import { openManifests } from '../../manifests/open-manifests.ts';
 import { type AgentPagesOptions, answerAgentPage } from '../../node/connections/agent-pages.ts';
 import { type PodConnectionsOptions, podConnections } from '../../node/connections/pod-connections.ts';
 import { proxies } from '../../node/connections/proxies.ts';
@@ -60,6 +60,7 @@ import { componentStatuses } from './components.ts';
 import { openContainers } from './containers.ts';
 import { openForwarding, portOfNode } from './forwarding.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
+import { fetchOnThread } from './manifests-thread.ts';
 import { type ClusterView, followMembers } from './members.ts';
 import { openApiMetrics } from './metrics.ts';
 import { observeMachine } from './node-observation.ts';
@@ -73,7 +74,7 @@ export interface ApiService extends ApiServer {
   stopContainers(): Promise<void>;
   /** Answers an operator's request about the updates of the cluster. */
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
-  /** Returns full sentences about objects of the image that are not applied. */
+  /** Returns full sentences about manifests that are not fetched or applied. */
   warnings(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
@@ -229,7 +230,15 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ...aggregation.forControllers,
     checkPolicy: policyChecker(registry, kinds),
   });
-  const manifests = openManifests({ server, nodeName, log, image: readImage() });
+  const manifests = openManifests({
+    server,
+    clock,
+    log,
+    isImage: readImage() !== null,
+    sources: config.base.manifests.sources,
+    clusterSources: () => options.settings().manifestSources,
+    fetchSource: fetchOnThread(),
+  });
   const updates = openUpdates({
     server,
     config,
@@ -295,6 +304,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     close: async () => {
       stopCompacting();
       updates.stop();
+      manifests.stop();
       await Promise.all([controllers.stop(), workloads.stop(), ownNode.stop(), stopEncrypting()]);
       forwarding.close();
       aggregation.close();

@@ -1,11 +1,16 @@
 /** The messages between the main thread and the core thread. */
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
+import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
-export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> & Pick<Config, 'updates'>;
+export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
+  Pick<Config, 'updates'> & {
+    /** Null if the cluster's settings have no sources of manifests, so that those of the machines count. */
+    readonly manifestSources: readonly ManifestSource[] | null;
+  };
 
 export type ToCore =
   | {

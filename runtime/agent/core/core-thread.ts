@@ -1,6 +1,7 @@
 /**
- * The entry point of the agent's worker threads: the core, work on the datastore's files, and certificates.
- * Each thread loads only the modules that it needs, because the core is most of the agent's code.
+ * The entry point of the agent's worker threads: the core, work on the datastore's files, certificates, and
+ * sources of manifests. Each thread loads only the modules that it needs, because the core is most of the
+ * agent's code.
  */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { raisePriority, resetPriority } from './thread-priority.ts';
@@ -16,6 +17,11 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     resetPriority();
     const { runCertificateThread } = await import('../../cluster/certificates/thread.ts');
     runCertificateThread(port);
+  },
+  manifests: async (port) => {
+    resetPriority();
+    const { runJobs } = await import('../../threads/jobs.ts');
+    runJobs(port, () => import('../../manifests/fetch/fetch-source.ts'));
   },
   core: async (port) => {
     raisePriority();

@@ -2,6 +2,7 @@
  * The core thread. On every node it has the identity, the peer port, discovery and formation. On a member it
  * also has everything in `member-node.ts`. A blank node becomes a member without a restart.
  */
+
 import type { MessagePort } from 'node:worker_threads';
 import type { ClusterStatus, OperatorHello } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
@@ -23,6 +24,7 @@ import { isOfMember } from '../../cluster/vouchers/admission.ts';
 import { VoucherGuard } from '../../cluster/vouchers/guard.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import type { Config } from '../../config/schema.ts';
 import { serveCore } from '../../datastore/core-port.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
@@ -435,8 +437,11 @@ class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds }, updates }) =>
-        this.#send({ type: 'settings', settings: { evictAfterSeconds, updates } }),
+      onSettings: ({ cluster: { evictAfterSeconds }, updates }, settings) =>
+        this.#send({
+          type: 'settings',
+          settings: { evictAfterSeconds, updates, manifestSources: sourcesSetIn(settings) },
+        }),
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);

@@ -8,7 +8,7 @@ import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { Membership } from '../../cluster/members/membership.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { LiveSettings } from '../../cluster/settings-keeper.ts';
-import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import type { ConfigInForce, Settings } from '../../config/cluster-settings.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Log } from '../../logging/log.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
@@ -40,7 +40,7 @@ export interface MemberNodeOptions {
   /** Called when the keys of the Kubernetes API are known, or were replaced. */
   readonly onApiKeys: (keys: ApiKeys) => void;
   /** Called when settings of the cluster have changed. */
-  readonly onSettings: (now: LiveSettings) => void;
+  readonly onSettings: (now: LiveSettings, settings: Settings) => void;
   /** Called when the cluster's ranges of addresses are known, or have changed. */
   readonly onRanges: (ranges: ClusterRanges) => void;
   /** The datastore for users' data; null if that is the embedded one. */

@@ -1,0 +1,56 @@
+/**
+ * Fetches sources of manifests on a thread that ends after each fetch. So a large source does not block the
+ * API, and its memory is freed. Only one thread runs at a time.
+ */
+import type * as fetching from '../../manifests/fetch/fetch-source.ts';
+import type { FetchOutcome, FetchRequest, FetchSource } from '../../manifests/fetch/fetched.ts';
+import { messageOf } from '../../message-of.ts';
+import { JobThread } from '../../threads/job-thread.ts';
+import { startWorker } from '../core/start-worker.ts';
+
+/** A slower fetch is ended, because the other sources wait for it. */
+const limitMilliseconds = 600_000;
+const tooSlow = 'Fetching has taken more than ten minutes: check the network, or make the source smaller.';
+
+export function fetchOnThread(): FetchSource {
+  let last: Promise<unknown> = Promise.resolve();
+  return (request, signal) => {
+    const outcome = last.then(() => fetchOnce(request, signal));
+    last = outcome;
+    // Do not let a source that is stopped wait for its turn.
+    return new Promise((resolve) => {
+      const abandon = (): void => resolve({ kind: 'unchanged' });
+      signal.addEventListener('abort', abandon, { once: true });
+      void outcome.then(resolve).finally(() => signal.removeEventListener('abort', abandon));
+    });
+  };
+}
+
+/** Never rejects. */
+async function fetchOnce(request: FetchRequest, signal: AbortSignal): Promise<FetchOutcome> {
+  if (signal.aborted) return { kind: 'unchanged' };
+  const thread = new JobThread<typeof fetching>({
+    title: 'the thread that fetches manifests',
+    start: () => startWorker({ role: 'manifests' }),
+    restMilliseconds: null,
+  });
+  const end = (): void => void thread.close();
+  let isLate = false;
+  const timer = setTimeout(() => {
+    isLate = true;
+    end();
+  }, limitMilliseconds);
+  signal.addEventListener('abort', end);
+  try {
+    return await thread.run('fetchSource', request);
+  } catch (error) {
+    return {
+      kind: 'failed',
+      problem: isLate ? tooSlow : `Fetching has failed, and is tried again: ${messageOf(error)}`,
+    };
+  } finally {
+    clearTimeout(timer);
+    signal.removeEventListener('abort', end);
+    await thread.close();
+  }
+}

@@ -1,0 +1,81 @@
+/**
+ * Writes into a source's inventory whether the source can be fetched, and reads the warnings for
+ * `trivet status` from all inventories.
+ */
+import { stringAt } from '../apiserver/objects/read-path.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
+import { resources } from '../controllers/client/places.ts';
+import { imageInventory, inventoryOf, inventoryPlace, namespace, problemsIn } from './inventory.ts';
+
+/** The label of the inventories whose source is configured. Its value is the source's name. */
+const sourceLabel = 'trivet/manifests-source';
+const upToDate = 'The source is up to date.';
+const removed = 'The source is no longer configured. Its objects stay.';
+/** `trivet status` shows at most this many objects of a source. The inventory has all of them. */
+const maxWarnings = 5;
+
+/**
+ * Writes only if the state has changed. Rejects with `ApiError`.
+ * @param problem null if the source is up to date
+ */
+export async function reportSource(client: ApiClient, name: string, problem: string | null): Promise<void> {
+  await write(client, name, { label: name, text: problem ?? upToDate });
+}
+
+/** Marks the inventories of all other sources, so that their problems are no longer shown. */
+export async function retireSourcesExcept(client: ApiClient, names: readonly string[]): Promise<void> {
+  for (const name of await reportedSources(client))
+    if (!names.includes(name)) await write(client, name, { label: null, text: removed });
+}
+
+async function write(
+  client: ApiClient,
+  name: string,
+  { label, text }: { readonly label: string | null; readonly text: string },
+): Promise<void> {
+  const place = inventoryPlace(inventoryOf(name));
+  const before = await client.find(place);
+  if (
+    stringAt(before, 'data', 'source') === text &&
+    (before?.metadata.labels?.[sourceLabel] ?? null) === label
+  )
+    return;
+  if (before === null) {
+    const metadata = { name: place.name, namespace };
+    await client.create(place, { apiVersion: 'v1', kind: 'ConfigMap', metadata });
+  }
+  const body = { metadata: { labels: { [sourceLabel]: label } }, data: { source: text } };
+  await client.patch(place, { kind: 'merge', body });
+}
+
+async function reportedSources(client: ApiClient): Promise<readonly string[]> {
+  const { items } = await client.list({ ...resources.configMaps, namespace, metadataOnly: true });
+  return items.flatMap(({ metadata }) => metadata.labels?.[sourceLabel] ?? []);
+}
+
+/** Returns a sentence for each source that cannot be fetched, and for each object that is not applied. */
+export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
+  const ofImage = await client.find(inventoryPlace(imageInventory));
+  const warnings = [...describeObjects('the manifests', problemsIn(ofImage))];
+  for (const name of await reportedSources(client)) {
+    const inventory = await client.find(inventoryPlace(inventoryOf(name)));
+    const state = stringAt(inventory, 'data', 'source');
+    if (state !== '' && state !== upToDate) warnings.push(describeSource(name, state));
+    warnings.push(...describeObjects(`the manifests "${name}"`, problemsIn(inventory)));
+  }
+  return warnings;
+}
+
+export function describeSource(name: string, problem: string): string {
+  const [first, ...more] = problem.split('\n');
+  const rest = more.length === 0 ? '' : ` (more in the ConfigMap ${namespace}/${inventoryOf(name)})`;
+  return `The manifests "${name}" stay as they are: ${first}${rest}`;
+}
+
+function describeObjects(title: string, problems: readonly string[]): readonly string[] {
+  const more = problems.length - maxWarnings;
+  return [
+    ...problems.slice(0, maxWarnings).map((problem) => `Not applied from ${title}: ${problem}`),
+    ...(more > 0 ? [`${more} more objects of ${title} are not applied.`] : []),
+  ];
+}
