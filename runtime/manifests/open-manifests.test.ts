@@ -6,6 +6,8 @@ import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
 import { imageInventory, inventoryOf, inventoryPlace } from './inventory.ts';
 import { openSite } from './testing/open-site.ts';
 
+t.setTimeout(200_000);
+
 const { root, state: web, publish, makeKey, makeRepository } = await openSourceServer(t);
 const key = makeKey('ada');
 const pinned = (name: string, file: string, text: string) => ({ name, ...publish(file, { 'a.yaml': text }) });

@@ -20,7 +20,7 @@ export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'so
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly clock: Clock;
   readonly log: Log;
-  /** Returns the sources from `trivet config set`, which replace those of the machines; null if none are set. */
+  /** Returns the sources from `trivet config set`, which replace the machines' own; null if none are set. */
   readonly clusterSources: () => readonly ManifestSource[] | null;
   readonly fetchSource: FetchSource;
   /** The list in the image. Default: `manifestsFile`. */

@@ -10,8 +10,8 @@ interface Item {
 }
 
 /**
- * Returns a function that fetches a source, and remembers the accepted revision as a cluster does. It resolves
- * with `NAME=VALUE` for each ConfigMap, with `unchanged`, or with the problem.
+ * Returns a function that fetches a source, and remembers the accepted revision as a cluster does. It
+ * resolves with `NAME=VALUE` for each ConfigMap, with `unchanged`, or with the problem.
  */
 export function openFetcher() {
   let known: { readonly settings: string; readonly revision: Revision } | null = null;

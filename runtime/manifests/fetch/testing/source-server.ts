@@ -1,4 +1,4 @@
-/** A web server on loopback for tests. It serves the files of a directory, and its repositories by real Git. */
+/** A web server for tests. It serves the files of a directory, and its repositories by real Git. */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
