@@ -53,6 +53,7 @@ export const runtimeEntryPoints: EntryPoints = {
   'core-thread': 'runtime/agent/core/core-thread.ts',
   'watchdog-thread': 'runtime/agent/watchdog-thread.ts',
   certificates: 'runtime/cluster/certificates/certificates.ts',
+  manifests: 'runtime/manifests/fetch/fetch-source.ts',
   ...libraries,
 };
 
