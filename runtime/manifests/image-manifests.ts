@@ -1,5 +1,5 @@
 /**
- * Provides the manifests and the configured sources of the newest image on every node. A machine with that
+ * Lets every node read the manifests and the configured sources of the newest image. A machine with that
  * image stores a copy in the cluster, because a machine with another image may run the controllers.
  */
 import { gzipSync } from 'node:zlib';
@@ -89,7 +89,7 @@ function readOrReport(file: string, log: Log): readonly ApiObject[] {
   }
 }
 
-/** Stores this machine's manifests whenever they count and are not stored, until `signal` aborts. */
+/** Stores this machine's manifests if they are in force and the cluster lacks them, until `signal` aborts. */
 export async function shareImageManifests(
   client: ApiClient,
   { file, sources, hash }: OwnManifests,

@@ -20,7 +20,7 @@ export interface CollectOptions {
   readonly bundledFiles: readonly string[];
   /** The libraries and object files that the linker takes from this machine, as absolute paths. */
   readonly linkedFiles: readonly string[];
-  /** The components that the data files beside the bundles come from, such as the Kubernetes API. */
+  /** The sources of the data files, such as the Kubernetes API. These files lie beside the bundles. */
   readonly data: readonly Component[];
 }
 

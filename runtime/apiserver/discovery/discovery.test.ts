@@ -70,7 +70,7 @@ t.test('plain discovery lists groups and versions', async (t) => {
 });
 
 t.test(
-  'apiResourceList sorts resources by name, and gives the group of a kind only if the resource has another group',
+  'apiResourceList sorts resources by name, and sets `group` only for a subresource whose kind is in a different group',
   async (t) => {
     for (const groupVersion of builtInGroupVersions) {
       const names = apiResourceList(groupVersion).resources.map(({ name }) => name);

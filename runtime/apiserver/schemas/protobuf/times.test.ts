@@ -50,7 +50,7 @@ t.test('formatDuration and parseDuration use the format of Go, and other text is
     t.equal(parseDuration(text), nanoseconds, text);
   }
   t.equal(parseDuration('1.5h'), 5_400_000_000_000n);
-  // With a pattern that can match digits in two ways, the last text would take years.
+  // The last input would make a careless regular expression backtrack exponentially.
   for (const wrong of ['', '1', 'h', '1x', '1h ', '9999999999h', '.s', `${'111s'.repeat(49)}x`])
     t.equal(parseDuration(wrong), null, wrong);
 });
