@@ -47,6 +47,7 @@ const agentSchema = z
     roles: configSchema.shape.roles,
     datastore: configSchema.shape.datastore,
     updates: configSchema.shape.updates,
+    scheduler: configSchema.shape.scheduler,
   })
   .partial();
 

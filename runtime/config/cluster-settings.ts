@@ -31,6 +31,8 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'updates.drainMinutes': 'now',
   'updates.strict': 'now',
   'updates.settleMinutes': 'now',
+  'scheduler.percentageOfNodesToScore': 'now',
+  'scheduler.profiles': 'now',
   'datastore.spaceLimitBytes': 'nextStart',
   'datastore.historySeconds': 'nextStart',
   'datastore.keepRevisions': 'nextStart',

@@ -10,6 +10,7 @@ import { enrolmentSchema } from './enrolment-schema.ts';
 import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
 import { operatorsSchema } from './operators-schema.ts';
 import { rangesSchema } from './ranges-schema.ts';
+import { schedulerSchema } from './scheduler-schema.ts';
 import { updatesSchema } from './updates-schema.ts';
 
 /** A secret of this length cannot be guessed from recorded handshakes; see docs/decisions/enrolment.md. */
@@ -365,6 +366,7 @@ export const configSchema = z.strictObject({
   updates: updatesSchema
     .prefault({})
     .describe('When and how the cluster updates itself from the update source of its image.'),
+  scheduler: schedulerSchema.prefault({}).describe('How the scheduler chooses a node for each pod.'),
   operators: operatorsSchema
     .default([])
     .describe('The operators, who may send requests from outside the cluster (`trivet status --server`).'),
