@@ -174,6 +174,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // Like the controllers, the scheduler is a client of the API.
   'runtime/scheduler': [
+    'runtime/config',
     'runtime/controllers',
     'runtime/apiserver',
     'runtime/apiserver/schemas',

@@ -1,50 +1,12 @@
 import t from 'tap';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { objectIndex } from '../controllers/machinery/object-index.ts';
-import { namespaceOf } from '../controllers/testing/open-cluster.ts';
 import { chooseNode } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
+import { readProfile } from './profiles/read-profiles.ts';
+import { choose, pod } from './testing/choose.ts';
 import { testNode as node, testPod } from './testing/objects.ts';
-
-/** A pod whose UID is its name. */
-function pod(name: string, options: Parameters<typeof testPod>[1] = {}): ApiObject {
-  return testPod(name, { ...options, metadata: { uid: name, ...options.metadata } });
-}
-
-interface Cluster {
-  readonly nodes: readonly ApiObject[];
-  /** The pods that run, by the names of their nodes. */
-  readonly running?: Readonly<Record<string, readonly ApiObject[]>>;
-  readonly services?: readonly ApiObject[];
-  /** PersistentVolumeClaims and PersistentVolumes. */
-  readonly stored?: readonly ApiObject[];
-}
-
-/**
- * Returns the name of the chosen node, or the message if no node fits. If several nodes are equally good, the
- * default for `random` chooses the first one.
- */
-function choose(added: ApiObject, cluster: Cluster, random = 0): string {
-  const { nodes, running = {}, services = [], stored = [] } = cluster;
-  const [serviceIndex, namespaceIndex] = [objectIndex(), objectIndex()];
-  const [claims, volumes] = [objectIndex(), objectIndex()];
-  for (const one of stored) (one.kind === 'PersistentVolume' ? volumes : claims).put(one);
-  for (const service of services) serviceIndex.put(service);
-  namespaceIndex.put(namespaceOf('d'));
-  namespaceIndex.put({ ...namespaceOf('e'), metadata: { name: 'e', labels: { team: 'e' } } });
-  const state = clusterState({
-    services: serviceIndex.lister,
-    namespaces: namespaceIndex.lister,
-    claims: claims.lister,
-    volumes: volumes.lister,
-  });
-  for (const one of nodes) state.putNode(one);
-  for (const [name, pods] of Object.entries(running))
-    for (const one of pods) state.putPod(podFacts(one), name);
-  const choice = chooseNode(podFacts(added), state.snapshot, () => random);
-  return choice.kind === 'node' ? choice.name : choice.message;
-}
 
 const zone = (name: string) => ({ 'topology.kubernetes.io/zone': name });
 const taint = (effect: string) => ({ taints: [{ key: 'k', value: 'v', effect }] });
@@ -390,13 +352,13 @@ t.test('clusterState forgets the pods that are removed', async (t) => {
   t.equal(state.putNode(node('n')), true);
   t.equal(state.putNode(node('n')), false);
   t.match(
-    chooseNode(facts, state.snapshot, () => 0),
+    chooseNode(facts, state.snapshot, readProfile({}), () => 0),
     { kind: 'none' },
   );
   t.equal(state.removePod('a'), true);
   t.equal(state.removePod('a'), false);
   t.same(
-    chooseNode(facts, state.snapshot, () => 0),
+    chooseNode(facts, state.snapshot, readProfile({}), () => 0),
     { kind: 'node', name: 'n' },
   );
   t.match(state.snapshot.nodes, [{ podCount: 0, hostPorts: [] }]);

@@ -4,9 +4,8 @@
  */
 import type { PodFacts } from './cluster/pod-facts.ts';
 import type { NodeView, Snapshot } from './cluster/snapshot.ts';
-import { allFilters } from './filters/all-filters.ts';
 import type { ClusterChange, Filter, NodeTest } from './filters/filter.ts';
-import { allScores } from './scores/all-scores.ts';
+import type { Profile } from './profiles/read-profiles.ts';
 
 export type Choice =
   | { readonly kind: 'node'; readonly name: string }
@@ -20,16 +19,19 @@ export type Choice =
       readonly candidates: readonly string[];
     };
 
+/** The search does not end before the pod fits on this many nodes. */
+const minFitting = 100;
+
 /** @param random returns a number from 0 to 1. It chooses between nodes that are equally good. */
-export function chooseNode(pod: PodFacts, cluster: Snapshot, random: () => number): Choice {
+export function chooseNode(pod: PodFacts, cluster: Snapshot, profile: Profile, random: () => number): Choice {
   const { nodes } = cluster;
   const helpedBy = new Set<ClusterChange>(['node']);
   const candidates: string[] = [];
   if (nodes.length === 0)
     return { kind: 'none', message: 'no nodes available to schedule pods', helpedBy, candidates };
-  const tests = testsFor(pod, cluster);
+  const tests = testsFor(pod, cluster, profile);
   const reasons = new Map<string, number>();
-  const fitting = nodes.filter((node) => {
+  const isFitting = (node: NodeView): boolean => {
     for (const { filter, test } of tests) {
       const found = test(node);
       if (found.length === 0) continue;
@@ -39,23 +41,38 @@ export function chooseNode(pod: PodFacts, cluster: Snapshot, random: () => numbe
       return false;
     }
     return true;
-  });
+  };
+  const enough = enoughFitting(nodes.length, profile.percentageOfNodesToScore);
+  // A search that may end early starts at a random node, so that all nodes get pods.
+  const start = enough < nodes.length ? Math.floor(random() * nodes.length) : 0;
+  const fitting: NodeView[] = [];
+  for (let index = 0; index < nodes.length && fitting.length < enough; index += 1) {
+    const node = nodes[(start + index) % nodes.length] as NodeView;
+    if (isFitting(node)) fitting.push(node);
+  }
   if (fitting.length === 0)
     return { kind: 'none', message: explain(reasons, nodes.length), helpedBy, candidates };
-  return { kind: 'node', name: bestOf(pod, fitting, cluster, random) };
+  return { kind: 'node', name: bestOf(pod, fitting, cluster, profile, random) };
+}
+
+/** The search ends when the pod fits on this many nodes. Without a percentage, it is that of Kubernetes. */
+function enoughFitting(nodeCount: number, percentage: number): number {
+  const used = percentage > 0 ? percentage : Math.max(5, 50 - Math.floor(nodeCount / 125));
+  return Math.max(minFitting, Math.floor((nodeCount * used) / 100));
 }
 
 /** Whether the pod can run on this node. */
-export function fitsOn(pod: PodFacts, nodeName: string, cluster: Snapshot): boolean {
+export function fitsOn(pod: PodFacts, nodeName: string, cluster: Snapshot, profile: Profile): boolean {
   const node = cluster.node(nodeName);
-  return node !== null && testsFor(pod, cluster).every(({ test }) => test(node).length === 0);
+  return node !== null && testsFor(pod, cluster, profile).every(({ test }) => test(node).length === 0);
 }
 
 function testsFor(
   pod: PodFacts,
   cluster: Snapshot,
+  { filters }: Profile,
 ): readonly { readonly filter: Filter; readonly test: NodeTest }[] {
-  return allFilters.flatMap((filter) => {
+  return filters.flatMap((filter) => {
     const test = filter.prepare(pod, cluster);
     return test === null ? [] : [{ filter, test }];
   });
@@ -66,9 +83,15 @@ export function explain(reasons: ReadonlyMap<string, number>, nodeCount: number)
   return `0/${nodeCount} nodes are available: ${counted.join(', ')}.`;
 }
 
-function bestOf(pod: PodFacts, nodes: readonly NodeView[], cluster: Snapshot, random: () => number): string {
+function bestOf(
+  pod: PodFacts,
+  nodes: readonly NodeView[],
+  cluster: Snapshot,
+  { scores }: Profile,
+  random: () => number,
+): string {
   const totals = new Float64Array(nodes.length);
-  for (const [score, weight] of nodes.length === 1 ? [] : allScores) {
+  for (const [score, weight] of nodes.length === 1 ? [] : scores) {
     const ratings = score(pod, nodes, cluster);
     if (ratings === null) continue;
     // Ratings are rounded, so that tiny differences do not always prefer the same node.

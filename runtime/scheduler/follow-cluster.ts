@@ -6,6 +6,8 @@ import { keyOf } from '../controllers/client/places.ts';
 import type { Change, Informer } from '../controllers/machinery/informer.ts';
 import type { ClusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
+import type { FollowedProfiles } from './profiles/follow-profiles.ts';
+import type { Profile } from './profiles/read-profiles.ts';
 import type { SchedulingQueue } from './scheduling-queue.ts';
 
 export interface Followed {
@@ -13,8 +15,8 @@ export interface Followed {
   readonly nodes: Informer;
   readonly state: ClusterState;
   readonly queue: SchedulingQueue;
-  /** Only pods with this `spec.schedulerName` are put on the queue. */
-  readonly schedulerName: string;
+  /** Only pods that name one of these profiles are put on the queue. */
+  readonly profiles: FollowedProfiles;
   /**
    * UIDs of pods whose binding the informer has not shown yet. `followCluster` removes a UID when the
    * informer shows the binding.
@@ -35,8 +37,14 @@ export function followCluster(followed: Followed): void {
   pods.listen((change) => followPod(followed, change));
 }
 
+/** Tries all pods without a node again. Call this when the profiles have changed. */
+export function retryWaiting(followed: Followed): void {
+  for (const pod of followed.pods.lister.all())
+    if (stringAt(pod, 'spec', 'nodeName') === '') followPod(followed, { old: null, next: pod });
+}
+
 function followPod(
-  { state, queue, schedulerName, assumed, onWaiting, onGone }: Followed,
+  { state, queue, profiles, assumed, onWaiting, onGone }: Followed,
   { old, next }: Change,
 ): void {
   const pod = next ?? old;
@@ -56,8 +64,9 @@ function followPod(
     if (state.putPod(podFacts(next), nodeName)) queue.wake('podPlaced');
   } else if (assumed.has(uid)) {
     // The binding is being written. If it fails, the scheduler tries again.
-  } else if (!waitsFor(schedulerName, next)) {
+  } else if (profileFor(profiles, next) === null) {
     queue.remove(keyOf(next));
+    onGone(uid);
   } else if (old === null || !isDeepStrictEqual(requirementsOf(old), requirementsOf(next))) {
     onWaiting(next);
     queue.add(keyOf(next), numberAt(next, 'spec', 'priority'));
@@ -69,16 +78,15 @@ function hasEnded(pod: ApiObject): boolean {
 }
 
 /**
- * Whether this scheduler must find a node for the pod. Scheduling gates hold a pod back until users remove
- * them.
+ * Returns the profile with which this scheduler must find a node for the pod. Null if the pod needs none, or
+ * belongs to another scheduler. Scheduling gates hold a pod back until users remove them.
  */
-export function waitsFor(schedulerName: string, pod: ApiObject): boolean {
-  return (
-    stringAt(pod, 'spec', 'schedulerName') === schedulerName &&
+export function profileFor(profiles: FollowedProfiles, pod: ApiObject): Profile | null {
+  const isWaiting =
     stringAt(pod, 'spec', 'nodeName') === '' &&
     !isSet(pod.metadata, 'deletionTimestamp') &&
-    listAt(pod, 'spec', 'schedulingGates').length === 0
-  );
+    listAt(pod, 'spec', 'schedulingGates').length === 0;
+  return isWaiting ? profiles.named(stringAt(pod, 'spec', 'schedulerName')) : null;
 }
 
 /**

@@ -142,3 +142,22 @@ t.test('runScheduler removes a pod with a lower priority, and keeps the room for
   );
   t.same([faults, warnings], [[], []]);
 });
+
+t.test('runScheduler applies changed profiles to the pods that wait', async (t) => {
+  const { client, faults, warnings, setProfiles } = await openScheduler(t);
+  await client.create(resources.nodes, testNode('n1'));
+  const large = { requests: { cpu: '5' }, spec: { schedulerName: 'mine' } };
+  await client.create(resources.pods, testPod('large', large));
+  const disabled = (name: 'DefaultPreemption' | 'NodeResourcesFit') => ({
+    multiPoint: { disabled: [{ name }] },
+  });
+  setProfiles([{ schedulerName: 'mine', plugins: disabled('DefaultPreemption') }]);
+  t.equal(await waitingMessage(client, 'large'), '0/1 nodes are available: 1 Insufficient cpu.');
+  const { items } = await client.list({ ...resources.events, namespace: 'd' });
+  t.match(items, [{ reason: 'FailedScheduling', source: { component: 'mine' } }]);
+  setProfiles([{ schedulerName: 'mine', plugins: disabled('NodeResourcesFit') }]);
+  await client.create(resources.pods, testPod('usual', { requests: {} }));
+  t.equal(await scheduled(client, 'usual'), 'n1', 'the default profile stays');
+  t.equal(await scheduled(client, 'large'), 'n1');
+  t.same([faults, warnings], [[], []]);
+});

@@ -6,21 +6,23 @@ import { groups, type UserInfo } from '../apiserver/authentication/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../apiserver/objects/read-path.ts';
+import type { SchedulerSettings } from '../config/scheduler-schema.ts';
 import { type ApiClient, apiClient } from '../controllers/client/api-client.ts';
 import { keyOf, placeIn, resources } from '../controllers/client/places.ts';
 import type { ControllerContext } from '../controllers/controller-context.ts';
-import { eventRecorder } from '../controllers/machinery/record-events.ts';
+import { eventRecorder, type RecordEvent } from '../controllers/machinery/record-events.ts';
 import { chooseNode, fitsOn } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
-import { followCluster, waitsFor } from './follow-cluster.ts';
+import { type Followed, followCluster, profileFor, retryWaiting } from './follow-cluster.ts';
 import { openNominations } from './preemption/nominations.ts';
 import { preempt } from './preemption/preempt.ts';
+import { followProfiles } from './profiles/follow-profiles.ts';
+import { defaultSettings } from './profiles/read-profiles.ts';
 import { waitingReports } from './report-waiting.ts';
 import { schedulingLoop } from './scheduling-loop.ts';
 import { schedulingQueue } from './scheduling-queue.ts';
 
-const schedulerName = 'default-scheduler';
 const schedulerUser: UserInfo = {
   name: 'system:kube-scheduler',
   uid: '',
@@ -28,11 +30,26 @@ const schedulerUser: UserInfo = {
   groups: [groups.authenticated],
 };
 
-/** Runs until `context.signal` aborts. */
-export function runScheduler(context: ControllerContext, server: Pick<ApiServer, 'handleAs'>): void {
+/**
+ * Runs until `context.signal` aborts.
+ * @param settings returns the settings in force, which may change at any time
+ */
+export function runScheduler(
+  context: ControllerContext,
+  server: Pick<ApiServer, 'handleAs'>,
+  settings: () => SchedulerSettings = () => defaultSettings,
+): void {
   const { clock, log, random, signal, informers } = context;
   const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler/v1.32' });
-  const tell = eventRecorder({ client, component: schedulerName, log, clock });
+  const recorders = new Map<string, RecordEvent>();
+  /** Events name the profile of the pod as their source. */
+  const recorderFor = (pod: ApiObject): RecordEvent => {
+    const component = stringAt(pod, 'spec', 'schedulerName');
+    const recorder = recorders.get(component) ?? eventRecorder({ client, component, log, clock });
+    recorders.set(component, recorder);
+    return recorder;
+  };
+  const tell: RecordEvent = (pod, event) => recorderFor(pod)(pod, event);
   const reports = waitingReports(client, tell, clock);
   const [pods, nodes] = [informers.of(resources.pods), informers.of(resources.nodes)];
   const [services, namespaces] = [informers.of(resources.services), informers.of(resources.namespaces)];
@@ -48,21 +65,15 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
     volumes: volumes.lister,
   });
   const nominations = openNominations(state);
-  const preemption = {
-    client,
-    tell,
-    clock,
-    state,
-    nominations,
-    pods: pods.lister,
-    budgets: budgets.lister,
-  };
+  const preemption = { client, clock, state, nominations, pods: pods.lister, budgets: budgets.lister };
+  const profiles = followProfiles({ settings, clock, signal, onChange: () => retryWaiting(followed) });
   /** UIDs of pods whose binding the informer has not shown yet. */
   const assumed = new Set<string>();
   let hasSynced = false;
 
   const queue = schedulingQueue({ clock, signal, onReady: () => loop.run() });
   const work = (): boolean => {
+    profiles.refresh();
     const key = hasSynced ? queue.take() : null;
     if (key === null) return false;
     try {
@@ -79,15 +90,20 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
 
   const schedule = (key: string): void => {
     const pod = pods.lister.byKey(key);
+    const profile = pod === null ? null : profileFor(profiles, pod);
     // The pod may have been deleted while its binding failed.
-    if (pod === null || !waitsFor(schedulerName, pod)) {
+    if (pod === null || profile === null) {
       queue.remove(key);
       return;
     }
     const facts = podFacts(pod);
-    const choice = nominations.respect(facts, () => chooseNode(facts, state.snapshot, random));
+    const choice = nominations.respect(facts, () => chooseNode(facts, state.snapshot, profile, random));
     if (choice.kind === 'none') {
-      const { refusal, run } = preempt(pod, facts, choice, preemption);
+      const { refusal, run } = preempt(pod, facts, choice, {
+        ...preemption,
+        profile,
+        tell: recorderFor(pod),
+      });
       queue.retry(key, choice.helpedBy);
       loop.write(key, async () => {
         await run();
@@ -95,7 +111,7 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
       });
       return;
     }
-    if (!nominations.isEmpty() && !fitsOn(facts, choice.name, state.snapshot)) {
+    if (!nominations.isEmpty() && !fitsOn(facts, choice.name, state.snapshot, profile)) {
       // The pod fits on this node only when a nominated pod runs there, for example because of a pod
       // affinity. Try again later.
       queue.retry(key, null);
@@ -124,12 +140,12 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
     await tell(pod, { type: 'Normal', reason: 'Scheduled', message });
   };
 
-  followCluster({
+  const followed: Followed = {
     pods,
     nodes,
     state,
     queue,
-    schedulerName,
+    profiles,
     assumed,
     onWaiting: (pod) => {
       // If the status names a node, a scheduler has already made room for the pod there. It may have been the
@@ -141,7 +157,8 @@ export function runScheduler(context: ControllerContext, server: Pick<ApiServer,
       reports.forget(uid);
       nominations.remove(uid);
     },
-  });
+  };
+  followCluster(followed);
   for (const informer of [claims, volumes]) informer.listen(() => queue.wake('claim'));
   const all = [pods, nodes, services, namespaces, claims, volumes, budgets];
   void Promise.all(all.map(({ synced }) => synced)).then(() => {

@@ -68,7 +68,8 @@ export class ApiPort {
   constructor(config: ConfigInForce, store: Store, log: Log, cluster: ApiCluster) {
     this.#cluster = cluster;
     this.#config = config;
-    this.#settings = { evictAfterSeconds: config.cluster.evictAfterSeconds, updates: config.updates };
+    const { updates, scheduler } = config;
+    this.#settings = { evictAfterSeconds: config.cluster.evictAfterSeconds, updates, scheduler };
     this.#store = store;
     this.#log = log;
     this.#certificate = new ApiCertificate({

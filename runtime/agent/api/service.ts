@@ -249,7 +249,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,
     runMore: (context, tracked) => {
-      runScheduler(context, tracked);
+      runScheduler(context, tracked, () => options.settings().scheduler);
       updates.lead(context, tracked);
       manifests.lead(context, tracked);
     },

@@ -5,7 +5,8 @@ import type { Config } from '../../config/schema.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
-export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> & Pick<Config, 'updates'>;
+export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
+  Pick<Config, 'updates' | 'scheduler'>;
 
 export type ToCore =
   | {

@@ -435,8 +435,8 @@ class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds }, updates }) =>
-        this.#send({ type: 'settings', settings: { evictAfterSeconds, updates } }),
+      onSettings: ({ cluster: { evictAfterSeconds }, updates, scheduler }) =>
+        this.#send({ type: 'settings', settings: { evictAfterSeconds, updates, scheduler } }),
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);

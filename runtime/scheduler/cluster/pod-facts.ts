@@ -14,6 +14,7 @@ export interface PodFacts {
   readonly labels: Labels;
   /** The UID of the controller that created the pod, such as a ReplicaSet; '' if there is none. */
   readonly owner: string;
+  readonly ownerKind: string;
   readonly isTerminating: boolean;
   /** A pod may displace pods with a lower priority. */
   readonly priority: number;
@@ -39,12 +40,14 @@ const estimates: Amounts = new Map([
 
 export function podFacts(object: ApiObject): PodFacts {
   const { metadata, spec = { containers: [] } } = object as unknown as Pod;
+  const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
   return {
     uid: metadata?.uid ?? '',
     name: metadata?.name ?? '',
     namespace: metadata?.namespace ?? '',
     labels: metadata?.labels ?? {},
-    owner: metadata?.ownerReferences?.find(({ controller }) => controller === true)?.uid ?? '',
+    owner: owner?.uid ?? '',
+    ownerKind: owner?.kind ?? '',
     isTerminating: isSet(metadata, 'deletionTimestamp'),
     priority: spec.priority ?? 0,
     spec,

@@ -1,9 +1,11 @@
 /**
  * The filters in the order in which they are tried. The first filter that refuses a node gives the reason.
+ * Profiles name a filter by its plugin in Kubernetes.
  */
+import type { PluginArguments, PluginName } from '../../config/scheduler-schema.ts';
 import type { Filter } from './filter.ts';
 import { hostPorts } from './host-ports.ts';
-import { nodeAffinity, nodeNames } from './node-affinity.ts';
+import { addedAffinity, nodeAffinity, nodeNames } from './node-affinity.ts';
 import { podAffinity } from './pod-affinity.ts';
 import { resources } from './resources.ts';
 import { taints } from './taints.ts';
@@ -11,14 +13,17 @@ import { topologySpread } from './topology-spread.ts';
 import { unschedulable } from './unschedulable.ts';
 import { volumes } from './volumes.ts';
 
-export const allFilters: readonly Filter[] = [
-  nodeNames,
-  unschedulable,
-  taints,
-  nodeAffinity,
-  volumes,
-  hostPorts,
-  resources,
-  topologySpread,
-  podAffinity,
-];
+export function allFilters(args: PluginArguments): readonly (readonly [PluginName, Filter])[] {
+  return [
+    ['NodeAffinity', nodeNames],
+    ['NodeUnschedulable', unschedulable],
+    ['TaintToleration', taints],
+    ['NodeAffinity', addedAffinity(args)],
+    ['NodeAffinity', nodeAffinity],
+    ['VolumeBinding', volumes],
+    ['NodePorts', hostPorts],
+    ['NodeResourcesFit', resources(args)],
+    ['PodTopologySpread', topologySpread(args)],
+    ['InterPodAffinity', podAffinity],
+  ];
+}

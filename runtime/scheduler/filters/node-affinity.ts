@@ -1,8 +1,10 @@
-/** Applies the pod's node selector and its required node affinity. Pure. */
+/** Applies the pod's node selector, and the required node affinity of the pod and of its profile. Pure. */
+import type { PluginArguments } from '../../config/scheduler-schema.ts';
 import { namedNodes, requiredNodes } from '../rules/node-selectors.ts';
 import { type Filter, fits } from './filter.ts';
 
 const isOther = ["node(s) didn't match Pod's node affinity/selector"];
+const isOutside = ["node(s) didn't match scheduler-enforced node affinity"];
 
 /**
  * Checks only the names in the affinity. It comes before all other filters, so that the message for a pod of
@@ -23,3 +25,11 @@ export const nodeAffinity: Filter = {
     return matches === null ? null : ({ facts }) => (matches(facts) ? fits : isOther);
   },
 };
+
+export function addedAffinity({ addedAffinity: added = {} }: PluginArguments): Filter {
+  const matches = requiredNodes({ containers: [], affinity: { nodeAffinity: added } });
+  return {
+    helpedBy: [],
+    prepare: () => (matches === null ? null : ({ facts }) => (matches(facts) ? fits : isOutside)),
+  };
+}

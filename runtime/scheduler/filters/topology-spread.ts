@@ -3,42 +3,41 @@
  * than the topology with the fewest pods. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
  */
 import type { TopologySpreadConstraint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { PluginArguments } from '../../config/scheduler-schema.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
-import type { NodeView, Snapshot } from '../cluster/snapshot.ts';
+import type { NodeView } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { requiredNodes } from '../rules/node-selectors.ts';
-import { spreadPods } from '../rules/spread-constraints.ts';
+import { type Spread, spreadsOf } from '../rules/spread-constraints.ts';
 import { tolerates } from '../rules/tolerations.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
 
 const isUneven = ["node(s) didn't match pod topology spread constraints"];
 const hasNoTopology = ["node(s) didn't match pod topology spread constraints (missing required label)"];
 
-export const topologySpread: Filter = {
-  helpedBy: ['podPlaced', 'podRemoved'],
-  prepare: (pod, cluster) => {
-    const constraints = (pod.spec.topologySpreadConstraints ?? []).filter(
-      ({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule',
-    );
-    if (constraints.length === 0) return null;
-    const keys = constraints.map(({ topologyKey }) => topologyKey);
-    const nodes = cluster.nodes.filter(({ facts }) =>
-      keys.every((key) => labelAt(facts.labels, key) !== undefined),
-    );
-    const tests = constraints.map((constraint) => testOf(constraint, pod, nodes, cluster));
-    return (node) => tests.map((test) => test(node)).find(({ length }) => length > 0) ?? fits;
-  },
-};
+export function topologySpread(args: PluginArguments): Filter {
+  return {
+    helpedBy: ['podPlaced', 'podRemoved'],
+    prepare: (pod, cluster) => {
+      const spreads = spreadsOf(pod, cluster, 'DoNotSchedule', args);
+      if (spreads.length === 0) return null;
+      const keys = spreads.map(({ constraint }) => constraint.topologyKey);
+      const nodes = cluster.nodes.filter(({ facts }) =>
+        keys.every((key) => labelAt(facts.labels, key) !== undefined),
+      );
+      const tests = spreads.map((spread) => testOf(spread, pod, nodes));
+      return (node) => tests.map((test) => test(node)).find(({ length }) => length > 0) ?? fits;
+    },
+  };
+}
 
 /** @param nodes the nodes that have the labels of all constraints. Only their pods count. */
 function testOf(
-  constraint: TopologySpreadConstraint,
+  { constraint, countOn, includesPod }: Spread,
   pod: PodFacts,
   nodes: readonly NodeView[],
-  cluster: Snapshot,
 ): NodeTest {
   const { topologyKey, maxSkew, minDomains } = constraint;
-  const { countOn, includesPod } = spreadPods(constraint, pod, cluster);
   const counts = new Map<string, number>();
   for (const node of nodes.filter(eligibleFor(constraint, pod))) {
     const value = node.facts.labels[topologyKey] as string;

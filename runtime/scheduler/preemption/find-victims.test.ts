@@ -3,6 +3,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { objectIndex } from '../../controllers/machinery/object-index.ts';
 import { clusterState } from '../cluster/cluster-state.ts';
 import { podFacts } from '../cluster/pod-facts.ts';
+import { readProfile } from '../profiles/read-profiles.ts';
 import { testNode, testPod } from '../testing/objects.ts';
 import { findVictims } from './find-victims.ts';
 
@@ -40,6 +41,7 @@ function find(
   const pod = podFacts(testPod('new', { requests: { cpu: '2' }, spec: { priority: 10 } }));
   const found = findVictims(pod, Object.keys(nodes), {
     state,
+    profile: readProfile({}),
     budgetsIn: () => budgets,
     startedMs: ({ name }) => started.get(name) ?? 0,
   });

@@ -9,6 +9,7 @@ import { selects } from '../../resources/meta/selection.ts';
 import { fitsOn } from '../choose-node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
+import type { Profile } from '../profiles/read-profiles.ts';
 
 export interface Victims {
   readonly nodeName: string;
@@ -18,6 +19,8 @@ export interface Victims {
 export interface VictimsOptions {
   /** Pods are removed from it and put back while this module compares nodes. */
   readonly state: ClusterState;
+  /** The profile of the pod that needs room. */
+  readonly profile: Profile;
   /** The disruption budgets in a namespace. */
   readonly budgetsIn: (namespace: string) => readonly ApiObject[];
   /** When the pod started, in milliseconds since 1970. */
@@ -58,13 +61,13 @@ function victimsOn(
   lower: readonly PodFacts[],
   options: VictimsOptions,
 ): Candidate | null {
-  const { state, startedMs } = options;
+  const { state, profile, startedMs } = options;
   const byImportance = lower.toSorted(
     (a, b) => b.priority - a.priority || startedMs(a) - startedMs(b) || (a.uid < b.uid ? -1 : 1),
   );
   try {
     for (const { uid } of byImportance) state.removePod(uid);
-    if (!fitsOn(pod, nodeName, state.snapshot)) return null;
+    if (!fitsOn(pod, nodeName, state.snapshot, profile)) return null;
     const protectedPods = new Set(beyondBudgets(byImportance, options));
     const isProtected = (one: PodFacts): boolean => protectedPods.has(one);
     const victims = [
@@ -72,7 +75,7 @@ function victimsOn(
       ...byImportance.filter((one) => !isProtected(one)),
     ].filter((one) => {
       state.putPod(one, nodeName);
-      if (fitsOn(pod, nodeName, state.snapshot)) return false;
+      if (fitsOn(pod, nodeName, state.snapshot, profile)) return false;
       state.removePod(one.uid);
       return true;
     });

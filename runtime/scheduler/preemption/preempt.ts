@@ -14,6 +14,7 @@ import type { RecordEvent } from '../../controllers/machinery/record-events.ts';
 import { type Choice, explain } from '../choose-node.ts';
 import type { ClusterState } from '../cluster/cluster-state.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
+import type { Profile } from '../profiles/read-profiles.ts';
 import { findVictims, startOf, type Victims } from './find-victims.ts';
 import type { Nominations } from './nominations.ts';
 
@@ -22,6 +23,7 @@ export interface PreemptionOptions {
   readonly tell: RecordEvent;
   readonly clock: Clock;
   readonly state: ClusterState;
+  readonly profile: Profile;
   readonly nominations: Nominations;
   readonly pods: Lister;
   readonly budgets: Lister;
@@ -42,9 +44,9 @@ export function preempt(
   choice: Choice & { readonly kind: 'none' },
   options: PreemptionOptions,
 ): Preemption {
-  const { state, nominations, pods, budgets } = options;
+  const { state, profile, nominations, pods, budgets } = options;
   const nodeCount = state.snapshot.nodes.length;
-  if (nodeCount === 0) return { refusal: '', run: nothing };
+  if (nodeCount === 0 || !profile.preempts) return { refusal: '', run: nothing };
   const refuse = (why: string): Preemption => ({ refusal: ` preemption: ${why}`, run: nothing });
   if (facts.spec.preemptionPolicy === 'Never') return refuse('not eligible due to preemptionPolicy=Never.');
   const nominated = nominations.nodeOf(facts.uid);
@@ -54,6 +56,7 @@ export function preempt(
   const victims = nominations.respect(facts, () =>
     findVictims(facts, choice.candidates, {
       state,
+      profile,
       budgetsIn: (namespace) => budgets.inNamespace(namespace),
       startedMs: ({ namespace, name }) => startOf(pods.get(namespace, name)),
     }),

@@ -1,21 +1,34 @@
 /**
- * The scores with their weights. A user's preferences count most. The next most important score keeps the
- * pods of one owner on separate machines: on a site with few machines, this is worth more than equal load.
+ * The scores with their default weights. A user's preferences count most. The next most important score keeps
+ * the pods of one owner on separate machines: on a site with few machines, this is worth more than equal
+ * load.
  */
-import { balancedAllocation, leastAllocated } from './free-resources.ts';
+import type { PluginArguments, PluginName } from '../../config/scheduler-schema.ts';
+import { allocation, balancedAllocation } from './free-resources.ts';
 import { imageLocality } from './image-locality.ts';
 import { avoidedTaints, preferredNodes } from './node-preferences.ts';
 import { preferredPods } from './preferred-pods.ts';
 import type { Score } from './score.ts';
 import { ownerSpread, preferredSpread } from './spread.ts';
 
-export const allScores: readonly (readonly [Score, number])[] = [
-  [avoidedTaints, 9],
-  [preferredNodes, 6],
-  [preferredPods, 6],
-  [preferredSpread, 6],
-  [ownerSpread, 4],
-  [leastAllocated, 1],
-  [balancedAllocation, 1],
-  [imageLocality, 1],
-];
+export interface PluginScore {
+  /** Profiles name a score by its plugin in Kubernetes. */
+  readonly plugin: PluginName;
+  readonly score: Score;
+  readonly weight: number;
+  /** The part of the plugin's weight that this score gets. Default: 1. */
+  readonly share?: number;
+}
+
+export function allScores(args: PluginArguments): readonly PluginScore[] {
+  return [
+    { plugin: 'TaintToleration', score: avoidedTaints, weight: 9 },
+    { plugin: 'NodeAffinity', score: preferredNodes(args), weight: 6 },
+    { plugin: 'InterPodAffinity', score: preferredPods(args), weight: 6 },
+    { plugin: 'PodTopologySpread', score: preferredSpread(args), weight: 6 },
+    { plugin: 'PodTopologySpread', score: ownerSpread(args), weight: 6, share: 2 / 3 },
+    { plugin: 'NodeResourcesFit', score: allocation(args), weight: 1 },
+    { plugin: 'NodeResourcesBalancedAllocation', score: balancedAllocation(args), weight: 1 },
+    { plugin: 'ImageLocality', score: imageLocality, weight: 1 },
+  ];
+}

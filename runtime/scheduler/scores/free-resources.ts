@@ -1,29 +1,84 @@
 /**
- * Prefers nodes with much free CPU and memory, and nodes whose CPU and memory would be used equally.
- * (pkg/scheduler/framework/plugins/noderesources) Pure.
+ * Rates nodes by how much of their resources would be used with the new pod, and by how equally the resources
+ * would be used. (pkg/scheduler/framework/plugins/noderesources) Pure.
  */
-import type { Amounts } from '../cluster/amounts.ts';
+import type { PluginArguments } from '../../config/scheduler-schema.ts';
+import type { PodFacts } from '../cluster/pod-facts.ts';
 import { best, type Score } from './score.ts';
 
-/** Uses an estimate for containers that request nothing. */
-export const leastAllocated: Score = (pod, nodes) =>
-  nodes.map(({ facts, expected }) => {
-    const cpu = usedPart('cpu', pod.expected, expected, facts.allocatable);
-    const memory = usedPart('memory', pod.expected, expected, facts.allocatable);
-    return best * (1 - (cpu + memory) / 2);
-  });
+type Strategy = NonNullable<PluginArguments['scoringStrategy']>;
+type Resources = NonNullable<Strategy['resources']>;
+type Shape = NonNullable<Strategy['requestedToCapacityRatio']>['shape'];
 
-export const balancedAllocation: Score = (pod, nodes) => {
-  if (!pod.requests.has('cpu') && !pod.requests.has('memory')) return null;
-  return nodes.map(({ facts, requested }) => {
-    const cpu = usedPart('cpu', pod.requests, requested, facts.allocatable);
-    const memory = usedPart('memory', pod.requests, requested, facts.allocatable);
-    return best * (1 - Math.abs(cpu - memory) / 2);
-  });
-};
+const usualResources: Resources = [{ name: 'cpu' }, { name: 'memory' }];
+/** The highest score of a point in a shape. */
+const bestOfShape = 10;
 
-/** Returns the part of the node's resource that is used with the new pod, from 0 to 1. */
-function usedPart(name: string, added: Amounts, used: Amounts, allocatable: Amounts): number {
-  const total = allocatable.get(name) ?? 0;
-  return total === 0 ? 1 : Math.min(1, ((used.get(name) ?? 0) + (added.get(name) ?? 0)) / total);
+/** By default, prefers nodes with much free CPU and memory. Estimates containers that request nothing. */
+export function allocation({ scoringStrategy = { type: 'LeastAllocated' } }: PluginArguments): Score {
+  const rate = ratingOf(scoringStrategy);
+  return (pod, nodes) => {
+    const counted = countedFor(pod, scoringStrategy.resources ?? usualResources, 'expected');
+    return nodes.map(({ facts, expected }) => {
+      let sum = 0;
+      let weights = 0;
+      for (const { name, weight, amount } of counted) {
+        const total = facts.allocatable.get(name) ?? 0;
+        if (total === 0) continue;
+        sum += weight * rate(Math.min(1, ((expected.get(name) ?? 0) + amount) / total));
+        weights += weight;
+      }
+      return weights === 0 ? 0 : sum / weights;
+    });
+  };
+}
+
+/** Returns a function that rates the used part of a resource, which is from 0 to 1. */
+function ratingOf({ type, requestedToCapacityRatio }: Strategy): (used: number) => number {
+  switch (type) {
+    case 'LeastAllocated':
+      return (used) => best * (1 - used);
+    case 'MostAllocated':
+      return (used) => best * used;
+    case 'RequestedToCapacityRatio':
+      return (used) => (best * scoreAt(requestedToCapacityRatio?.shape ?? [], 100 * used)) / bestOfShape;
+  }
+}
+
+/** The points are connected by straight lines. Before the first and after the last, the score is constant. */
+function scoreAt(shape: Shape, percent: number): number {
+  const index = shape.findIndex(({ utilization }) => utilization >= percent);
+  const [from, to] = [shape[index - 1], shape.at(index)];
+  if (from === undefined || to === undefined) return to?.score ?? 0;
+  const part = (percent - from.utilization) / (to.utilization - from.utilization);
+  return from.score + part * (to.score - from.score);
+}
+
+/** The rating falls with the standard deviation of the used parts of the resources. */
+export function balancedAllocation({ resources = usualResources }: PluginArguments): Score {
+  return (pod, nodes) => {
+    const counted = countedFor(pod, resources, 'requests');
+    if (counted.every(({ amount }) => amount === 0)) return null;
+    return nodes.map(({ facts, requested }) => {
+      let count = 0;
+      let sum = 0;
+      let squares = 0;
+      for (const { name, amount } of counted) {
+        const total = facts.allocatable.get(name) ?? 0;
+        if (total === 0) continue;
+        const used = Math.min(1, ((requested.get(name) ?? 0) + amount) / total);
+        count += 1;
+        sum += used;
+        squares += used * used;
+      }
+      return count === 0 ? 0 : best * (1 - Math.sqrt(Math.max(0, squares / count - (sum / count) ** 2)));
+    });
+  };
+}
+
+/** Adds the pod's amount to each resource. An extended resource counts only for pods that request it. */
+function countedFor(pod: PodFacts, resources: Resources, amounts: 'requests' | 'expected') {
+  return resources
+    .map(({ name, weight = 1 }) => ({ name, weight, amount: pod[amounts].get(name) ?? 0 }))
+    .filter(({ name, amount }) => amount > 0 || !name.includes('/'));
 }

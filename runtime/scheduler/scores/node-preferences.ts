@@ -1,18 +1,27 @@
-/** Applies the pod's preferred node affinity, and the taints that ask to avoid a node. Pure. */
+/**
+ * Applies the preferred node affinity of the pod and of its profile, and the taints that ask to avoid a node.
+ * Pure.
+ */
+import type { PluginArguments } from '../../config/scheduler-schema.ts';
 import { matchTerm } from '../rules/node-selectors.ts';
 import { tolerates } from '../rules/tolerations.ts';
 import { fewestIsBest, mostIsBest, type Score } from './score.ts';
 
-export const preferredNodes: Score = ({ affinity }, nodes) => {
-  const terms = affinity.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
-  if (terms.length === 0) return null;
-  const rules = terms.map(({ weight, preference }) => ({ weight, matches: matchTerm(preference) }));
-  return mostIsBest(
-    nodes.map(({ facts }) =>
-      rules.reduce((sum, { weight, matches }) => (matches(facts) ? sum + weight : sum), 0),
-    ),
-  );
-};
+export function preferredNodes({ addedAffinity }: PluginArguments): Score {
+  return ({ affinity }, nodes) => {
+    const terms = [
+      ...(affinity.nodeAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+      ...(addedAffinity?.preferredDuringSchedulingIgnoredDuringExecution ?? []),
+    ];
+    if (terms.length === 0) return null;
+    const rules = terms.map(({ weight, preference }) => ({ weight, matches: matchTerm(preference) }));
+    return mostIsBest(
+      nodes.map(({ facts }) =>
+        rules.reduce((sum, { weight, matches }) => (matches(facts) ? sum + weight : sum), 0),
+      ),
+    );
+  };
+}
 
 export const avoidedTaints: Score = ({ spec }, nodes) =>
   fewestIsBest(

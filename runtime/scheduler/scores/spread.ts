@@ -3,48 +3,36 @@
  * `ScheduleAnyway`. If the pod has no constraints at all, `ownerSpread` keeps it away from the other pods of
  * its owner or its Services. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
  */
-import type { PodFacts } from '../cluster/pod-facts.ts';
-import type { NodeView, PodGroup, Snapshot } from '../cluster/snapshot.ts';
-import { labelAt, labelMatch } from '../rules/label-rules.ts';
-import { countOfGroups, spreadPods } from '../rules/spread-constraints.ts';
+import type { PluginArguments } from '../../config/scheduler-schema.ts';
+import type { NodeView, Snapshot } from '../cluster/snapshot.ts';
+import { labelAt } from '../rules/label-rules.ts';
+import { countOfGroups, relatives, spreadsOf } from '../rules/spread-constraints.ts';
 import { fewestIsBest, type Score } from './score.ts';
 
 const zoneKey = 'topology.kubernetes.io/zone';
 
-export const preferredSpread: Score = (pod, nodes, cluster) => {
-  const constraints = (pod.spec.topologySpreadConstraints ?? []).filter(
-    ({ whenUnsatisfiable }) => whenUnsatisfiable === 'ScheduleAnyway',
-  );
-  const ratings = constraints.map((constraint) => {
-    const { countOn } = spreadPods(constraint, pod, cluster);
-    return fewestIsBest(countsByTopology(constraint.topologyKey, nodes, cluster, countOn));
-  });
-  return average(ratings, nodes.length);
-};
+export function preferredSpread(args: PluginArguments): Score {
+  return (pod, nodes, cluster) => {
+    const ratings = spreadsOf(pod, cluster, 'ScheduleAnyway', args).map(({ constraint, countOn }) =>
+      fewestIsBest(countsByTopology(constraint.topologyKey, nodes, cluster, countOn)),
+    );
+    return average(ratings, nodes.length);
+  };
+}
 
-export const ownerSpread: Score = (pod, nodes, cluster) => {
-  if ((pod.spec.topologySpreadConstraints ?? []).length > 0) return null;
-  const countOn = countOfGroups(relatives(pod, cluster));
-  const ofNodes = fewestIsBest(nodes.map(({ facts }) => countOn(facts.name)));
-  if (ofNodes === null) return null;
-  const hasZones = nodes.some(({ facts }) => labelAt(facts.labels, zoneKey) !== undefined);
-  if (!hasZones) return ofNodes;
-  return average([ofNodes, fewestIsBest(countsByTopology(zoneKey, nodes, cluster, countOn))], nodes.length);
-};
-
-/**
- * Returns the pods of the same owner. If the pod has no owner, returns the pods that all its Services select.
- */
-function relatives({ namespace, owner, labels }: PodFacts, cluster: Snapshot): readonly PodGroup[] {
-  const groups = [...cluster.groupsIn(namespace)];
-  if (owner !== '') return groups.filter((group) => group.owner === owner);
-  const selectors = cluster
-    .servicesIn(namespace)
-    .filter(({ spec }) => Object.keys(spec?.selector ?? {}).length > 0)
-    .map(({ spec }) => labelMatch({ matchLabels: spec?.selector ?? {} }))
-    .filter((selects) => selects(labels));
-  if (selectors.length === 0) return [];
-  return groups.filter((group) => selectors.every((selects) => selects(group.labels)));
+/** A profile with its own list of default constraints does not use this score. */
+export function ownerSpread({ defaultingType }: PluginArguments): Score {
+  return (pod, nodes, cluster) => {
+    if (defaultingType === 'List' || (pod.spec.topologySpreadConstraints ?? []).length > 0) return null;
+    const groups = relatives(pod, cluster);
+    if (groups === null) return null;
+    const countOn = countOfGroups(groups);
+    const ofNodes = fewestIsBest(nodes.map(({ facts }) => countOn(facts.name)));
+    if (ofNodes === null) return null;
+    const hasZones = nodes.some(({ facts }) => labelAt(facts.labels, zoneKey) !== undefined);
+    if (!hasZones) return ofNodes;
+    return average([ofNodes, fewestIsBest(countsByTopology(zoneKey, nodes, cluster, countOn))], nodes.length);
+  };
 }
 
 /**

@@ -7,6 +7,7 @@ import { indexOf } from '../../apiserver/authorization/testing/objects.ts';
 import { noAdmission } from '../../apiserver/handlers/admission.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { openServer } from '../../apiserver/http/testing/open-server.ts';
+import type { SchedulerSettings } from '../../config/scheduler-schema.ts';
 import { apiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { realClock } from '../../controllers/machinery/clock.ts';
@@ -14,6 +15,7 @@ import { openInformers } from '../../controllers/machinery/informers.ts';
 import { namespaceOf, root } from '../../controllers/testing/open-cluster.ts';
 import { createLog } from '../../logging/log.ts';
 import { subresources } from '../../subresources/all.ts';
+import { defaultSettings } from '../profiles/read-profiles.ts';
 import { runScheduler } from '../run-scheduler.ts';
 
 type Server = Pick<ApiServer, 'handleAs'>;
@@ -40,6 +42,11 @@ export async function openScheduler(t: Test, serverOf: (server: Server) => Serve
   t.teardown(() => stopping.abort());
   const surroundings = { clock: realClock, random: Math.random, log, signal: stopping.signal };
   const informers = openInformers({ client, ...surroundings });
-  runScheduler({ ...surroundings, manager: client, informers, clientOf: () => client }, serverOf(server));
-  return { client, faults, warnings };
+  let settings = defaultSettings;
+  const context = { ...surroundings, manager: client, informers, clientOf: () => client };
+  runScheduler(context, serverOf(server), () => settings);
+  const setProfiles = (profiles: SchedulerSettings['profiles']): void => {
+    settings = { ...settings, profiles };
+  };
+  return { client, faults, warnings, setProfiles };
 }
