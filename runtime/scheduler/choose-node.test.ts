@@ -6,7 +6,7 @@ import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
 import { readProfile } from './profiles/read-profiles.ts';
 import { choose, pod } from './testing/choose.ts';
-import { testNode as node, testPod } from './testing/objects.ts';
+import { testNode as node } from './testing/objects.ts';
 
 const zone = (name: string) => ({ 'topology.kubernetes.io/zone': name });
 const taint = (effect: string) => ({ taints: [{ key: 'k', value: 'v', effect }] });
@@ -338,7 +338,13 @@ t.test('chooseNode prefers nodes by affinity, taints, free resources, spreading 
 
 t.test('clusterState forgets the pods that are removed', async (t) => {
   const lister = objectIndex().lister;
-  const state = clusterState({ services: lister, namespaces: lister, claims: lister, volumes: lister });
+  const state = clusterState({
+    services: lister,
+    namespaces: lister,
+    claims: lister,
+    volumes: lister,
+    classes: lister,
+  });
   const facts = podFacts(
     pod('a', {
       spec: {
@@ -365,35 +371,4 @@ t.test('clusterState forgets the pods that are removed', async (t) => {
   t.same([...state.snapshot.groupsIn('d')], []);
   state.removeNode('n');
   t.same(state.snapshot.nodes, []);
-});
-
-t.test('a pod runs where its volumes are', async (t) => {
-  const nodes = [node('a'), node('b')];
-  const claim = (name: string, spec: object): ApiObject =>
-    ({
-      kind: 'PersistentVolumeClaim',
-      apiVersion: 'v1',
-      metadata: { name, namespace: 'd' },
-      spec,
-    }) as ApiObject;
-  const terms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] }] }];
-  const volume = {
-    kind: 'PersistentVolume',
-    apiVersion: 'v1',
-    metadata: { name: 'v' },
-    spec: { nodeAffinity: { required: { nodeSelectorTerms: terms } } },
-  } as ApiObject;
-  const stored = [claim('bound', { volumeName: 'v' }), claim('new', {}), volume];
-  const using = (name: string, claimName: string): ApiObject =>
-    testPod(name, { spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }] } });
-  t.equal(choose(using('p', 'bound'), { nodes, stored }), 'b');
-  t.equal(choose(using('p', 'new'), { nodes, stored }), 'a');
-  const running = { b: [{ ...using('first', 'new'), metadata: { ...testPod('first').metadata, uid: 'u' } }] };
-  t.equal(choose(using('p', 'new'), { nodes, stored, running }), 'b', 'the first pod decides');
-  const [onlyA] = nodes as [ApiObject];
-  t.equal(
-    choose(using('p', 'bound'), { nodes: [onlyA], stored }),
-    '0/1 nodes are available: 1 node(s) had volume node affinity conflict.',
-  );
-  t.match(choose(using('p', 'none'), { nodes, stored }), /persistentvolumeclaim "none" not found/);
 });

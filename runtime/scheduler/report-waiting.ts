@@ -5,11 +5,14 @@ import type { ApiClient } from '../controllers/client/api-client.ts';
 import { placeIn, resources } from '../controllers/client/places.ts';
 import { perform } from '../controllers/client/writes.ts';
 import { type Clock, timeOf } from '../controllers/machinery/clock.ts';
-import type { RecordEvent } from '../controllers/machinery/record-events.ts';
+import type { EventText, RecordEvent } from '../controllers/machinery/record-events.ts';
 
 export interface WaitingReports {
-  /** @throws ApiError if the condition cannot be written */
-  readonly report: (pod: ApiObject, message: string) => Promise<void>;
+  /**
+   * @param notes more events, which help to understand the message
+   * @throws ApiError if the condition cannot be written
+   */
+  readonly report: (pod: ApiObject, message: string, notes: readonly EventText[]) => Promise<void>;
   /** Call it when the pod has a node or is gone. */
   readonly forget: (uid: string) => void;
 }
@@ -24,13 +27,14 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
   /** The last event for each waiting pod, by UID. */
   const told = new Map<string, { readonly message: string; readonly atMs: number }>();
   return {
-    report: async (pod, message) => {
+    report: async (pod, message, notes) => {
       const { uid = '' } = pod.metadata;
       const last = told.get(uid);
       const isRepeated = last?.message === message && clock.now() - last.atMs < repeatMilliseconds;
       if (!isRepeated) {
         told.set(uid, { message, atMs: clock.now() });
         await tell(pod, { type: 'Warning', reason: 'FailedScheduling', message });
+        for (const note of notes) await tell(pod, note);
       }
       const condition = waitingCondition(pod, message, timeOf(clock.wallNow()));
       if (condition === null) return;

@@ -3,6 +3,7 @@ import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
 import { ApiError } from '../apiserver/status.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
+import { localClass } from '../controllers/volumes/local-class.ts';
 import { until } from '../testing/until.ts';
 import { testNode, testPod } from './testing/objects.ts';
 import { openScheduler } from './testing/open-scheduler.ts';
@@ -160,4 +161,34 @@ t.test('runScheduler applies changed profiles to the pods that wait', async (t) 
   t.equal(await scheduled(client, 'usual'), 'n1', 'the default profile stays');
   t.equal(await scheduled(client, 'large'), 'n1');
   t.same([faults, warnings], [[], []]);
+});
+
+t.test('runScheduler says that a local volume ties a pod to its node', async (t) => {
+  const { client } = await openScheduler(t);
+  await client.create(resources.nodes, testNode('n1'));
+  await client.create(resources.storageClasses, localClass);
+  await client.create(resources.persistentVolumeClaims, {
+    kind: 'PersistentVolumeClaim',
+    apiVersion: 'v1',
+    metadata: { name: 'data', namespace: 'd' },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+      storageClassName: 'local',
+    },
+  });
+  const spec = { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] };
+  for (const [name, cpu] of [
+    ['running', '1'],
+    ['waiting', '9'],
+  ] as const) {
+    await client.create(resources.pods, testPod(name, { spec, requests: { cpu } }));
+    const event = await until(`${name} has the event`, async () => {
+      const { items } = await client.list({ ...resources.events, namespace: 'd' });
+      return items.find(
+        (one) => one.reason === 'LocalVolume' && stringAt(one, 'involvedObject', 'name') === name,
+      );
+    });
+    t.match(event.message, /^The data of the claim "data" is on the node n1\. The pod runs only there/);
+  }
 });

@@ -10,10 +10,11 @@ import type { SchedulerSettings } from '../config/scheduler-schema.ts';
 import { type ApiClient, apiClient } from '../controllers/client/api-client.ts';
 import { keyOf, placeIn, resources } from '../controllers/client/places.ts';
 import type { ControllerContext } from '../controllers/controller-context.ts';
-import { eventRecorder, type RecordEvent } from '../controllers/machinery/record-events.ts';
+import { type EventText, eventRecorder, type RecordEvent } from '../controllers/machinery/record-events.ts';
 import { chooseNode, fitsOn } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
+import { explainVolumes } from './explain-volumes.ts';
 import { type Followed, followCluster, profileFor, retryWaiting } from './follow-cluster.ts';
 import { openNominations } from './preemption/nominations.ts';
 import { preempt } from './preemption/preempt.ts';
@@ -57,12 +58,14 @@ export function runScheduler(
     informers.of(resources.persistentVolumeClaims),
     informers.of(resources.persistentVolumes),
   ];
+  const classes = informers.of(resources.storageClasses);
   const budgets = informers.of(resources.podDisruptionBudgets);
   const state = clusterState({
     services: services.lister,
     namespaces: namespaces.lister,
     claims: claims.lister,
     volumes: volumes.lister,
+    classes: classes.lister,
   });
   const nominations = openNominations(state);
   const preemption = { client, clock, state, nominations, pods: pods.lister, budgets: budgets.lister };
@@ -105,9 +108,10 @@ export function runScheduler(
         tell: recorderFor(pod),
       });
       queue.retry(key, choice.helpedBy);
+      const notes = explainVolumes(facts, state.snapshot);
       loop.write(key, async () => {
         await run();
-        await reports.report(pod, `${choice.message}${refusal}`);
+        await reports.report(pod, `${choice.message}${refusal}`, notes);
       });
       return;
     }
@@ -121,9 +125,9 @@ export function runScheduler(
     assumed.add(facts.uid);
     state.putPod(facts, choice.name);
     queue.wake('podPlaced');
-    loop.write(key, () => assign(pod, choice.name));
+    loop.write(key, () => assign(pod, choice.name, explainVolumes(facts, state.snapshot)));
   };
-  const assign = async (pod: ApiObject, nodeName: string): Promise<void> => {
+  const assign = async (pod: ApiObject, nodeName: string, notes: readonly EventText[]): Promise<void> => {
     const { name, namespace, uid = '' } = pod.metadata;
     try {
       await bind(client, pod, nodeName);
@@ -138,6 +142,7 @@ export function runScheduler(
     }
     const message = `Successfully assigned ${namespace}/${name} to ${nodeName}`;
     await tell(pod, { type: 'Normal', reason: 'Scheduled', message });
+    for (const note of notes) await tell(pod, note);
   };
 
   const followed: Followed = {
@@ -159,8 +164,8 @@ export function runScheduler(
     },
   };
   followCluster(followed);
-  for (const informer of [claims, volumes]) informer.listen(() => queue.wake('claim'));
-  const all = [pods, nodes, services, namespaces, claims, volumes, budgets];
+  for (const informer of [claims, volumes, classes]) informer.listen(() => queue.wake('claim'));
+  const all = [pods, nodes, services, namespaces, claims, volumes, classes, budgets];
   void Promise.all(all.map(({ synced }) => synced)).then(() => {
     hasSynced = true;
     loop.run();

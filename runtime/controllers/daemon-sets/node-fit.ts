@@ -5,13 +5,8 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt } from '../../apiserver/objects/read-path.ts';
-import type {
-  NodeSelectorRequirement,
-  NodeSelectorTerm,
-  PodSpec,
-  Taint,
-} from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { matchesLabels, type Requirement } from '../../apiserver/selectors/label-selector.ts';
+import type { PodSpec, Taint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { matchesTerm } from '../machinery/node-terms.ts';
 import { tolerates } from '../taints/tolerates.ts';
 
 /**
@@ -27,39 +22,11 @@ export function fitOf(spec: PodSpec, node: ApiObject): Fit {
   if (nodeName !== '' && nodeName !== name) return 'leave';
   const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
   const isSelected = Object.entries(nodeSelector).every(([key, value]) => labels[key] === value);
-  if (!isSelected || (terms !== undefined && !terms.some((term) => matchesTerm(term, node)))) return 'leave';
+  if (!isSelected || (terms !== undefined && !terms.some((term) => matchesTerm(term, { name, labels }))))
+    return 'leave';
   const refused = (listAt(node, 'spec', 'taints') as readonly Taint[])
     .filter((taint) => !tolerations.some((toleration) => tolerates(toleration, taint)))
     .map(({ effect }) => effect);
   if (refused.includes('NoExecute')) return 'leave';
   return refused.includes('NoSchedule') ? 'stay' : 'run';
-}
-
-/**
- * Whether a term matches the node. All requirements of the term must match. A term without requirements
- * matches nothing.
- */
-function matchesTerm(
-  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
-  node: ApiObject,
-): boolean {
-  const { name = '', labels = {} } = node.metadata;
-  if (matchExpressions.length + matchFields.length === 0) return false;
-  return (
-    matchesLabels(matchExpressions.map(requirementOf), labels) &&
-    matchesLabels(matchFields.map(requirementOf), { 'metadata.name': name })
-  );
-}
-
-const operators: Readonly<Record<string, Requirement['operator']>> = {
-  In: 'in',
-  NotIn: 'notIn',
-  Exists: 'exists',
-  DoesNotExist: 'doesNotExist',
-  Gt: 'greater',
-  Lt: 'less',
-};
-
-function requirementOf({ key, operator, values = [] }: NodeSelectorRequirement): Requirement {
-  return { key, operator: operators[operator] as Requirement['operator'], values };
 }

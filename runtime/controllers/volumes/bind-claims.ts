@@ -6,7 +6,8 @@ import type { Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
-import { claimOf, type ObservedBinding, planBinding, planVolumePhase } from './plan-binding.ts';
+import { claimOf } from './find-volume.ts';
+import { type ObservedBinding, planBinding, planVolumePhase } from './plan-binding.ts';
 import { claimsOf } from './plan-protection.ts';
 
 export function runClaimBinding(context: ControllerContext): void {
@@ -16,31 +17,39 @@ export function runClaimBinding(context: ControllerContext): void {
   const volumes = informers.of(resources.persistentVolumes);
   const classes = informers.of(resources.storageClasses);
   const pods = informers.of(resources.pods);
+  const nodes = informers.of(resources.nodes);
   const writes = openOwnWrites({ client, informers, clock });
   const act = async ({ key, write }: { readonly key: string; readonly write: Write }): Promise<void> => {
     await writes.send(key, write);
   };
-  const keyOfOwner = (volume: ApiObject): readonly string[] => {
+  const unboundKeys = (): readonly string[] =>
+    claims.lister
+      .all()
+      .filter((claim) => stringAt(claim, 'spec', 'volumeName') === '')
+      .map(keyOf);
+  const keysOfVolume = (volume: ApiObject): readonly string[] => {
     const owner = claimOf(volume);
     const { namespace = '', name = '' } = owner ?? {};
-    return owner === null ? [] : [keyOf({ metadata: { namespace, name } })];
+    return owner === null ? unboundKeys() : [keyOf({ metadata: { namespace, name } })];
   };
   const keysOfPod = (pod: ApiObject): readonly string[] =>
     stringAt(pod, 'spec', 'nodeName') === ''
       ? []
       : claimsOf(pod).map((name) => keyOf({ metadata: { ...pod.metadata, name } }));
-  runController<ObservedBinding & { readonly key: string }, { readonly key: string; readonly write: Write }>(
+  runController<ObservedBinding, { readonly key: string; readonly write: Write }>(
     {
       name: 'claims',
       // One after the other, so that two claims never choose the same volume.
       workers: 1,
       sources: [
         { informer: claims, keysOf: (claim) => [keyOf(claim)] },
-        { informer: volumes, keysOf: keyOfOwner },
+        { informer: volumes, keysOf: keysOfVolume },
+        { informer: classes, keysOf: unboundKeys },
         { informer: pods, keysOf: keysOfPod },
       ],
-      reads: [classes],
-      isCurrent: writes.areShown,
+      reads: [nodes],
+      // One key stands for all claims, because each claim must see which volumes the others have taken.
+      isCurrent: () => writes.areShown('claims'),
       observe: (key) => {
         const claim = claims.lister.byKey(key);
         const { namespace = '', name = '' } = claim?.metadata ?? {};
@@ -50,18 +59,19 @@ export function runClaimBinding(context: ControllerContext): void {
             : pods.lister
                 .inNamespace(namespace)
                 .find((pod) => keysOfPod(pod).includes(key) && claimsOf(pod).includes(name));
+        const nodeName = stringAt(user, 'spec', 'nodeName');
+        const labels = nodes.lister.get('', nodeName)?.metadata.labels ?? {};
         return {
-          key,
           claim,
           volumes: volumes.lister.all(),
           storageClass: classes.lister.get(
             '',
             stringAt(claim ?? { metadata: {} }, 'spec', 'storageClassName'),
           ),
-          nodeName: user === undefined ? '' : stringAt(user, 'spec', 'nodeName'),
+          node: user === undefined ? null : { name: nodeName, labels },
         };
       },
-      plan: (observed) => planBinding(observed).map((write) => ({ key: observed.key, write })),
+      plan: (observed) => planBinding(observed).map((write) => ({ key: 'claims', write })),
       act,
     },
     context,

@@ -3,8 +3,9 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
-import { directoryFinalizer } from './local-class.ts';
-import { planVolumePhase } from './plan-binding.ts';
+import { noProvisioner } from './find-volume.ts';
+import { directoryFinalizer, localClass } from './local-class.ts';
+import { planBinding, planVolumePhase } from './plan-binding.ts';
 
 t.setTimeout(60_000);
 
@@ -61,7 +62,7 @@ t.test('a claim gets a local volume on the node of its first pod, until the clai
   t.same(warnings, []);
 });
 
-t.test('a claim without a class gets the smallest volume that fits', async (t) => {
+t.test('a claim without a class gets the smallest volume that fits, or waits for one', async (t) => {
   const cluster = await openCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
@@ -91,6 +92,23 @@ t.test('a claim without a class gets the smallest volume that fits', async (t) =
   await until('the claim has the volume', async () => {
     const { spec } = await client.get({ ...resources.persistentVolumeClaims, namespace: 'd', name: 'data' });
     return (spec as { volumeName?: string }).volumeName === 'fitting';
+  });
+  const [storage, accessModes] = ['20Gi', ['ReadWriteOnce']];
+  await client.create(resources.persistentVolumeClaims, {
+    kind: 'PersistentVolumeClaim',
+    apiVersion: 'v1',
+    metadata: { name: 'early', namespace: 'd' },
+    spec: { accessModes, resources: { requests: { storage } }, storageClassName: '' },
+  });
+  await client.create(resources.persistentVolumes, {
+    kind: 'PersistentVolume',
+    apiVersion: 'v1',
+    metadata: { name: 'late' },
+    spec: { capacity: { storage }, accessModes, hostPath: { path: '/data' } },
+  });
+  await until('the claim has the volume that was created later', async () => {
+    const { spec } = await client.get({ ...resources.persistentVolumeClaims, namespace: 'd', name: 'early' });
+    return (spec as { volumeName?: string }).volumeName === 'late';
   });
 });
 
@@ -145,3 +163,30 @@ t.test('planVolumePhase releases a volume that was deleted before its claim', as
   t.match(writes, [{ kind: 'update', object: { status: { phase: 'Released' } } }]);
   t.equal(writes.length, 1, 'the volume is not deleted a second time');
 });
+
+t.test(
+  'planBinding waits for the first pod, and then uses a volume or provisioner on its node',
+  async (t) => {
+    const metadata = { name: 'c', namespace: 'd', uid: 'u' };
+    const claim = { kind: 'PersistentVolumeClaim', apiVersion: 'v1', metadata, spec: {} };
+    const volumes = ['a', 'b'].map((name) => {
+      const nodeSelectorTerms = [{ matchExpressions: [{ key: name, operator: 'Exists' }] }];
+      const spec = { nodeAffinity: { required: { nodeSelectorTerms } } };
+      return { kind: 'PersistentVolume', apiVersion: 'v1', metadata: { name }, spec };
+    });
+    const plan = (provisioner: string, name: string | null) => {
+      const node = name === null ? null : { name, labels: { [name]: '' } };
+      return planBinding({ claim, volumes, storageClass: { ...localClass, provisioner }, node });
+    };
+    t.same(plan(noProvisioner, null), []);
+    t.match(plan(noProvisioner, 'b'), [
+      { object: { metadata: { name: 'b' }, spec: { claimRef: { uid: 'u' } } } },
+    ]);
+    t.same(plan(noProvisioner, 'c'), []);
+    const annotations = {
+      'volume.kubernetes.io/storage-provisioner': 'example.com/path',
+      'volume.kubernetes.io/selected-node': 'c',
+    };
+    t.match(plan('example.com/path', 'c'), [{ object: { metadata: { annotations } } }]);
+  },
+);

@@ -1,18 +1,25 @@
 /**
- * Binds claims to volumes: to an existing volume that fits, or to a new local one.
+ * Binds claims to volumes: to an existing volume that fits, or to a new local one. Asks other provisioners
+ * for the volumes of their classes.
  * (pkg/controller/volume/persistentvolume) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-} from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { PersistentVolumeClaim } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../apiserver/schemas/generated/types/api-storage-v1.ts';
-import { roundUpToWhole } from '../../resources/meta/quantities.ts';
-import { selects } from '../../resources/meta/selection.ts';
 import { resources } from '../client/places.ts';
 import { removalOf, type Write } from '../client/writes.ts';
+import type { LabelledNode } from '../machinery/node-terms.ts';
+import {
+  type ClaimReference,
+  claimOf,
+  claimSpecOf,
+  noProvisioner,
+  reaches,
+  volumeSpecOf,
+  volumesFor,
+  waitsForPod,
+} from './find-volume.ts';
 import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
 
 export interface ObservedBinding {
@@ -21,8 +28,8 @@ export interface ObservedBinding {
   readonly volumes: readonly ApiObject[];
   /** null if it does not exist */
   readonly storageClass: ApiObject | null;
-  /** The node of a pod that uses the claim; '' while there is none. */
-  readonly nodeName: string;
+  /** The node of a pod that uses the claim; null while there is none. */
+  readonly node: LabelledNode | null;
 }
 
 const bindingAnnotations = {
@@ -30,9 +37,9 @@ const bindingAnnotations = {
   'pv.kubernetes.io/bound-by-controller': 'yes',
 };
 
-export function planBinding({ claim, volumes, storageClass, nodeName }: ObservedBinding): readonly Write[] {
+export function planBinding({ claim, volumes, storageClass, node }: ObservedBinding): readonly Write[] {
   if (claim === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
-  const { volumeName = '' } = specOf(claim);
+  const { volumeName = '' } = claimSpecOf(claim);
   if (volumeName !== '') {
     const volume = volumes.find(({ metadata }) => metadata.name === volumeName);
     if (volume === undefined)
@@ -45,10 +52,16 @@ export function planBinding({ claim, volumes, storageClass, nodeName }: Observed
   }
   const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
   if (reserved !== undefined) return [bind(claim, reserved)];
-  const fitting = findVolume(claim, volumes);
-  if (fitting !== undefined) return [reserve(fitting, claim)];
-  const isLocal = (storageClass as unknown as StorageClass | null)?.provisioner === localProvisioner;
-  return isLocal && nodeName !== '' ? [localVolume(claim, storageClass as ApiObject, nodeName)] : [];
+  const provisioner = stringAt(storageClass, 'provisioner');
+  const isLocal = provisioner === localProvisioner;
+  const fitting = volumesFor(claim, volumes).find((volume) => node === null || reaches(node, volume));
+  const isWaiting = node === null && waitsForPod(storageClass);
+  // An existing volume of a local class is bound at once, so that the pod runs where that volume is.
+  if (fitting !== undefined && (!isWaiting || isLocal || claimOf(fitting) !== null))
+    return [reserve(fitting, claim)];
+  if (storageClass === null || isWaiting || provisioner === noProvisioner) return [];
+  if (!isLocal) return askProvisioner(claim, provisioner, waitsForPod(storageClass) ? node : null);
+  return node === null ? [] : [localVolume(claim, storageClass, node.name)];
 }
 
 /** Shows in a volume whether its claim exists, and deletes it when the claim is gone. */
@@ -56,7 +69,8 @@ export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | nul
   if (volume === null) return [];
   const owner = claimOf(volume);
   const isMissing = owner?.uid !== undefined && claim?.metadata.uid !== owner.uid;
-  const isBound = !isMissing && owner?.uid !== undefined && specOf(claim).volumeName === volume.metadata.name;
+  const isBound =
+    !isMissing && owner?.uid !== undefined && claimSpecOf(claim).volumeName === volume.metadata.name;
   const phase = isMissing ? 'Released' : isBound ? 'Bound' : 'Available';
   const mustEnd =
     isMissing &&
@@ -73,50 +87,17 @@ export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | nul
   ];
 }
 
-type ClaimReference = NonNullable<NonNullable<PersistentVolume['spec']>['claimRef']>;
-
-export function claimOf(volume: ApiObject): ClaimReference | null {
-  return volumeSpecOf(volume).claimRef ?? null;
-}
-
-function specOf(claim: ApiObject | null): Partial<NonNullable<PersistentVolumeClaim['spec']>> {
-  return (claim as unknown as PersistentVolumeClaim | null)?.spec ?? {};
-}
-
-function volumeSpecOf(volume: ApiObject): Partial<NonNullable<PersistentVolume['spec']>> {
-  return (volume as unknown as PersistentVolume).spec ?? {};
-}
-
-/** The smallest free volume that fits, or one that names the claim already. */
-function findVolume(claim: ApiObject, volumes: readonly ApiObject[]): ApiObject | undefined {
-  const { namespace, name } = claim.metadata;
-  const spec = specOf(claim);
-  const named = volumes.find((volume) => {
-    const owner = claimOf(volume);
-    return owner !== null && !owner.uid && owner.namespace === namespace && owner.name === name;
-  });
-  if (named !== undefined) return named;
-  const wanted = bytesOf(spec.resources?.requests?.storage);
-  return volumes
-    .filter((volume) => {
-      const { accessModes, capacity, storageClassName, volumeMode, claimRef } = volumeSpecOf(volume);
-      return (
-        !claimRef &&
-        !isSet(volume.metadata, 'deletionTimestamp') &&
-        (storageClassName ?? '') === (spec.storageClassName ?? '') &&
-        (volumeMode ?? 'Filesystem') === (spec.volumeMode ?? 'Filesystem') &&
-        (spec.accessModes ?? []).every((mode) => (accessModes ?? []).includes(mode)) &&
-        (!spec.selector || selects(spec.selector, volume.metadata.labels) === true) &&
-        bytesOf(capacity?.storage) >= wanted
-      );
-    })
-    .toSorted(
-      (a, b) => bytesOf(volumeSpecOf(a).capacity?.storage) - bytesOf(volumeSpecOf(b).capacity?.storage),
-    )[0];
-}
-
-function bytesOf(quantity: string | undefined): number {
-  return quantity === undefined ? 0 : Number(roundUpToWhole(quantity));
+/** Other provisioners act on claims with these annotations, and create a volume that names the claim. */
+function askProvisioner(claim: ApiObject, provisioner: string, node: LabelledNode | null): readonly Write[] {
+  const before = (claim.metadata.annotations ?? {}) as Readonly<Record<string, string>>;
+  const wanted = {
+    'volume.kubernetes.io/storage-provisioner': provisioner,
+    'volume.beta.kubernetes.io/storage-provisioner': provisioner,
+    ...(node === null ? {} : { 'volume.kubernetes.io/selected-node': node.name }),
+  };
+  if (Object.keys(wanted).every((key) => Object.hasOwn(before, key))) return [];
+  const object = { ...claim, metadata: { ...claim.metadata, annotations: { ...wanted, ...before } } };
+  return [{ kind: 'update', of: resources.persistentVolumeClaims, object }];
 }
 
 function referenceOf({ metadata }: ApiObject): ClaimReference {
@@ -159,7 +140,7 @@ function phaseOf(claim: ApiObject, phase: string): Write {
 }
 
 function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string): Write {
-  const { accessModes, resources: wanted, storageClassName } = specOf(claim);
+  const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
   const name = `pvc-${claim.metadata.uid}`;
   const { reclaimPolicy } = storageClass as unknown as StorageClass;
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] };

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import { stringAt } from '../../apiserver/objects/read-path.ts';
 import type { Namespace, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { Lister } from '../../controllers/machinery/object-index.ts';
 import type { HostPort } from '../../resources/core/pods/host-ports.ts';
@@ -36,6 +37,7 @@ interface NodeRecord {
   podCount: number;
   readonly requested: Map<string, number>;
   readonly expected: Map<string, number>;
+  readonly claims: Map<string, number>;
   hostPorts: readonly HostPort[];
 }
 
@@ -50,6 +52,7 @@ export function clusterState(listers: {
   readonly services: Lister;
   readonly claims: Lister;
   readonly volumes: Lister;
+  readonly classes: Lister;
 }): ClusterState {
   const nodes = new Map<string, NodeRecord>();
   const pods = new Map<string, Placed>();
@@ -140,6 +143,8 @@ export function clusterState(listers: {
       servicesIn: (namespace) => listers.services.inNamespace(namespace) as unknown as readonly Service[],
       claim: (namespace, name) => listers.claims.get(namespace, name),
       volume: (name) => listers.volumes.get('', name),
+      volumes: listers.volumes.all,
+      classOf: (claim) => listers.classes.get('', stringAt(claim, 'spec', 'storageClassName')),
       nodesOfClaim: (namespace, name) => new Set(claimUsers.get(`${namespace}/${name}`)?.values()),
       namespaceLabels: (name) =>
         (listers.namespaces.get('', name) as unknown as Namespace | null)?.metadata?.labels ?? {},
@@ -149,7 +154,14 @@ export function clusterState(listers: {
 }
 
 function newRecord(): NodeRecord {
-  return { facts: null, podCount: 0, requested: new Map(), expected: new Map(), hostPorts: [] };
+  return {
+    facts: null,
+    podCount: 0,
+    requested: new Map(),
+    expected: new Map(),
+    claims: new Map(),
+    hostPorts: [],
+  };
 }
 
 function hasFacts(record: NodeRecord): record is NodeRecord & { facts: NodeFacts } {
@@ -160,6 +172,7 @@ function count(record: NodeRecord, pod: PodFacts, sign: 1 | -1): void {
   record.podCount += sign;
   for (const [name, amount] of pod.requests) change(record.requested, name, sign * amount);
   for (const [name, amount] of pod.expected) change(record.expected, name, sign * amount);
+  for (const name of pod.claims) change(record.claims, `${pod.namespace}/${name}`, sign);
   if (pod.hostPorts.length === 0) return;
   record.hostPorts =
     sign === 1

@@ -21,6 +21,9 @@ export interface Snapshot {
   readonly servicesIn: (namespace: string) => readonly Service[];
   readonly claim: (namespace: string, name: string) => ApiObject | null;
   readonly volume: (name: string) => ApiObject | null;
+  readonly volumes: () => readonly ApiObject[];
+  /** The StorageClass of a claim. */
+  readonly classOf: (claim: ApiObject) => ApiObject | null;
   /** The nodes with pods that use this claim. */
   readonly nodesOfClaim: (namespace: string, name: string) => ReadonlySet<string>;
   readonly namespaceLabels: (namespace: string) => Labels;
@@ -34,6 +37,8 @@ export interface NodeView {
   readonly requested: Amounts;
   readonly expected: Amounts;
   readonly hostPorts: readonly HostPort[];
+  /** The number of pods that use each claim, by `NAMESPACE/NAME`. */
+  readonly claims: ReadonlyMap<string, number>;
 }
 
 /**

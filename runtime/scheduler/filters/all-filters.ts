@@ -11,6 +11,7 @@ import { resources } from './resources.ts';
 import { taints } from './taints.ts';
 import { topologySpread } from './topology-spread.ts';
 import { unschedulable } from './unschedulable.ts';
+import { singlePodClaims, volumeZones } from './volume-limits.ts';
 import { volumes } from './volumes.ts';
 
 export function allFilters(args: PluginArguments): readonly (readonly [PluginName, Filter])[] {
@@ -20,7 +21,9 @@ export function allFilters(args: PluginArguments): readonly (readonly [PluginNam
     ['TaintToleration', taints],
     ['NodeAffinity', addedAffinity(args)],
     ['NodeAffinity', nodeAffinity],
+    ['VolumeRestrictions', singlePodClaims],
     ['VolumeBinding', volumes],
+    ['VolumeZone', volumeZones],
     ['NodePorts', hostPorts],
     ['NodeResourcesFit', resources(args)],
     ['PodTopologySpread', topologySpread(args)],

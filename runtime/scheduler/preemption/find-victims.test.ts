@@ -24,7 +24,13 @@ function find(
   budgets: readonly ApiObject[] = [],
 ): string {
   const { lister } = objectIndex();
-  const state = clusterState({ services: lister, namespaces: lister, claims: lister, volumes: lister });
+  const state = clusterState({
+    services: lister,
+    namespaces: lister,
+    claims: lister,
+    volumes: lister,
+    classes: lister,
+  });
   const started = new Map<string, number>();
   for (const [node, pods] of Object.entries(nodes)) {
     state.putNode(testNode(node));

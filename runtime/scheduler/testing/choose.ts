@@ -21,7 +21,7 @@ export interface Cluster {
   /** The pods that run, by the names of their nodes. */
   readonly running?: Readonly<Record<string, readonly ApiObject[]>>;
   readonly services?: readonly ApiObject[];
-  /** PersistentVolumeClaims and PersistentVolumes. */
+  /** PersistentVolumeClaims, PersistentVolumes and StorageClasses. */
   readonly stored?: readonly ApiObject[];
 }
 
@@ -32,16 +32,20 @@ export interface Cluster {
 export function choose(added: ApiObject, cluster: Cluster, random = 0): string {
   const { nodes, running = {}, services = [], stored = [] } = cluster;
   const [serviceIndex, namespaceIndex] = [objectIndex(), objectIndex()];
-  const [claims, volumes] = [objectIndex(), objectIndex()];
-  for (const one of stored) (one.kind === 'PersistentVolume' ? volumes : claims).put(one);
+  const storedOf = (kind: string) => {
+    const index = objectIndex();
+    for (const one of stored) if (one.kind === kind) index.put(one);
+    return index.lister;
+  };
   for (const service of services) serviceIndex.put(service);
   namespaceIndex.put(namespaceOf('d'));
   namespaceIndex.put({ ...namespaceOf('e'), metadata: { name: 'e', labels: { team: 'e' } } });
   const state = clusterState({
     services: serviceIndex.lister,
     namespaces: namespaceIndex.lister,
-    claims: claims.lister,
-    volumes: volumes.lister,
+    claims: storedOf('PersistentVolumeClaim'),
+    volumes: storedOf('PersistentVolume'),
+    classes: storedOf('StorageClass'),
   });
   for (const one of nodes) state.putNode(one);
   for (const [name, pods] of Object.entries(running))

@@ -1,0 +1,42 @@
+/**
+ * Applies two limits of volumes: a claim for a single pod, and the zone in the labels of a volume.
+ * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
+ */
+import { stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';
+import { labelAt } from '../rules/label-rules.ts';
+import { type Filter, fits } from './filter.ts';
+
+const isInUse = [
+  'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
+];
+const isOtherZone = ['node(s) had no available volume zone'];
+const zoneKeys = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
+/** A volume in several zones lists them in one label, with this text between them. */
+const zoneSeparator = '__';
+
+export const singlePodClaims: Filter = {
+  helpedBy: ['podRemoved'],
+  prepare: ({ namespace, claims }, cluster) => {
+    const isTaken = (name: string): boolean =>
+      stringsAt(cluster.claim(namespace, name), 'spec', 'accessModes').includes('ReadWriteOncePod') &&
+      cluster.nodesOfClaim(namespace, name).size > 0;
+    return claims.some(isTaken) ? () => isInUse : null;
+  },
+};
+
+export const volumeZones: Filter = {
+  helpedBy: ['claim'],
+  prepare: ({ namespace, claims }, cluster) => {
+    const rules = claims
+      .map((name) => cluster.volume(stringAt(cluster.claim(namespace, name), 'spec', 'volumeName')))
+      .flatMap((volume) => Object.entries(volume?.metadata.labels ?? {}))
+      .filter(([key]) => zoneKeys.includes(key));
+    if (rules.length === 0) return null;
+    return ({ facts: { labels } }) => {
+      // A node without a zone and region can use every volume.
+      if (zoneKeys.every((key) => labelAt(labels, key) === undefined)) return fits;
+      const isInside = rules.every(([key, zones]) => zones.split(zoneSeparator).includes(labels[key] ?? ''));
+      return isInside ? fits : isOtherZone;
+    };
+  },
+};
