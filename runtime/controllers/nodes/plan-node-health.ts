@@ -19,6 +19,8 @@ export interface ObservedHealth {
   readonly member: { readonly id: string; readonly isOnline: boolean } | 'none' | 'unknown';
   /** Milliseconds since this machine last saw a new heartbeat in the node's lease or status. */
   readonly silentMs: number;
+  /** Whether most nodes of its zone seem lost (`find-outages.ts`). Default: false. */
+  readonly hasOutage?: boolean;
   /** As `metav1.Time`. */
   readonly now: string;
 }
@@ -38,7 +40,7 @@ export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
   const conditions = isSilent(observed) ? silentConditions(node, observed.now) : null;
   // The taints are written later, when the informer shows the changed conditions.
   if (conditions !== null) return [statusPatch(node, conditions)];
-  return taintPatch(node, observed.now);
+  return taintPatch(node, observed);
 }
 
 function isSilent({ member, silentMs }: ObservedHealth): boolean {
@@ -89,9 +91,11 @@ const ownKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps all taints whose keys are not in `ownKeys`. Added taints come last. */
-function taintPatch(node: ApiObject, now: string): readonly Write[] {
+function taintPatch(node: ApiObject, { now, hasOutage = false }: ObservedHealth): readonly Write[] {
   const before = listAt(node, 'spec', 'taints') as readonly Taint[];
-  const wanted = taintsOf(node);
+  const wanted = taintsOf(node).filter(
+    ({ key, effect }) => !(hasOutage && key === unreachableKey && effect === 'NoExecute'),
+  );
   const has = (taints: readonly Taint[], { key, effect }: Taint): boolean =>
     taints.some((one) => one.key === key && one.effect === effect);
   const kept = before.filter((taint) => !ownKeys.has(taint.key ?? '') || has(wanted, taint));

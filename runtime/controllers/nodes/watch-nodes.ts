@@ -4,10 +4,13 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/places.ts';
-import { perform, type Write } from '../client/writes.ts';
+import { perform } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { timeOf } from '../machinery/clock.ts';
 import { runController } from '../machinery/controller.ts';
+import { type EventText, eventRecorder } from '../machinery/record-events.ts';
+import { isSilent } from '../taints/plan-evictions.ts';
+import { findOutages } from './find-outages.ts';
 import { type ObservedHealth, planNodeHealth } from './plan-node-health.ts';
 import { leaseNamespace } from './plan-own-node.ts';
 
@@ -21,17 +24,33 @@ export interface Member {
 /** Nodes are checked at this interval, because a change of the cluster's members causes no event here. */
 const everyMilliseconds = 2_000;
 
+const pausedEvent: EventText = {
+  type: 'Warning',
+  reason: 'EvictionPaused',
+  message:
+    'Most nodes seem lost, so their pods are not replaced. If a machine is really gone, remove it with "trivet remove-node".',
+};
+
 /** @param members returns null while the list of members is not available */
 export function runNodeHealth(context: ControllerContext, members: () => readonly Member[] | null): void {
-  const { clock, informers } = context;
+  const { clock, informers, log } = context;
   const client = context.clientOf('node-controller');
   const nodes = informers.of(resources.nodes);
   const leases = informers.of(resources.leases);
   const silence = silences(clock.now);
+  const record = eventRecorder({ client, component: 'node-controller', clock, log });
   const memberOf = (name: string): ObservedHealth['member'] => {
     const all = members();
     if (all === null) return 'unknown';
     return all.find((member) => member.name === name) ?? 'none';
+  };
+  /** Members count too, because the Nodes of machines that were lost together change one after the other. */
+  const hasOutage = (node: ApiObject): boolean => {
+    const offline = new Set((members() ?? []).filter(({ isOnline }) => !isOnline).map(({ name }) => name));
+    const all = nodes.lister
+      .all()
+      .map((one) => ({ zone: zoneOf(one), isLost: isSilent(one) || offline.has(keyOf(one)) }));
+    return findOutages(all).has(zoneOf(node));
   };
   runController(
     {
@@ -45,14 +64,23 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
           node === null
             ? silence.forget(name)
             : silence.of(name, [heartbeatsOf(node), heartbeatsOf(lease)].join('/'));
-        return { node, member: memberOf(name), silentMs, now: timeOf(clock.wallNow()) };
+        const isPaused = node !== null && isSilent(node) && hasOutage(node);
+        return { node, member: memberOf(name), silentMs, hasOutage: isPaused, now: timeOf(clock.wallNow()) };
       },
-      plan: planNodeHealth,
-      act: (write: Write) => perform(client, write),
+      plan: (observed) => planNodeHealth(observed).map((write) => ({ write, observed })),
+      act: async ({ write, observed }) => {
+        await perform(client, write);
+        if (observed.hasOutage && observed.node !== null && write.kind === 'patch')
+          await record(observed.node, pausedEvent);
+      },
       regularly: { keys: () => nodes.lister.all().map(keyOf), everyMilliseconds },
     },
     context,
   );
+}
+
+function zoneOf({ metadata }: ApiObject): string {
+  return metadata.labels?.['topology.kubernetes.io/zone'] ?? '';
 }
 
 /**
