@@ -12,7 +12,8 @@ import { availableInMs, hasEnded, isReady } from '../machinery/pod-state.ts';
 import type { EventText } from '../machinery/record-events.ts';
 import { findRevisions, planOldRevisions, planRevision, revisionLabel } from '../machinery/revisions.ts';
 import { isSameStatus } from '../machinery/status.ts';
-import { claimsOf, ordinalOf, ownerOfClaim, specOf, statefulPod } from './stateful-pod.ts';
+import { isDoomed, planClaimOwners } from './plan-claims.ts';
+import { claimsOf, ordinalOf, specOf, statefulPod } from './stateful-pod.ts';
 
 export interface ObservedStatefulSet {
   /** null if it was deleted */
@@ -77,6 +78,8 @@ export function planStatefulSet(observed: ObservedStatefulSet): readonly SetActi
           },
         ]),
     ...planOldRevisions(set, old, new Set()).map((write) => ({ owner: set, write })),
+    // A surplus pod must own its claims before it is deleted.
+    ...planClaimOwners(facts).map((write) => ({ owner: set, write })),
     ...planPods(facts),
   ];
 }
@@ -119,8 +122,7 @@ function planPods(facts: Facts): readonly SetAction[] {
     // In an ordered set, an unhealthy pod stays while another one below it is unhealthy too: the application
     // may have only these copies of its data.
     if (isOrdered && !isAvailable(facts, pod) && pod !== lowestUnhealthy) return actions;
-    if (!isSet(pod.metadata, 'deletionTimestamp'))
-      actions.push(...releaseClaims(facts, pod), deletionOf(set, pod));
+    if (!isSet(pod.metadata, 'deletionTimestamp')) actions.push(deletionOf(set, pod));
     if (isOrdered) return actions;
   }
   return actions.length > 0 ? actions : planUpdate(facts);
@@ -132,26 +134,35 @@ function planPods(facts: Facts): readonly SetAction[] {
 function planReplica(facts: Facts, ordinal: number, pod: ApiObject | null): readonly SetAction[] {
   const { set, claims } = facts;
   if (pod !== null) {
-    if (isSet(pod.metadata, 'deletionTimestamp') || !hasEnded(pod)) return [];
+    if (isSet(pod.metadata, 'deletionTimestamp')) return [];
+    // A pod cannot start if its claim was deleted before it got a node.
+    if (stringAt(pod, 'status', 'phase') === 'Pending') return createClaims(facts, pod.metadata.name ?? '');
+    if (!hasEnded(pod)) return [];
     const reason = 'RecreatingFailedPod';
     const message = `StatefulSet ${set.metadata.namespace}/${set.metadata.name} is recreating ${stringAt(pod, 'status', 'phase')} Pod ${pod.metadata.name}`;
     return [{ ...deletionOf(set, pod), event: { type: 'Warning', reason, message } }];
   }
   const made = statefulPod(set, ordinal, revisionFor(facts, ordinal));
   const { name = '' } = made.metadata;
-  const missing = claimsOf(set, name).filter(({ metadata }) => !claims.has(metadata.name ?? ''));
+  const existing = claimsOf(set, name).flatMap(({ metadata }) => claims.get(metadata.name ?? '') ?? []);
+  if (existing.some((claim) => isDoomed(claim, name))) return [];
   return [
-    ...missing.map((claim) => {
-      const message = `create Claim ${claim.metadata.name} Pod ${name} in StatefulSet ${set.metadata.name} success`;
-      const write: Write = { kind: 'create', of: resources.persistentVolumeClaims, object: claim };
-      return { owner: set, write, event: created(message) };
-    }),
+    ...createClaims(facts, name),
     {
       owner: set,
       write: { kind: 'create', of: resources.pods, object: made },
       event: created(`create Pod ${name} in StatefulSet ${set.metadata.name} successful`),
     },
   ];
+}
+
+function createClaims({ set, claims }: Facts, podName: string): readonly SetAction[] {
+  const missing = claimsOf(set, podName).filter(({ metadata }) => !claims.has(metadata.name ?? ''));
+  return missing.map((claim) => {
+    const message = `create Claim ${claim.metadata.name} Pod ${podName} in StatefulSet ${set.metadata.name} success`;
+    const write: Write = { kind: 'create', of: resources.persistentVolumeClaims, object: claim };
+    return { owner: set, write, event: created(message) };
+  });
 }
 
 function created(message: string): EventText {
@@ -171,23 +182,6 @@ function revisionFor({ set, start, current, update }: Facts, ordinal: number): A
   const { updateStrategy } = specOf(set);
   const partition = updateStrategy?.rollingUpdate?.partition ?? 0;
   return updateStrategy?.type !== 'OnDelete' && ordinal < start + partition ? current : update;
-}
-
-/**
- * Makes a surplus pod the owner of its claims if `whenScaled` is `Delete`, so that the claims are deleted
- * together with the pod.
- */
-function releaseClaims({ set, claims }: Facts, pod: ApiObject): readonly SetAction[] {
-  if (specOf(set).persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return [];
-  return claimsOf(set, pod.metadata.name ?? '').flatMap(({ metadata }) => {
-    const claim = claims.get(metadata.name ?? '');
-    if (claim === undefined) return [];
-    const ownerReferences = [ownerOfClaim(pod)] as unknown as NonNullable<
-      ApiObject['metadata']['ownerReferences']
-    >;
-    const object = { ...claim, metadata: { ...claim.metadata, ownerReferences } };
-    return [{ owner: set, write: { kind: 'update', of: resources.persistentVolumeClaims, object } as const }];
-  });
 }
 
 /** Deletes the pod with the highest ordinal that has an old template, if all pods above it are available. */

@@ -12,6 +12,7 @@ import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machinery/ownership.ts';
 import { nextAvailableInMs } from '../machinery/pod-state.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
+import { podNameOf } from './plan-claims.ts';
 import { type ObservedStatefulSet, planStatefulSet, type SetAction } from './plan-stateful-set.ts';
 
 export function runStatefulSets(context: ControllerContext): void {
@@ -29,6 +30,11 @@ export function runStatefulSets(context: ControllerContext): void {
     if (owner === null) return ownersFor(object, sets.lister.inNamespace(namespace)).map(keyOf);
     return owner.kind === 'StatefulSet' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
   };
+  const keysOfClaim = (claim: ApiObject): readonly string[] =>
+    sets.lister
+      .inNamespace(claim.metadata.namespace ?? '')
+      .filter((set) => podNameOf(set, claim) !== null)
+      .map(keyOf);
   const observe = async (key: string): Promise<ObservedStatefulSet> => {
     const known = sets.lister.byKey(key);
     const nowMs = clock.wallNow();
@@ -53,8 +59,8 @@ export function runStatefulSets(context: ControllerContext): void {
         { informer: sets, keysOf: (set) => [keyOf(set)] },
         { informer: pods, keysOf: keysOfOwned },
         { informer: revisions, keysOf: keysOfOwned },
+        { informer: claims, keysOf: keysOfClaim },
       ],
-      reads: [claims],
       isCurrent: writes.areShown,
       observe,
       plan: planStatefulSet,

@@ -1,6 +1,7 @@
 /** Tests StatefulSets with a real API server. The test plays the nodes: it makes pods ready. */
 import t, { type Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { StatefulSetStatus } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
@@ -120,4 +121,39 @@ t.test('a parallel StatefulSet does not wait, and a partition keeps the old temp
     updated.map(({ metadata }) => metadata.name),
     ['db-7'],
   );
+});
+
+t.test('the claims of a StatefulSet follow a changed retention policy', async (t) => {
+  const { client, names, warnings } = await start(t, { podManagementPolicy: 'Parallel', replicas: 2 });
+  const claims = { ...resources.persistentVolumeClaims, namespace: 'd' };
+  const change = (spec: object) => client.patch(place, { kind: 'merge', body: { spec } });
+  const owned = (expected: string) =>
+    until(`the owners of the claims are ${expected}`, async () => {
+      const { items } = await client.list(claims);
+      const kinds = items.map(
+        ({ metadata }) => stringAt(listAt(metadata, 'ownerReferences')[0], 'kind') || 'none',
+      );
+      return kinds.join(' ') === expected;
+    });
+  await owned('none none');
+  await change({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete' } });
+  await owned('StatefulSet StatefulSet');
+  await change({ persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Delete' } });
+  await owned('none none');
+
+  const second = { ...claims, name: 'data-db-1' };
+  const hold = (finalizers: readonly string[]) =>
+    client.patch(second, { kind: 'merge', body: { metadata: { finalizers } } });
+  const { metadata } = await hold(['example.com/hold']);
+  await change({ replicas: 1 });
+  await until(
+    'the claim is being deleted',
+    async () => (await client.get(second)).metadata.deletionTimestamp,
+  );
+  await change({ replicas: 3 });
+  await until('the pod waits until its old claim is gone', async () => (await names()) === 'db-0 db-2');
+  await hold([]);
+  await until('the pod exists', async () => (await names()) === 'db-0 db-1 db-2');
+  t.not((await client.get(second)).metadata.uid, metadata.uid, 'the pod has a new claim');
+  t.same(warnings, []);
 });
