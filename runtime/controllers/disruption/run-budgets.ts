@@ -1,6 +1,5 @@
 /** The controller that keeps the status of disruption budgets, on which evictions depend. */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import { numberAt } from '../../apiserver/objects/read-path.ts';
 import type { PodDisruptionBudget } from '../../apiserver/schemas/generated/types/api-policy-v1.ts';
 import { selects } from '../../resources/meta/selection.ts';
 import { keyOf, resources } from '../client/places.ts';
@@ -9,7 +8,11 @@ import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import type { Informer } from '../machinery/informer.ts';
 import { controllerOf } from '../machinery/ownership.ts';
+import { ownerScales } from './owner-scales.ts';
 import { evictionMilliseconds, type ObservedBudget, planBudget } from './plan-budget.ts';
+
+/** Owners of other kinds are not watched, so their scale is read again after this time. */
+const unwatchedMilliseconds = 30_000;
 
 export function runBudgets(context: ControllerContext): void {
   const { clock, informers } = context;
@@ -22,25 +25,7 @@ export function runBudgets(context: ControllerContext): void {
     StatefulSet: informers.of(resources.statefulSets),
     ReplicationController: informers.of(resources.replicationControllers),
   };
-  /** The object whose replicas count: the Deployment of a ReplicaSet, for example. */
-  const scaledOwner = (object: ApiObject): ApiObject | null => {
-    const owner = controllerOf(object);
-    const informer = scalable[owner?.kind ?? ''];
-    const found = informer?.lister.get(object.metadata.namespace ?? '', owner?.name ?? '') ?? null;
-    if (found === null || found.metadata.uid !== owner?.uid) return null;
-    return scaledOwner(found) ?? found;
-  };
-  const scaleOf = (selected: readonly ApiObject[]): number | string => {
-    const owners = new Map<string, number>();
-    for (const pod of selected) {
-      // A pod without a controller does not come back, so it does not count.
-      if (controllerOf(pod) === null) continue;
-      const owner = scaledOwner(pod);
-      if (owner === null) return `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`;
-      owners.set(owner.metadata.uid ?? '', numberAt(owner, 'spec', 'replicas'));
-    }
-    return [...owners.values()].reduce((sum, replicas) => sum + replicas, 0);
-  };
+  const scaleOf = ownerScales(client, scalable);
   const selected = (budget: ApiObject, pod: ApiObject): boolean => {
     const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {};
     return selector ? selects(selector, pod.metadata.labels) === true : false;
@@ -60,22 +45,30 @@ export function runBudgets(context: ControllerContext): void {
         { informer: pods, keysOf: keysOfPod },
         ...Object.values(scalable).map((informer) => ({ informer, keysOf: keysNear })),
       ],
-      observe: (key) => {
+      observe: async (key) => {
         const budget = budgets.lister.byKey(key);
         const nowMs = clock.wallNow();
         if (budget === null) return { budget, pods: [], scale: 0, nowMs };
         const found = pods.lister
           .inNamespace(budget.metadata.namespace ?? '')
           .filter((pod) => selected(budget, pod));
-        return { budget, pods: found, scale: scaleOf(found), nowMs };
+        return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMs };
       },
       plan: planBudget,
       act: (write) => perform(client, write),
-      againAfter: ({ budget }) => {
+      againAfter: ({ budget, pods: found }) => {
+        const kinds = found.flatMap((pod) => controllerOf(pod)?.kind ?? []);
+        if (budget !== null && needsScale(budget) && kinds.some((kind) => !Object.hasOwn(scalable, kind)))
+          return unwatchedMilliseconds;
         const { disruptedPods } = (budget as unknown as PodDisruptionBudget | null)?.status ?? {};
         return Object.keys(disruptedPods ?? {}).length === 0 ? null : evictionMilliseconds;
       },
     },
     context,
   );
+}
+
+/** A budget with a plain number in `minAvailable` does not depend on the owners of its pods. */
+function needsScale(budget: ApiObject): boolean {
+  return typeof (budget as unknown as PodDisruptionBudget).spec?.minAvailable !== 'number';
 }
