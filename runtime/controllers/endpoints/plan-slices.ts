@@ -12,6 +12,7 @@ import {
   podEndpoints,
 } from './pod-endpoints.ts';
 import { planSliceWrites } from './write-slices.ts';
+import { wantsZoneHints, zoneHints } from './zone-hints.ts';
 
 export interface ObservedSlices {
   /** null if it was deleted */
@@ -22,6 +23,8 @@ export interface ObservedSlices {
   readonly slices: readonly ApiObject[];
   /** The zones of nodes, by node name. Nodes without a zone are left out. */
   readonly zones: ReadonlyMap<string, string>;
+  /** The processors of each zone, for a Service that wants hints in proportion to them. Default: none. */
+  readonly processors?: ReadonlyMap<string, number>;
 }
 
 /** The value of the label `managed-by` on the slices of this controller. */
@@ -31,14 +34,31 @@ export const sliceManager = 'endpointslice-controller.k8s.io';
  * Plans the EndpointSlices of a Service. Does nothing if the Service was deleted: the garbage collector then
  * deletes its slices.
  */
-export function planSlices({ service, pods, slices, zones }: ObservedSlices): readonly Write[] {
+export function planSlices({
+  service,
+  pods,
+  slices,
+  zones,
+  processors = new Map(),
+}: ObservedSlices): readonly Write[] {
   if (service === null || !hasSelector(service)) return [];
   const wanted = familiesOf(service).map((family) => {
-    const found = podEndpoints(service, pods, family);
-    return [
-      family,
-      found.map((one) => ({ ports: one.ports, endpoint: endpointOf(service, one, zones) })),
-    ] as const;
+    const found = podEndpoints(service, pods, family).map((one) => ({
+      ports: one.ports,
+      endpoint: endpointOf(service, one, zones),
+    }));
+    const hints = zoneHints(
+      found.map(({ endpoint }) => endpoint),
+      processors,
+    );
+    const hinted = found.map(({ ports, endpoint }) => {
+      const name = hints.get(endpoint);
+      return {
+        ports,
+        endpoint: name === undefined ? endpoint : { ...endpoint, hints: { forZones: [{ name }] } },
+      };
+    });
+    return [family, hinted] as const;
   });
   const { [headlessLabel]: _, ...copied } = service.metadata.labels ?? {};
   const labels = isHeadless(service) ? { ...copied, [headlessLabel]: '' } : copied;
@@ -50,7 +70,8 @@ function endpointOf(service: ApiObject, one: PodEndpoint, zones: ReadonlyMap<str
   const { isServing, isTerminating, nodeName, hostname } = one;
   const ready = publishNotReadyAddresses === true || (isServing && !isTerminating);
   const zone = zones.get(nodeName ?? '');
-  const isNear = trafficDistribution === 'PreferClose' && ready && zone !== undefined;
+  const isNear =
+    trafficDistribution === 'PreferClose' && !wantsZoneHints(service) && ready && zone !== undefined;
   return {
     addresses: [one.address],
     conditions: { ready, serving: isServing, terminating: isTerminating },

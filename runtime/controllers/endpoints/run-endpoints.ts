@@ -13,8 +13,7 @@ import { isOwnEndpoints, type ObservedEndpoints, planEndpoints } from './plan-en
 import { type ObservedSlices, planSlices, sliceManager } from './plan-slices.ts';
 import { selectsPod } from './pod-endpoints.ts';
 import { serviceOfSlice } from './write-slices.ts';
-
-const zoneLabel = 'topology.kubernetes.io/zone';
+import { processorsByZone, wantsZoneHints, zoneLabel } from './zone-hints.ts';
 
 interface Keyed {
   readonly key: string;
@@ -37,14 +36,20 @@ function runSlices(context: ControllerContext): void {
     {
       name: 'endpoint slices',
       workers: 5,
-      sources: [...sources, { informer: slices, keysOf: slicesOf(sliceManager) }],
-      reads: [nodes],
+      sources: [
+        ...sources,
+        { informer: slices, keysOf: slicesOf(sliceManager) },
+        { informer: nodes, keysOf: () => services.lister.all().filter(wantsZoneHints).map(keyOf) },
+      ],
       isCurrent: writes.areShown,
       observe: (key) => {
         const { namespace } = splitKey(key);
+        const service = services.lister.byKey(key);
+        const isHinted = service !== null && wantsZoneHints(service);
         return {
           key,
-          service: services.lister.byKey(key),
+          service,
+          processors: processorsByZone(isHinted ? nodes.lister.all() : []),
           pods: pods.lister.inNamespace(namespace),
           slices: slices.lister.inNamespace(namespace),
           zones: zonesOf(nodes.lister.all()),
