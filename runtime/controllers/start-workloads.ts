@@ -48,6 +48,8 @@ export interface WorkloadsOptions extends ClientOptions {
   readonly meterOf?: (name: string) => QueueMeter;
   /** Default: the system clock. */
   readonly clock?: Clock;
+  /** Whether `clock` shows the time of most members. Default: always. */
+  readonly isTimeAgreed?: () => boolean;
   /** A random number from 0 to 1. */
   readonly random?: () => number;
 }
@@ -82,7 +84,7 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       runStatefulSets(context);
       runBudgets(context);
       runJobs(context);
-      runCronJobs(context);
+      runCronJobs(context, options.isTimeAgreed);
       runClaimBinding(context);
       runEphemeralClaims(context);
       runPodRanges(context, options.podRange);

@@ -60,6 +60,8 @@ export interface FollowedMembers {
   readonly hasFeature: (name: string) => boolean;
   /** The time on most members' clocks, in milliseconds since 1970. */
   readonly nowMs: () => number;
+  /** False until a leader has answered. Until then, `nowMs` is the time of this machine. */
+  readonly isTimeAgreed: () => boolean;
   readonly close: () => void;
 }
 
@@ -71,6 +73,7 @@ export function followMembers(
   let nodes: ClusterView['nodes'] | null = null;
   let latest: ClusterView | null = null;
   let isFromLeader = false;
+  let isTimeAgreed = false;
   /** Added to this machine's clock to get the time of most members. */
   let correctionMs = 0;
   let addresses: readonly string[] = [];
@@ -85,6 +88,7 @@ export function followMembers(
     // `time` is null if the answer does not come from the leader. A leader with an older version omits
     // `time`.
     isFromLeader = seen.time !== null;
+    isTimeAgreed ||= isFromLeader;
     if (onlineNames(nodes) !== before) for (const listener of listeners) listener();
     // A leader with an older version does not report features. Keep the last known features, because a
     // feature is never switched off.
@@ -135,6 +139,7 @@ export function followMembers(
     nodeName: async (id) => (await view()).nodes.find((node) => node.id === id)?.name ?? null,
     hasFeature: (name) => features.includes(name),
     nowMs: () => Date.now() + correctionMs,
+    isTimeAgreed: () => isTimeAgreed,
     close: () => clearInterval(timer),
   };
 }

@@ -245,6 +245,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     log,
     clock,
     identity,
+    isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,

@@ -4,7 +4,7 @@ import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { realClock } from '../machinery/clock.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
-import { planCronJob } from './plan-cron-job.ts';
+import { nextStartInMs, planCronJob } from './plan-cron-job.ts';
 
 const nowMs = Date.parse('2026-01-10T12:00:30Z');
 
@@ -45,6 +45,17 @@ t.test('planCronJob starts one job for the last missed time', async (t) => {
   t.same(changes(cronJob({ startingDeadlineSeconds: 10 })), [], 'no job starts after the starting deadline');
   const old = cronJob({}, { lastScheduleTime: '2026-01-01T12:00:00Z' });
   t.same(changes(old), ['TooManyMissedTimes', `create ${due}`, 'SuccessfulCreate']);
+});
+
+t.test('planCronJob starts no job while the time is unknown or wrong, and says so', async (t) => {
+  const unknown = { cronJob: cronJob(), jobs: [], nowMs, isTimeAgreed: false };
+  t.match(planCronJob(unknown), {
+    length: 1,
+    0: { event: { reason: 'UnknownTime', message: /have agreed/ } },
+  });
+  const early = { cronJob: cronJob({ schedule: '0 2 * * *' }), jobs: [], nowMs: 0 };
+  t.match(planCronJob(early), { length: 1, 0: { event: { message: /is before 2026-01-10T11:58:00Z/ } } });
+  t.equal(nextStartInMs(early), 10_000, 'a corrected clock is noticed soon');
 });
 
 t.test('planCronJob follows the concurrency policy', async (t) => {

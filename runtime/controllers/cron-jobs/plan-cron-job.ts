@@ -20,6 +20,8 @@ export interface ObservedCronJob {
   /** The jobs that the cron job owns. */
   readonly jobs: readonly ApiObject[];
   readonly nowMs: number;
+  /** False while `nowMs` is only this machine's time, not that of most members. Default: true. */
+  readonly isTimeAgreed?: boolean;
 }
 
 export interface CronAction {
@@ -30,6 +32,10 @@ export interface CronAction {
 
 /** Above this number of missed times, upstream warns that a clock may be wrong. */
 const manyMissed = 100;
+/** The time counts as wrong if it is this much earlier than a time that the cron job has recorded. */
+const maxBehindMilliseconds = 60_000;
+/** While the time is unknown or wrong, a cron job is checked at this interval. */
+const doubtMilliseconds = 10_000;
 const scheduledAnnotation = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
 
 export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
@@ -70,9 +76,11 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
 }
 
 /** Milliseconds until the next job is due; null for never. */
-export function nextStartInMs({ cronJob, nowMs }: ObservedCronJob): number | null {
+export function nextStartInMs(observed: ObservedCronJob): number | null {
+  const { cronJob, nowMs } = observed;
   const { schedule = '', timeZone, suspend } = (cronJob as unknown as CronJob | null)?.spec ?? {};
   if (cronJob === null || suspend === true || schedule === '') return null;
+  if (doubtOf(observed) !== null) return doubtMilliseconds;
   const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMs);
   return next === null ? null : next - nowMs;
 }
@@ -85,11 +93,15 @@ interface Due {
   readonly events: readonly EventText[];
 }
 
-function findDue({ cronJob, jobs, nowMs }: ObservedCronJob): Due {
+function findDue(observed: ObservedCronJob): Due {
+  const { cronJob, jobs, nowMs } = observed;
   const none = { startMs: null, replaces: false, events: [] };
   const { metadata, spec, status } = cronJob as unknown as CronJob;
   const { schedule = '', timeZone, suspend, startingDeadlineSeconds, concurrencyPolicy } = spec ?? {};
   if (suspend === true || schedule === '') return none;
+  const doubt = doubtOf(observed);
+  if (doubt !== null)
+    return { ...none, events: [{ type: 'Warning', reason: 'UnknownTime', message: doubt }] };
   const times = readSchedule(schedule, timeZone ?? null);
   const lastMs = Date.parse(status?.lastScheduleTime ?? metadata?.creationTimestamp ?? '') || nowMs;
   const deadline = startingDeadlineSeconds ?? null;
@@ -101,6 +113,18 @@ function findDue({ cronJob, jobs, nowMs }: ObservedCronJob): Due {
   if (jobs.some((job) => job.metadata.name === jobNameOf(cronJob as ApiObject, startMs))) return none;
   if (concurrencyPolicy === 'Forbid' && active.length > 0) return { ...none, events: [alreadyActive] };
   return { startMs, replaces: concurrencyPolicy === 'Replace' && active.length > 0, events };
+}
+
+/**
+ * Returns why the time cannot be trusted; null if it can. No job starts meanwhile, because a start that is
+ * recorded with a time in the future would prevent all starts until then.
+ */
+function doubtOf({ cronJob, nowMs, isTimeAgreed = true }: ObservedCronJob): string | null {
+  if (!isTimeAgreed) return 'No job starts until the members of the cluster have agreed on the time.';
+  const recorded =
+    stringAt(cronJob, 'status', 'lastScheduleTime') || stringAt(cronJob, 'metadata', 'creationTimestamp');
+  if (!(Date.parse(recorded) - nowMs > maxBehindMilliseconds)) return null;
+  return `No job starts, because the time of the cluster is before ${recorded}, which this CronJob has recorded. Let the machines reach a time server. If their clocks are right, create the CronJob again.`;
 }
 
 const alreadyActive: EventText = {

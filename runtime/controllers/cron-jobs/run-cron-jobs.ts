@@ -9,7 +9,8 @@ import { controllerOf, isControlledBy } from '../machinery/ownership.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
 import { type CronAction, nextStartInMs, type ObservedCronJob, planCronJob } from './plan-cron-job.ts';
 
-export function runCronJobs(context: ControllerContext): void {
+/** @param isTimeAgreed whether the clock shows the time of most members */
+export function runCronJobs(context: ControllerContext, isTimeAgreed = () => true): void {
   const { clock, informers, log } = context;
   const client = context.clientOf('cronjob-controller');
   const cronJobs = informers.of(resources.cronJobs);
@@ -37,7 +38,7 @@ export function runCronJobs(context: ControllerContext): void {
             : jobs.lister
                 .inNamespace(cronJob.metadata.namespace ?? '')
                 .filter((job) => isControlledBy(job, cronJob));
-        return { cronJob, jobs: owned, nowMs: clock.wallNow() };
+        return { cronJob, jobs: owned, nowMs: clock.wallNow(), isTimeAgreed: isTimeAgreed() };
       },
       plan: planCronJob,
       act: async ({ owner, write, event }) => {
