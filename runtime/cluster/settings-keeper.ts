@@ -15,7 +15,7 @@ import { readTextIfPresent, writeFileDurably } from '../files/durable.ts';
 import type { Log } from '../logging/log.ts';
 
 /** The sections with settings that can change while the node runs. */
-export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates'>;
+export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates' | 'scheduler'>;
 
 export interface SettingsKeeper {
   /** The settings that can change while the node runs. */
@@ -28,13 +28,13 @@ export interface SettingsKeeper {
 }
 
 export function openSettingsKeeper(
-  { dataDirectory, base, roles, cluster, updates }: ConfigInForce,
+  { dataDirectory, base, roles, cluster, updates, scheduler }: ConfigInForce,
   log: Log,
   onChange: (now: LiveSettings) => void,
 ): SettingsKeeper {
   const file = settingsFile(dataDirectory);
   let known = readTextIfPresent(file) ?? '{}';
-  let now: LiveSettings = { roles, cluster, updates };
+  let now: LiveSettings = { roles, cluster, updates, scheduler };
   return {
     get now() {
       return now;

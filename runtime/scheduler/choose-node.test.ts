@@ -5,7 +5,7 @@ import { chooseNode } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
 import { readProfile } from './profiles/read-profiles.ts';
-import { choose, pod } from './testing/choose.ts';
+import { type Cluster, choose, pod } from './testing/choose.ts';
 import { testNode as node } from './testing/objects.ts';
 
 const zone = (name: string) => ({ 'topology.kubernetes.io/zone': name });
