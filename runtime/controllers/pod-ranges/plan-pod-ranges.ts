@@ -32,7 +32,7 @@ export function planPodRanges(nodes: readonly ApiObject[], network: PodNetwork):
     });
 }
 
-export function hasRanges(node: ApiObject): boolean {
+function hasRanges(node: ApiObject): boolean {
   return stringsAt(node, 'spec', 'podCIDRs').length > 0;
 }
 

@@ -3,7 +3,7 @@ import { resources } from '../client/places.ts';
 import { perform } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
-import { hasRanges, planPodRanges } from './plan-pod-ranges.ts';
+import { planPodRanges } from './plan-pod-ranges.ts';
 
 /**
  * The prefix of all pods' IPv6 addresses. It needs no setting: all clusters use this private prefix, and
@@ -25,11 +25,11 @@ export function runPodRanges(context: ControllerContext, podRange: () => string 
       sources: [{ informer: nodes, keysOf: () => ['all'] }],
       observe: async () => {
         const ipv4 = podRange();
-        const isComplete = nodes.lister.all().every(hasRanges);
+        // If no range is free, some nodes stay without one. Listing all nodes would not change that.
+        const hasWork = ipv4 !== null && planPodRanges(nodes.lister.all(), { ipv4, ipv6 }).length > 0;
         // Ask the server, not the informer: the informer may still show a range as free after it was
         // assigned.
-        const all =
-          isComplete || ipv4 === null ? [] : (await client.list({ ...resources.nodes, namespace: '' })).items;
+        const all = hasWork ? (await client.list({ ...resources.nodes, namespace: '' })).items : [];
         return { ipv4, all };
       },
       plan: ({ ipv4, all }) => (ipv4 === null ? [] : planPodRanges(all, { ipv4, ipv6 })),
