@@ -8,6 +8,7 @@ import { perform } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { timeOf } from '../machinery/clock.ts';
 import { runController } from '../machinery/controller.ts';
+import type { Lister } from '../machinery/object-index.ts';
 import { type EventText, eventRecorder } from '../machinery/record-events.ts';
 import { isSilent } from '../taints/plan-evictions.ts';
 import { findOutages } from './find-outages.ts';
@@ -44,14 +45,7 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
     if (all === null) return 'unknown';
     return all.find((member) => member.name === name) ?? 'none';
   };
-  /** Members count too, because the Nodes of machines that were lost together change one after the other. */
-  const hasOutage = (node: ApiObject): boolean => {
-    const offline = new Set((members() ?? []).filter(({ isOnline }) => !isOnline).map(({ name }) => name));
-    const all = nodes.lister
-      .all()
-      .map((one) => ({ zone: zoneOf(one), isLost: isSilent(one) || offline.has(keyOf(one)) }));
-    return findOutages(all).has(zoneOf(node));
-  };
+  const hasOutage = outages(nodes.lister, members, clock.now);
   runController(
     {
       name: 'nodes',
@@ -77,6 +71,27 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
     },
     context,
   );
+}
+
+/**
+ * Returns a function that tells whether a node's zone has an outage. Offline members count at once, because
+ * the Nodes of machines that were lost together change one after the other. The result is used for a whole
+ * round of checks, so that not every lost node goes through all nodes.
+ */
+function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
+  let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;
+  return (node: ApiObject): boolean => {
+    const offline = (members() ?? []).filter(({ isOnline }) => !isOnline).map(({ name }) => name);
+    const key = [Math.floor(nowMs() / everyMilliseconds), ...offline].join();
+    if (last?.key !== key) {
+      const isLost = (one: ApiObject): boolean => isSilent(one) || offline.includes(keyOf(one));
+      last = {
+        key,
+        zones: findOutages(nodes.all().map((one) => ({ zone: zoneOf(one), isLost: isLost(one) }))),
+      };
+    }
+    return last.zones.has(zoneOf(node));
+  };
 }
 
 function zoneOf({ metadata }: ApiObject): string {
