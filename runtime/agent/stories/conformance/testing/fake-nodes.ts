@@ -3,7 +3,8 @@
  * deletion. So the scheduler and the controllers can be tested without containers. The command of the first
  * container decides what the pod does:
  * - `['exit', CODE]`: it ends with this exit code
- * - `['hang']`: it runs, but does not become ready
+ * - `['fail-once']`: the first pod of its job fails, and the others succeed
+ * - `['run-once']`: the first pod of its job with its index runs, and later ones succeed
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
@@ -19,18 +20,23 @@ export interface FakeNodes {
   readonly running: (namespace: string, pod: string) => Promise<Json>;
 }
 
+/** A pod with this image stays pending. */
+export const missingImage = 'missing';
+
 const everyMilliseconds = 100;
 const renewMilliseconds = 5_000;
 const leases = '/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases';
 
-/** Adds the nodes, and cordons the nodes that exist already. */
+/** Adds the nodes, and keeps all pods away from the nodes that exist already. */
 export async function addFakeNodes(
   t: Test,
   { ask, patch }: Pick<Cluster, 'ask' | 'patch'>,
   names: readonly string[],
 ): Promise<FakeNodes> {
   for (const { metadata } of (await ask('GET', `${core}/nodes`)).object.items)
-    await patch(`${core}/nodes/${metadata.name}`, { spec: { unschedulable: true } });
+    await patch(`${core}/nodes/${metadata.name}`, {
+      spec: { taints: [{ key: 'example.com/reserved', effect: 'NoSchedule' }] },
+    });
   for (const name of names) await createNode(ask, name);
   const stop = new AbortController();
   const done = run({ ask, patch }, names, stop.signal);
@@ -82,37 +88,60 @@ async function run(
   signal: AbortSignal,
 ): Promise<void> {
   let renewedMs = 0;
+  const startedTasks = new Set<string>();
   while (!signal.aborted) {
     if (performance.now() - renewedMs > renewMilliseconds) {
       renewedMs = performance.now();
       for (const name of names) await patch(`${leases}/${name}`, { spec: { renewTime: microTime() } });
     }
-    const { items = [] } = (await ask('GET', `${core}/pods`)).object;
+    const query = new URLSearchParams({ fieldSelector: 'spec.nodeName!=' });
+    const { items = [] } = (await ask('GET', `${core}/pods?${query}`)).object;
     for (const { metadata, spec, status } of items) {
       if (!names.includes(spec.nodeName)) continue;
       const path = `${core}/namespaces/${metadata.namespace}/pods/${metadata.name}`;
+      // Each write names the UID, because another pod may have the same name by now.
+      const { uid } = metadata;
+      const report = (next: Json) => patch(`${path}/status`, { metadata: { uid }, status: next }, strategic);
+      const [container] = spec.containers;
       if (metadata.deletionTimestamp) {
         // A job's pod has a finalizer until the job controller has counted the pod. The controller reads the
         // phase, so end the pod as a kubelet does.
-        if (metadata.finalizers && status.phase === 'Running')
-          await patch(`${path}/status`, { status: { phase: 'Failed' } }, strategic);
-        await ask('DELETE', path, { body: { gracePeriodSeconds: 0 } });
-      } else if (status.phase === 'Pending') await start(patch, path, spec.containers[0]);
+        if (metadata.finalizers && ['Pending', 'Running'].includes(status.phase))
+          await report({ phase: 'Failed' });
+        await ask('DELETE', path, { body: { gracePeriodSeconds: 0, preconditions: { uid } } });
+      } else if (status.phase === 'Pending' && container.image !== missingImage) {
+        const task = `${metadata.ownerReferences?.[0]?.uid} ${spec.hostname}`;
+        await report(statusOf(container, !startedTasks.has(task)));
+        startedTasks.add(task);
+      }
     }
     await sleep(everyMilliseconds);
   }
 }
 
-async function start(patch: Cluster['patch'], path: string, { name, command = [] }: Json): Promise<void> {
+function statusOf({ name, command = [] }: Json, isFirst: boolean): Json {
   const now = new Date().toISOString().replace(/\.\d+/, '');
-  const [what, code] = command;
-  const status = what === 'exit' ? ended(name, Number(code), now) : started(what !== 'hang', now);
-  await patch(`${path}/status`, { status: { startTime: now, podIP: '192.0.2.2', ...status } }, strategic);
+  const exitCode = exitCodeOf(command, isFirst);
+  return {
+    startTime: now,
+    podIP: '192.0.2.2',
+    ...(exitCode === null ? started(now) : ended(name, exitCode, now)),
+  };
 }
 
-function started(isReady: boolean, lastTransitionTime: string): Json {
-  const status = isReady ? 'True' : 'False';
-  const conditions = ['Ready', 'ContainersReady'].map((type) => ({ type, status, lastTransitionTime }));
+/** Null if the pod keeps running. */
+function exitCodeOf([what, code]: readonly string[], isFirst: boolean): number | null {
+  if (what === 'fail-once') return isFirst ? 1 : 0;
+  if (what === 'run-once') return isFirst ? null : 0;
+  return what === 'exit' ? Number(code) : null;
+}
+
+function started(lastTransitionTime: string): Json {
+  const conditions = ['Ready', 'ContainersReady'].map((type) => ({
+    type,
+    status: 'True',
+    lastTransitionTime,
+  }));
   return { phase: 'Running', conditions };
 }
 

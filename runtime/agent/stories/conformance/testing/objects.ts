@@ -3,6 +3,7 @@ import type { Json } from './open-cluster.ts';
 
 export const core = '/api/v1';
 export const labels = { app: 'conformance' };
+export const merge = 'application/merge-patch+json';
 export const strategic = 'application/strategic-merge-patch+json';
 
 export const configMap = (name: string, more: Json = {}) => ({
