@@ -10,7 +10,7 @@ export interface NodeInZone {
   readonly isLost: boolean;
 }
 
-/** A zone has an outage if more than `maxLostNodes` of its nodes are lost, and at least `lostPart` of them. */
+/** An outage needs more than `maxLostNodes` lost nodes in a zone, and at least `lostPart` of its nodes. */
 const maxLostNodes = 2;
 const lostPart = 0.55;
 
