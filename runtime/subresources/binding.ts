@@ -1,7 +1,7 @@
 /** Serves `pods/binding` and `bindings`, with which a scheduler assigns a pod to a node. */
 
 import { type Admitted, admitCreate } from '../apiserver/handlers/admit.ts';
-import { placeOf } from '../apiserver/handlers/served-kind.ts';
+import { placeOf, type ServedKind } from '../apiserver/handlers/served-kind.ts';
 import {
   answerWith,
   created,
@@ -11,6 +11,7 @@ import {
   type SpecialRequest,
 } from '../apiserver/handlers/special.ts';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { objectAt } from '../apiserver/objects/read-path.ts';
 import { ApiError, notFound } from '../apiserver/status.ts';
 import { bindPod } from '../resources/core/binding.ts';
 
@@ -38,11 +39,30 @@ async function bind(
   const kind = kindOf(asked, pods);
   const place = placeOf(kind, asked.request.info.namespace, name);
   const decide = (pod: ApiObject) => {
-    const object = kind.normalize(bindPod(pod, binding, asked.service.surroundings.now()));
+    const object = normalizeBound(kind, bindPod(pod, binding, asked.service.surroundings.now()));
     return { kind: 'store', object } as const;
   };
   const outcome = dryRun
     ? await kind.objects.foresee(place, decide)
     : await kind.objects.change(place, decide);
   if (outcome === null) throw notFound(kind.resource, name);
+}
+
+/**
+ * Gives the same result as `kind.normalize`. The largest parts of the pod are left out meanwhile, because a
+ * binding does not change them. Placeholders keep their positions among the fields.
+ */
+function normalizeBound(kind: ServedKind, pod: ApiObject): ApiObject {
+  const { managedFields } = pod.metadata;
+  const { containers, volumes } = objectAt(pod, 'spec') as Readonly<Record<string, unknown>>;
+  const small = kind.normalize({
+    ...pod,
+    metadata: { ...pod.metadata, ...(managedFields ? { managedFields: [{}] } : {}) },
+    spec: { ...objectAt(pod, 'spec'), containers: [{}], ...(volumes ? { volumes: [{}] } : {}) },
+  });
+  return {
+    ...small,
+    metadata: { ...small.metadata, ...(managedFields ? { managedFields } : {}) },
+    spec: { ...objectAt(small, 'spec'), containers, ...(volumes ? { volumes } : {}) },
+  };
 }

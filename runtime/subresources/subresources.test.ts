@@ -144,3 +144,22 @@ t.test('`scale` reads and changes the number of replicas, and refuses invalid re
   t.equal((await ask('GET', `${path}/none/scale`)).code, 404);
   t.same(faults, []);
 });
+
+t.test(
+  'a binding stores the pod in its usual form, so that an update without a change writes nothing',
+  async (t) => {
+    const { ask } = await open(t);
+    const plain = pod('plain');
+    const volumes = [{ name: 'v', emptyDir: {} }];
+    for (const one of [plain, { ...pod('volumes'), spec: { ...plain.spec, volumes } }]) {
+      const { name } = one.metadata;
+      const made = (await ask('POST', pods, one)).object;
+      const body = { ...binding(name), metadata: { name, annotations: { by: 'test' } } };
+      t.equal((await ask('POST', `${pods}/${name}/binding`, body)).code, 201);
+      const bound = (await ask('GET', `${pods}/${name}`)).object;
+      t.strictSame(bound.spec, { ...made.spec, nodeName: 'n1' });
+      t.strictSame(bound.metadata.managedFields, made.metadata.managedFields);
+      t.equal(JSON.stringify((await ask('PUT', `${pods}/${name}`, bound)).object), JSON.stringify(bound));
+    }
+  },
+);
