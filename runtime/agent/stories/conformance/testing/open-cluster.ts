@@ -34,6 +34,8 @@ export interface Watched {
   readonly events: readonly Event[];
   /** Waits for an event of this type about the object with this name. */
   readonly saw: (type: string, name: string) => Promise<Event>;
+  /** Whether the server has ended the watch, for example because it had no leader for a moment. */
+  readonly hasEnded: () => boolean;
   readonly close: () => void;
 }
 
@@ -163,7 +165,12 @@ function watch(t: Test, { agent, host, port }: Credentials, path: string): Promi
         rest = lines.pop() ?? '';
         for (const line of lines) events.push(JSON.parse(line) as Event);
       });
-      resolve({ events, close, saw: (type, name) => sawEvent(events, type, name) });
+      resolve({
+        events,
+        close,
+        hasEnded: () => response.closed,
+        saw: (type, name) => sawEvent(events, type, name),
+      });
     });
     asked.end();
   });

@@ -1,7 +1,7 @@
 /** Requests for the objects of one kind in one namespace. A request that the server refuses rejects. */
 import { until } from '../../../../testing/until.ts';
 import { strategic } from './objects.ts';
-import type { Cluster, Event, Json, Reply } from './open-cluster.ts';
+import type { Cluster, Event, Json, Reply, Watched } from './open-cluster.ts';
 
 /** In all methods, a name can include a subresource, as in `web/status`. */
 export interface TypedClient {
@@ -84,9 +84,9 @@ export function typedClient(
     untilList: (holds, selector) => poll(resource, () => list(selector), holds),
     follow: async (selector = '') => {
       const { resourceVersion } = (await send('GET', selecting(path, selector))).metadata;
-      return inOrder(
-        (await cluster.watch(`${selecting(path, selector)}&resourceVersion=${resourceVersion}`)).events,
-      );
+      const watch = (version: string) =>
+        cluster.watch(`${selecting(path, selector)}&resourceVersion=${version}`);
+      return await inOrder(watch, resourceVersion);
     },
   };
 }
@@ -115,18 +115,25 @@ function poll(
   return until(`${what}: ${holds}`, check, limitSeconds);
 }
 
-function inOrder(events: readonly Event[]): Followed {
+/** If the server ends the watch, `next` continues it after the last event, as client-go does. */
+async function inOrder(watch: (version: string) => Promise<Watched>, first: string): Promise<Followed> {
+  const watches = [await watch(first)];
+  const events = () => watches.flatMap((one) => one.events).filter(({ type }) => type !== 'ERROR');
   let from = 0;
   return {
-    events,
+    get events() {
+      return events();
+    },
     next: (type, holds = () => true) =>
-      until(`the watch sends ${type}: ${holds}`, () => {
-        const index = events.findIndex(
+      until(`the watch sends ${type}: ${holds}`, async () => {
+        if (watches.at(-1)?.hasEnded())
+          watches.push(await watch(events().at(-1)?.object.metadata.resourceVersion ?? first));
+        const index = events().findIndex(
           (event, at) => at >= from && event.type === type && holds(event.object),
         );
         if (index < 0) return null;
         from = index + 1;
-        return events[index]?.object;
+        return events()[index]?.object;
       }),
   };
 }
