@@ -267,7 +267,7 @@ await t.test('a profile in the settings of the cluster applies without a restart
   const set = (profiles: string) =>
     spawnSync(
       process.execPath,
-      [mainFile, 'config', 'set', 'scheduler.profiles', profiles, '--socket', cluster.node.socket],
+      [mainFile, 'config', 'set', '--socket', cluster.node.socket, '--', 'scheduler.profiles', profiles],
       { encoding: 'utf8' },
     );
   t.match(set('- { schedulerName: pool, plugin: {} }'), {
