@@ -101,7 +101,7 @@ function residentMegabytes(pid: number): number {
   return (Number(kilobytes) * 1_024) / 1e6;
 }
 
-function cpuSeconds(pid: number): number {
+export function cpuSeconds(pid: number): number {
   // The fields follow the program's name, which is in brackets and may contain any characters.
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)!.split(' ');
   return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;

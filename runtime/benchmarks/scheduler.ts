@@ -9,6 +9,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '../message-of.ts';
 import { ApiConnection } from './api/api-client.ts';
 import { startAgents } from './api/start-agents.ts';
+import { cpuSeconds } from './footprint.ts';
 import {
   createNodes,
   createPods,
@@ -22,6 +23,7 @@ const help = `Usage: npm run bench:scheduler -- [OPTIONS]
 
 Creates pods in a cluster with many nodes, and measures how many pods per second get a node. The agent, with
 its API, datastore and scheduler, runs on one processor core. The client runs on the others.
+A second figure leaves out the creation: all pods wait before the scheduler begins.
 
   --nodes N       number of nodes (default 1000)
   --pods N        number of pods (default 10000)
@@ -32,6 +34,9 @@ its API, datastore and scheduler, runs on one processor core. The client runs on
 
 const limitMilliseconds = 600_000;
 const pollMilliseconds = 200;
+/** Pods that name this profile wait until it is added to the cluster's settings. */
+const lateProfile = 'late';
+const addLateProfile = { action: 'set', key: 'scheduler.profiles', value: [{ schedulerName: lateProfile }] };
 
 interface Options {
   readonly nodes: number;
@@ -43,7 +48,11 @@ interface Options {
 interface Row {
   readonly scheduler: string;
   readonly workload: string;
+  /** Whether all pods existed before the measurement began. */
+  readonly wereWaiting: boolean;
   readonly podsPerSecond: number;
+  /** The agent's processor time for each pod. It depends less on other programs than the rate does. */
+  readonly cpuMillisecondsPerPod: number;
 }
 
 function readOptions(words: readonly string[]): Options | null {
@@ -67,19 +76,27 @@ function readOptions(words: readonly string[]): Options | null {
 }
 
 /** Measures one workload with a new cluster, so that earlier pods do not matter. */
-async function measure(workload: Workload, { nodes, pods, peer }: Options): Promise<Row> {
+async function measure(
+  workload: Workload,
+  wereWaiting: boolean,
+  { nodes, pods, peer }: Options,
+): Promise<Row> {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'trivet-bench-'));
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
   const agents = await startAgents(1, directory, say);
   let started: StartedPeer | null = null;
   const api = new ApiConnection(agents.target);
   try {
-    pinToCore(agents.nodes[0]?.pid ?? 0);
+    const [agent] = agents.nodes;
+    const pid = agent?.pid ?? 0;
+    pinToCore(pid);
     await createNodes(api, nodes);
     started = peer === null ? null : await startPeer(peer, agents.kubeconfig, directory);
     const placed = await placedPods(agents.target);
-    const startedAt = performance.now();
-    await createPods(api, pods, workload, started?.schedulerName);
+    if (wereWaiting) await createPods(api, pods, workload, lateProfile);
+    const [startedAt, cpuBefore] = [performance.now(), cpuSeconds(pid)];
+    if (wereWaiting) await agent?.request('settings', addLateProfile);
+    else await createPods(api, pods, workload, started?.schedulerName);
     while (placed.count() < pods) {
       if (performance.now() - startedAt > limitMilliseconds)
         throw new Error(`${placed.count()} of ${pods} pods have a node after ${limitMilliseconds / 1_000} s`);
@@ -90,9 +107,11 @@ async function measure(workload: Workload, { nodes, pods, peer }: Options): Prom
     const row = {
       scheduler: started?.schedulerName ?? 'trivet',
       workload: workload.name,
+      wereWaiting,
       podsPerSecond: Math.round(pods / seconds),
+      cpuMillisecondsPerPod: Number((((cpuSeconds(pid) - cpuBefore) * 1_000) / pods).toFixed(2)),
     };
-    say(`${row.scheduler}, ${row.workload}: ${row.podsPerSecond} pods per second`);
+    say(formatRow(row));
     return row;
   } finally {
     api.close();
@@ -100,6 +119,11 @@ async function measure(workload: Workload, { nodes, pods, peer }: Options): Prom
     await agents.stop();
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+function formatRow({ scheduler, workload, wereWaiting, podsPerSecond, cpuMillisecondsPerPod }: Row): string {
+  const what = `${scheduler.padEnd(16)}${workload.padEnd(38)}${wereWaiting ? 'without' : 'with'} creation`;
+  return `${what.padEnd(72)}${podsPerSecond} pods per second, ${cpuMillisecondsPerPod} ms each in the agent`;
 }
 
 async function main(): Promise<void> {
@@ -110,13 +134,12 @@ async function main(): Promise<void> {
   }
   const rows: Row[] = [];
   for (const workload of workloads) {
-    rows.push(await measure(workload, { ...options, peer: null }));
-    if (options.peer !== null) rows.push(await measure(workload, options));
+    for (const wereWaiting of [false, true])
+      rows.push(await measure(workload, wereWaiting, { ...options, peer: null }));
+    if (options.peer !== null) rows.push(await measure(workload, false, options));
   }
   if (options.json) process.stdout.write(`${JSON.stringify(rows, null, 2)}\n`);
-  else
-    for (const { scheduler, workload, podsPerSecond } of rows)
-      process.stdout.write(`${scheduler.padEnd(16)}${workload.padEnd(36)}${podsPerSecond} pods per second\n`);
+  else for (const row of rows) process.stdout.write(`${formatRow(row)}\n`);
 }
 
 main().catch((error: unknown) => {
