@@ -48,6 +48,7 @@ const agentSchema = z
     datastore: configSchema.shape.datastore,
     updates: configSchema.shape.updates,
     manifests: configSchema.shape.manifests,
+    scheduler: configSchema.shape.scheduler,
   })
   .partial();
 

@@ -1,50 +1,12 @@
 import t from 'tap';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { objectIndex } from '../controllers/machinery/object-index.ts';
-import { namespaceOf } from '../controllers/testing/open-cluster.ts';
 import { chooseNode } from './choose-node.ts';
 import { clusterState } from './cluster/cluster-state.ts';
 import { podFacts } from './cluster/pod-facts.ts';
-import { testNode as node, testPod } from './testing/objects.ts';
-
-/** A pod whose UID is its name. */
-function pod(name: string, options: Parameters<typeof testPod>[1] = {}): ApiObject {
-  return testPod(name, { ...options, metadata: { uid: name, ...options.metadata } });
-}
-
-interface Cluster {
-  readonly nodes: readonly ApiObject[];
-  /** The pods that run, by the names of their nodes. */
-  readonly running?: Readonly<Record<string, readonly ApiObject[]>>;
-  readonly services?: readonly ApiObject[];
-  /** PersistentVolumeClaims and PersistentVolumes. */
-  readonly stored?: readonly ApiObject[];
-}
-
-/**
- * Returns the name of the chosen node, or the message if no node fits. If several nodes are equally good, the
- * default for `random` chooses the first one.
- */
-function choose(added: ApiObject, cluster: Cluster, random = 0): string {
-  const { nodes, running = {}, services = [], stored = [] } = cluster;
-  const [serviceIndex, namespaceIndex] = [objectIndex(), objectIndex()];
-  const [claims, volumes] = [objectIndex(), objectIndex()];
-  for (const one of stored) (one.kind === 'PersistentVolume' ? volumes : claims).put(one);
-  for (const service of services) serviceIndex.put(service);
-  namespaceIndex.put(namespaceOf('d'));
-  namespaceIndex.put({ ...namespaceOf('e'), metadata: { name: 'e', labels: { team: 'e' } } });
-  const state = clusterState({
-    services: serviceIndex.lister,
-    namespaces: namespaceIndex.lister,
-    claims: claims.lister,
-    volumes: volumes.lister,
-  });
-  for (const one of nodes) state.putNode(one);
-  for (const [name, pods] of Object.entries(running))
-    for (const one of pods) state.putPod(podFacts(one), name);
-  const choice = chooseNode(podFacts(added), state.snapshot, () => random);
-  return choice.kind === 'node' ? choice.name : choice.message;
-}
+import { readProfile } from './profiles/read-profiles.ts';
+import { type Cluster, choose, pod } from './testing/choose.ts';
+import { testNode as node } from './testing/objects.ts';
 
 const zone = (name: string) => ({ 'topology.kubernetes.io/zone': name });
 const taint = (effect: string) => ({ taints: [{ key: 'k', value: 'v', effect }] });
@@ -376,7 +338,13 @@ t.test('chooseNode prefers nodes by affinity, taints, free resources, spreading 
 
 t.test('clusterState forgets the pods that are removed', async (t) => {
   const lister = objectIndex().lister;
-  const state = clusterState({ services: lister, namespaces: lister, claims: lister, volumes: lister });
+  const state = clusterState({
+    services: lister,
+    namespaces: lister,
+    claims: lister,
+    volumes: lister,
+    classes: lister,
+  });
   const facts = podFacts(
     pod('a', {
       spec: {
@@ -390,48 +358,17 @@ t.test('clusterState forgets the pods that are removed', async (t) => {
   t.equal(state.putNode(node('n')), true);
   t.equal(state.putNode(node('n')), false);
   t.match(
-    chooseNode(facts, state.snapshot, () => 0),
+    chooseNode(facts, state.snapshot, readProfile({}), () => 0),
     { kind: 'none' },
   );
   t.equal(state.removePod('a'), true);
   t.equal(state.removePod('a'), false);
   t.same(
-    chooseNode(facts, state.snapshot, () => 0),
+    chooseNode(facts, state.snapshot, readProfile({}), () => 0),
     { kind: 'node', name: 'n' },
   );
   t.match(state.snapshot.nodes, [{ podCount: 0, hostPorts: [] }]);
   t.same([...state.snapshot.groupsIn('d')], []);
   state.removeNode('n');
   t.same(state.snapshot.nodes, []);
-});
-
-t.test('a pod runs where its volumes are', async (t) => {
-  const nodes = [node('a'), node('b')];
-  const claim = (name: string, spec: object): ApiObject =>
-    ({
-      kind: 'PersistentVolumeClaim',
-      apiVersion: 'v1',
-      metadata: { name, namespace: 'd' },
-      spec,
-    }) as ApiObject;
-  const terms = [{ matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['b'] }] }];
-  const volume = {
-    kind: 'PersistentVolume',
-    apiVersion: 'v1',
-    metadata: { name: 'v' },
-    spec: { nodeAffinity: { required: { nodeSelectorTerms: terms } } },
-  } as ApiObject;
-  const stored = [claim('bound', { volumeName: 'v' }), claim('new', {}), volume];
-  const using = (name: string, claimName: string): ApiObject =>
-    testPod(name, { spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName } }] } });
-  t.equal(choose(using('p', 'bound'), { nodes, stored }), 'b');
-  t.equal(choose(using('p', 'new'), { nodes, stored }), 'a');
-  const running = { b: [{ ...using('first', 'new'), metadata: { ...testPod('first').metadata, uid: 'u' } }] };
-  t.equal(choose(using('p', 'new'), { nodes, stored, running }), 'b', 'the first pod decides');
-  const [onlyA] = nodes as [ApiObject];
-  t.equal(
-    choose(using('p', 'bound'), { nodes: [onlyA], stored }),
-    '0/1 nodes are available: 1 node(s) had volume node affinity conflict.',
-  );
-  t.match(choose(using('p', 'none'), { nodes, stored }), /persistentvolumeclaim "none" not found/);
 });

@@ -3,6 +3,7 @@ import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
 import { ApiError } from '../apiserver/status.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
+import { localClass } from '../controllers/volumes/local-class.ts';
 import { until } from '../testing/until.ts';
 import { testNode, testPod } from './testing/objects.ts';
 import { openScheduler } from './testing/open-scheduler.ts';
@@ -141,4 +142,53 @@ t.test('runScheduler removes a pod with a lower priority, and keeps the room for
     { involvedObject: { name: 'low' }, message: /^Preempted by pod \S+ on node n1$/ },
   );
   t.same([faults, warnings], [[], []]);
+});
+
+t.test('runScheduler applies changed profiles to the pods that wait', async (t) => {
+  const { client, faults, warnings, setProfiles } = await openScheduler(t);
+  await client.create(resources.nodes, testNode('n1'));
+  const large = { requests: { cpu: '5' }, spec: { schedulerName: 'mine' } };
+  await client.create(resources.pods, testPod('large', large));
+  const disabled = (name: 'DefaultPreemption' | 'NodeResourcesFit') => ({
+    multiPoint: { disabled: [{ name }] },
+  });
+  setProfiles([{ schedulerName: 'mine', plugins: disabled('DefaultPreemption') }]);
+  t.equal(await waitingMessage(client, 'large'), '0/1 nodes are available: 1 Insufficient cpu.');
+  const { items } = await client.list({ ...resources.events, namespace: 'd' });
+  t.match(items, [{ reason: 'FailedScheduling', source: { component: 'mine' } }]);
+  setProfiles([{ schedulerName: 'mine', plugins: disabled('NodeResourcesFit') }]);
+  await client.create(resources.pods, testPod('usual', { requests: {} }));
+  t.equal(await scheduled(client, 'usual'), 'n1', 'the default profile stays');
+  t.equal(await scheduled(client, 'large'), 'n1');
+  t.same([faults, warnings], [[], []]);
+});
+
+t.test('runScheduler says that a local volume ties a pod to its node', async (t) => {
+  const { client } = await openScheduler(t);
+  await client.create(resources.nodes, testNode('n1'));
+  await client.create(resources.storageClasses, localClass);
+  await client.create(resources.persistentVolumeClaims, {
+    kind: 'PersistentVolumeClaim',
+    apiVersion: 'v1',
+    metadata: { name: 'data', namespace: 'd' },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+      storageClassName: 'local',
+    },
+  });
+  const spec = { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] };
+  for (const [name, cpu] of [
+    ['running', '1'],
+    ['waiting', '9'],
+  ] as const) {
+    await client.create(resources.pods, testPod(name, { spec, requests: { cpu } }));
+    const event = await until(`${name} has the event`, async () => {
+      const { items } = await client.list({ ...resources.events, namespace: 'd' });
+      return items.find(
+        (one) => one.reason === 'LocalVolume' && stringAt(one, 'involvedObject', 'name') === name,
+      );
+    });
+    t.match(event.message, /^The data of the claim "data" is on the node n1\. The pod runs only there/);
+  }
 });

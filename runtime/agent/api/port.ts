@@ -72,6 +72,7 @@ export class ApiPort {
     this.#settings = {
       evictAfterSeconds: config.cluster.evictAfterSeconds,
       updates: config.updates,
+      scheduler: config.scheduler,
       manifestSources: sourcesSetIn(config.settings ?? {}),
     };
     this.#store = store;

@@ -254,11 +254,12 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     log,
     clock,
     identity,
+    isTimeAgreed: members.isTimeAgreed,
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,
     runMore: (context, tracked) => {
-      runScheduler(context, tracked);
+      runScheduler(context, tracked, () => options.settings().scheduler);
       updates.lead(context, tracked);
       manifests.lead(context, tracked);
     },

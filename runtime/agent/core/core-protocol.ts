@@ -7,7 +7,7 @@ import type { Credentials } from '../../peers/trust.ts';
 
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
 export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
-  Pick<Config, 'updates'> & {
+  Pick<Config, 'updates' | 'scheduler'> & {
     /** Null if the cluster's settings have no sources of manifests, so that those of the machines count. */
     readonly manifestSources: readonly ManifestSource[] | null;
   };

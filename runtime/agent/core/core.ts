@@ -437,10 +437,10 @@ class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds }, updates }, settings) =>
+      onSettings: ({ cluster: { evictAfterSeconds }, updates, scheduler }, settings) =>
         this.#send({
           type: 'settings',
-          settings: { evictAfterSeconds, updates, manifestSources: sourcesSetIn(settings) },
+          settings: { evictAfterSeconds, updates, scheduler, manifestSources: sourcesSetIn(settings) },
         }),
       onFatal: (message) => this.#fail(new Error(message)),
     });

@@ -3,6 +3,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { objectIndex } from '../../controllers/machinery/object-index.ts';
 import { clusterState } from '../cluster/cluster-state.ts';
 import { podFacts } from '../cluster/pod-facts.ts';
+import { readProfile } from '../profiles/read-profiles.ts';
 import { testNode, testPod } from '../testing/objects.ts';
 import { findVictims } from './find-victims.ts';
 
@@ -23,7 +24,13 @@ function find(
   budgets: readonly ApiObject[] = [],
 ): string {
   const { lister } = objectIndex();
-  const state = clusterState({ services: lister, namespaces: lister, claims: lister, volumes: lister });
+  const state = clusterState({
+    services: lister,
+    namespaces: lister,
+    claims: lister,
+    volumes: lister,
+    classes: lister,
+  });
   const started = new Map<string, number>();
   for (const [node, pods] of Object.entries(nodes)) {
     state.putNode(testNode(node));
@@ -40,6 +47,7 @@ function find(
   const pod = podFacts(testPod('new', { requests: { cpu: '2' }, spec: { priority: 10 } }));
   const found = findVictims(pod, Object.keys(nodes), {
     state,
+    profile: readProfile({}),
     budgetsIn: () => budgets,
     startedMs: ({ name }) => started.get(name) ?? 0,
   });
