@@ -11,6 +11,8 @@ export interface FatGeometry {
   readonly clustersOffset: number;
   readonly clusterBytes: number;
   readonly clusters: number;
+  /** The first cluster of the root directory. */
+  readonly rootCluster: number;
 }
 
 /** The bytes from `from` up to, but not including, `to`. */
@@ -36,6 +38,7 @@ export function readGeometry(firstSector: Uint8Array): FatGeometry | null {
     clustersOffset: firstClusterSector * size,
     clusterBytes: sectorsPerCluster * size,
     clusters: Math.floor((sector.sectors - firstClusterSector) / sectorsPerCluster),
+    rootCluster: sector.rootCluster,
   };
 }
 
