@@ -95,7 +95,8 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   'runtime/operator/operator-key.ts': [],
   'runtime/recovery': ['runtime/files', 'runtime/operator/operator-key.ts', 'runtime/updates'],
-  'runtime/updates': ['runtime/admin', 'runtime/files', 'runtime/fleet'],
+  // The boot partition's file system is checked before the boot loader is replaced.
+  'runtime/updates': ['runtime/admin', 'runtime/files', 'runtime/fleet', 'image/formats'],
   // The builder writes the files of an update source, and the clusters read them.
   'runtime/fleet': ['runtime/updates'],
   'runtime/cluster': [
@@ -328,6 +329,14 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'qemu-tests/powercut',
     'qemu-tests',
     'runtime/raft',
+  ],
+  'qemu-tests/scenarios/one-machine/boot-loader.long.test.ts': [
+    'qemu-tests/powercut',
+    'qemu-tests/rollback',
+    'qemu-tests',
+    'runtime/admin',
+    'runtime/raft',
+    'image',
   ],
   'qemu-tests': [
     'qemu-tests/lab',

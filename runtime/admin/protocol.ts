@@ -111,6 +111,8 @@ export interface SystemStatus {
   } | null;
   /** The result of the last attempt to install an update since the machine started. */
   readonly lastUpdate: { readonly ok: boolean; readonly message: string } | null;
+  /** Why the boot loader was or was not replaced since the machine started. Left out if it was up to date. */
+  readonly bootLoader?: { readonly ok: boolean; readonly message: string };
   /** Names the fields above that could not be read, and why. */
   readonly problem: string | null;
 }

@@ -38,3 +38,11 @@ t.test('formatSystem shows the last update, and problems with the boot partition
     'problem:   The boot partition cannot be read: EIO',
   ]);
 });
+
+t.test('formatSystem says why the boot loader was not updated', async (t) => {
+  const bootLoader = { ok: false, message: 'The boot loader 258 was not installed.' };
+  t.equal(
+    formatSystem({ ...system, bootLoader }).at(-1),
+    'loader:    The boot loader 258 was not installed.',
+  );
+});

@@ -14,7 +14,7 @@ const otherStates = {
 } as const;
 
 export function formatSystem(system: SystemStatus): readonly string[] {
-  const { name, version, slot, state, other, lastUpdate, problem } = system;
+  const { name, version, slot, state, other, lastUpdate, bootLoader, problem } = system;
   const keys = system.keys === 'development' ? ', development keys' : '';
   return [
     `system:    ${name} ${version}, slot ${slot ?? '?'}, ${runningStates[state]}${keys}`,
@@ -22,6 +22,7 @@ export function formatSystem(system: SystemStatus): readonly string[] {
       ? []
       : [`slot ${other.slot}:    ${[other.version, otherStates[other.state]].filter(Boolean).join(', ')}`]),
     ...(lastUpdate === null ? [] : [`update:    ${lastUpdate.message}`]),
+    ...(bootLoader === undefined ? [] : [`loader:    ${bootLoader.message}`]),
     ...(problem === null ? [] : [`problem:   ${problem}`]),
   ];
 }

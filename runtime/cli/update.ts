@@ -1,6 +1,6 @@
 /**
- * `trivet update`: installs a version of the system, shows the content of the slots, and confirms a version
- * on trial.
+ * `trivet update`: installs a version of the system, shows the content of the slots, confirms a version on
+ * trial, and updates the boot loader.
  */
 import { spawnSync } from 'node:child_process';
 import { Socket } from 'node:net';
@@ -10,6 +10,7 @@ import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { followRoots } from '../fleet/root-document.ts';
 import { type SignedDocument, toPem } from '../fleet/signed-document.ts';
 import { askAgent } from '../updates/ask-agent.ts';
+import { updateBootLoader } from '../updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../updates/confirm.ts';
 import {
   type DevicePaths,
@@ -71,6 +72,8 @@ export async function updateCommand(
       return showStatus(options);
     case 'confirm':
       return confirm(socket);
+    case 'boot-loader':
+      return updateLoader();
     default:
       throw usageError(
         `There is no "update ${operation}": use install, status or confirm. See: trivet update --help`,
@@ -204,6 +207,13 @@ async function confirm(socket: string): Promise<void> {
     pause: (seconds) => pause(seconds * 1000),
     tell,
   });
+}
+
+async function updateLoader(): Promise<void> {
+  const outcome = await updateBootLoader(readDevice());
+  if (outcome === null) return;
+  if (!outcome.ok) throw new CommandError(outcome.message);
+  tell(outcome.message);
 }
 
 function tell(sentence: string): void {

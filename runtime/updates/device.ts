@@ -48,6 +48,10 @@ export interface DevicePaths {
   readonly powerRequests: { readonly reboot: string; readonly shutdown: string };
   /** The result of the last attempt to install, kept until the machine restarts. */
   readonly lastOutcome: string;
+  /** The directory with the running version's boot loader. */
+  readonly bootLoader: string;
+  /** The result of the update of the boot loader, kept until the machine restarts. */
+  readonly bootLoaderOutcome: string;
 }
 
 export const devicePaths: DevicePaths = {
@@ -62,6 +66,8 @@ export const devicePaths: DevicePaths = {
   factoryReset: '/var/lib/.factory-reset',
   powerRequests: { reboot: '/run/trivet/reboot', shutdown: '/run/trivet/shutdown' },
   lastOutcome: '/run/trivet-update.json',
+  bootLoader: '/usr/lib/trivet/boot-loader',
+  bootLoaderOutcome: '/run/trivet-boot-loader.json',
 };
 
 /** Actions that need a real machine. Tests replace them. */

@@ -1,6 +1,6 @@
 /**
- * Stores notes for the next version on the data partition. Stores the result of the last installation in
- * /run, where `status.ts` reads it.
+ * Stores notes for the next version on the data partition. Stores the results of the last installation and
+ * of the boot loader's update in /run, where `status.ts` reads them.
  */
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -38,6 +38,14 @@ export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {
 
 export function readOutcome(paths: DevicePaths): LastOutcome | null {
   return readJson(paths.lastOutcome, outcomeSchema);
+}
+
+export function noteBootLoaderOutcome(paths: DevicePaths, outcome: LastOutcome): void {
+  writeFileSync(paths.bootLoaderOutcome, JSON.stringify(outcome));
+}
+
+export function readBootLoaderOutcome(paths: DevicePaths): LastOutcome | null {
+  return readJson(paths.bootLoaderOutcome, outcomeSchema);
 }
 
 /**

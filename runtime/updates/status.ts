@@ -4,7 +4,7 @@
 import type { SystemStatus } from '../admin/protocol.ts';
 import { readBootState } from './boot-state.ts';
 import { type DevicePaths, devicePaths, readDevice, readImageFacts } from './device.ts';
-import { readOutcome } from './notes.ts';
+import { readBootLoaderOutcome, readOutcome } from './notes.ts';
 
 /** Null if the running system is not a Trivet image. `problem` names what could not be read. */
 export function readSystemStatus(paths: DevicePaths = devicePaths): SystemStatus | null {
@@ -14,17 +14,19 @@ export function readSystemStatus(paths: DevicePaths = devicePaths): SystemStatus
     const { name, version, architecture, target, keys } = device.image;
     const image = { name, version, architecture, target, keys, slot: device.slot };
     const lastUpdate = readOutcome(paths);
+    const bootLoader = readBootLoaderOutcome(paths);
+    const outcomes = { lastUpdate, ...(bootLoader === null ? {} : { bootLoader }) };
     try {
       const { running, other } = readBootState(device);
       return {
         ...image,
         state: running.state === 'trial' ? 'trial' : 'good',
         other,
-        lastUpdate,
+        ...outcomes,
         problem: null,
       };
     } catch (error) {
-      return { ...image, state: 'unknown', other: null, lastUpdate, problem: (error as Error).message };
+      return { ...image, state: 'unknown', other: null, ...outcomes, problem: (error as Error).message };
     }
   } catch (error) {
     return { ...unknown, problem: (error as Error).message };

@@ -95,6 +95,7 @@ export const machineCommands: readonly Command[] = [
       'pin VERSION': 'Install no version above VERSION in the cluster',
       unpin: 'Install every new version again',
       confirm: 'Judge a version on trial (runs at every start)',
+      'boot-loader': 'Install the boot loader of a version that is good (started by systemd)',
       receive: 'Install the update that an operator offers (started by systemd)',
     },
     options: [

@@ -70,6 +70,8 @@ export function makeDevice({
     factoryReset: at('.factory-reset'),
     powerRequests: { reboot: at('reboot'), shutdown: at('shutdown') },
     lastOutcome: at('outcome.json'),
+    bootLoader: at('boot-loader'),
+    bootLoaderOutcome: at('boot-loader.json'),
   };
   const image = factsOf(version, bootChain);
   writeFileSync(paths.imageFacts, JSON.stringify(image));
