@@ -6,6 +6,7 @@ import type { BootFile } from './boot/boot-file.ts';
 import { buildEsp } from './boot/esp.ts';
 import { buildInitrd } from './boot/initrd.ts';
 import { raspberryPiFiles } from './boot/raspberry-pi.ts';
+import { rootLoaderFiles } from './boot/root-loader.ts';
 import { uefiFiles } from './boot/uefi.ts';
 import { buildUki } from './boot/uki.ts';
 import { type Cache, cacheKey } from './cache/cache.ts';
@@ -90,6 +91,10 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
 
   const at = (name: string): string => path.join(workDirectory, name);
   const description = describeImage(plan, signer);
+  const bootLoader =
+    plan.target.bootChain === 'systemd-boot'
+      ? await rootLoaderFiles({ packageTree, architecture, signer, encryptsData })
+      : {};
   const tree = at('root');
   await progress.stage('root tree', () =>
     composeRoot({
@@ -101,6 +106,7 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
       extraTree,
       images,
       native: native.native,
+      bootLoader,
       output: tree,
       sources: sourcesOf(inputs),
       binary: binary.file,

@@ -38,16 +38,28 @@ export async function uefiFiles(
   architecture: Architecture,
   signer: Pick<Signer, 'signProgram' | 'enrolment'>,
 ): Promise<readonly BootFile[]> {
-  const { bootLoader, removableMediaPath } = architecture;
-  const program = await readFile(path.join(packageTree, 'usr/lib/systemd/boot/efi', bootLoader));
-  const content = signer.signProgram(bootLoader, program);
+  const content = await signBootLoader(packageTree, architecture, signer);
   return [
-    { target: removableMediaPath, content },
-    { target: `EFI/systemd/${bootLoader}`, content },
+    ...bootLoaderPaths(architecture).map((target) => ({ target, content })),
     { target: 'loader/loader.conf', content: loaderConfiguration },
     ...resetEntries(),
     ...keyFiles(signer),
   ];
+}
+
+/** The places of systemd-boot on the boot partition. The first is the one that firmware starts by default. */
+export function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
+  return [removableMediaPath, `EFI/systemd/${bootLoader}`];
+}
+
+/** Returns the signed systemd-boot. Every call gives the same bytes. */
+export async function signBootLoader(
+  packageTree: string,
+  { bootLoader }: Architecture,
+  signer: Pick<Signer, 'signProgram'>,
+): Promise<Uint8Array> {
+  const program = await readFile(path.join(packageTree, 'usr/lib/systemd/boot/efi', bootLoader));
+  return signer.signProgram(bootLoader, program);
 }
 
 /**

@@ -37,6 +37,8 @@ export interface ComposeOptions {
   readonly binary: string;
   /** The licences of everything in the executable. */
   readonly licensesText: string;
+  /** The files with which a machine updates its boot loader, by their paths in the root. */
+  readonly bootLoader: Readonly<Record<string, string | Uint8Array>>;
   readonly output: string;
 }
 
@@ -58,6 +60,7 @@ export async function composeRoot(options: ComposeOptions): Promise<void> {
   await addCopyrights(output, options.sources);
   await placeText(output, 'usr/share/doc/trivet/copyright', options.licensesText);
   await placeText(output, 'usr/lib/trivet/image.json', options.description);
+  for (const [file, content] of Object.entries(options.bootLoader)) await placeText(output, file, content);
   await placeText(output, 'usr/lib/os-release', plan.osRelease);
   await placeLink(output, 'etc/os-release', '../usr/lib/os-release');
   for (const file of plan.settings) {

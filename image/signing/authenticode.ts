@@ -49,7 +49,8 @@ export function signatureFits(signature: Uint8Array, program: Uint8Array): boole
   return readProgramSignature(attachSignature(program, signature))?.isValid === true;
 }
 
-function digestOf(program: Uint8Array): Buffer {
+/** The digest that a signature covers, and by which firmware lists allowed and refused programs. */
+export function digestOf(program: Uint8Array): Buffer {
   const hash = createHash('sha256');
   for (const piece of signedPieces(program)) hash.update(piece);
   return hash.digest();
