@@ -144,7 +144,7 @@ function describe(partition: string): string {
   });
   const { stdout } = spawnSync('fsck.fat', ['-n', partition], { env, encoding: 'utf8' });
   const complaints = stdout.split('\n').filter((line) => line.startsWith('/') && !line.startsWith(partition));
-  return [...versions, ...complaints].join(' ');
+  return [...versions, ...new Set(complaints)].join(' ');
 }
 
 /** Returns each state that a power cut can leave, with the first cut that leaves it. */
@@ -222,7 +222,7 @@ await t.test(
   'the old boot loader starts after a power cut, and the machine finishes the update',
   async (t) => {
     t.equal(describe(at('interrupted.esp')), 'new old');
-    const broken = 'EFI/systemd/LOADER.NEW';
+    const broken = 'EFI/SYSTEMD/LOADER.NEW';
     addBrokenTemporaryFile(at('interrupted.esp'), broken);
     const { replay, printed } = await run('second', at('interrupted.esp'));
     t.match(printed, installed);
