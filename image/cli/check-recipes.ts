@@ -1,10 +1,9 @@
 /** `trivet recipe check`: finds the faults of recipes without building them. */
 import { statSync } from 'node:fs';
-import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../build-error.ts';
 import { version as builderVersion } from '../checkout.ts';
 import { planImage } from '../plan/plan.ts';
-import { readRecipe } from '../recipe/parse.ts';
+import { faultsOf, readRecipe } from '../recipe/parse.ts';
 import { resolveRecipe } from '../recipe/resolve.ts';
 import { warnAbout } from '../recipe/warnings.ts';
 import { chosenKeyDirectory } from '../signing/choose-signer.ts';
@@ -78,9 +77,9 @@ async function checkRecipe(file: string): Promise<Passed> {
   return { ok: true, recipe: file, images, warnings: warnAbout(recipe), unchecked };
 }
 
-function failureOf(recipe: string, { cause, message }: BuildError): Failed {
-  const known = cause instanceof YamlFaultsError ? cause.faults : [];
-  const faults = known.length > 0 ? known : [{ file: recipe, line: null, field: '', message }];
+function failureOf(recipe: string, error: BuildError): Failed {
+  const known = faultsOf(error);
+  const faults = known.length > 0 ? known : [{ file: recipe, line: null, field: '', message: error.message }];
   return { ok: false, recipe, faults };
 }
 

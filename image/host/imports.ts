@@ -287,6 +287,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'image/host/test-agent.ts': ['image'],
   'image/host/references.ts': ['image', 'runtime/config'],
   'image/host/references.test.ts': ['image/host/references.ts'],
+  'image/host/released-interface.test.ts': ['image', 'runtime/cli/commands', 'runtime/config'],
   'image/formats': [],
 
   'qemu-tests/switch': [],

@@ -38,7 +38,7 @@ function namesOf({ properties = {}, items, anyOf = [], oneOf = [] }: Field, name
 
 t.test('every released command still has all of its options', async (t) => {
   t.equal(released('command').length, 29);
-  for (const [name, ...options] of released('command')) {
+  for (const [name = '', ...options] of released('command')) {
     const command = [...builderCommands, ...deviceCommands].find((one) => one.name === name);
     t.ok(command, name);
     const present = command?.options.map(([flags]) => flags.replace(/^-\w, /, '').replace(/ <.*/, '='));

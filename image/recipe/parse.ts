@@ -77,3 +77,8 @@ export function parseRecipe(
     throw new BuildError('recipe', heading + error.message, { cause: error });
   }
 }
+
+/** The faults with their lines, if the error is about the text of a recipe. Otherwise empty. */
+export function faultsOf({ cause }: BuildError): YamlFaultsError['faults'] {
+  return cause instanceof YamlFaultsError ? cause.faults : [];
+}

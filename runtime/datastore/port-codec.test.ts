@@ -23,7 +23,7 @@ const plain = (value: unknown): unknown =>
     ),
   );
 
-/** Writes the value and reads it again. Throws if the reader leaves bytes, which would spoil the next record. */
+/** Writes the value and reads it again. Throws if the reader leaves bytes unread. */
 function copy<Value>(
   value: Value,
   write: (to: ByteWriter, value: Value) => void,

@@ -15,8 +15,8 @@ export interface StoreServiceParts {
   readonly live: LiveStream;
   readonly snapshots: SnapshotReaders;
   /**
-   * Sends the newest entries and commit index to a follower now. The follower that forwarded a command answers
-   * its client only after it has applied the command.
+   * Sends the newest entries and commit index to a follower now. The follower that forwarded a command
+   * answers its client only after it has applied the command.
    */
   readonly hurry: (follower: NodeId) => void;
 }

@@ -92,7 +92,7 @@ export class ByteWriter {
     this.#length = Math.min(length, this.#length);
   }
 
-  /** Returns a copy of the written bytes that shares no memory, and so can be transferred to another thread. */
+  /** Returns a copy of the written bytes that can be transferred to another thread. */
   toArrayBuffer(): ArrayBuffer {
     const copy = Buffer.allocUnsafeSlow(this.#length);
     this.#buffer.copy(copy, 0, 0, this.#length);

@@ -7,18 +7,6 @@ import { isChanging } from './membership.ts';
 import type { RaftNode } from './node.ts';
 import type { FollowerProgress } from './progress.ts';
 import { hasQuorum } from './quorum.ts';
-import type { NodeId } from './types.ts';
-
-/** A follower does not rest for this many ticks after it has forwarded a request of a client. */
-const HURRIED_TICKS = 2;
-
-/** Sends new entries and the commit index to this follower at once, because its client waits for them. */
-export function hurry(node: RaftNode, id: NodeId): void {
-  const progress = node.progress.get(id);
-  if (progress === undefined) return;
-  progress.hurriedTicks = HURRIED_TICKS;
-  progress.awaitsCommit = true;
-}
 
 /** Whether the follower lacks entries that must wait for the end of its rest. */
 export function isHeldBack(node: RaftNode, progress: FollowerProgress): boolean {

@@ -7,6 +7,9 @@
 import type { LogIndex, NodeId, Progress } from './types.ts';
 import { NO_INDEX, toIndex } from './units.ts';
 
+/** A follower does not rest for this many ticks after it has forwarded a request of a client. */
+const HURRIED_TICKS = 2;
+
 export class FollowerProgress {
   readonly id: NodeId;
   /**
@@ -35,7 +38,7 @@ export class FollowerProgress {
   /** While this is above 0, the follower does not rest (`pacing.ts`). */
   hurriedTicks = 0;
   resting = false;
-  /** Of two followers with the same `match`, the one with the lower number has confirmed it first. */
+  /** If two followers have the same `match`, the one with the lower number has confirmed it first. */
   matchOrder = 0;
   /** The newest read-index round that the follower has confirmed. */
   readRound = 0;
@@ -76,6 +79,12 @@ export class FollowerProgress {
       this.#inflightBytes -= this.#inflight.shift()!.bytes;
     }
     this.waiting = false;
+  }
+
+  /** Records that a client of this follower waits, so that entries and commit index are sent at once. */
+  hurry(): void {
+    this.hurriedTicks = HURRIED_TICKS;
+    this.awaitsCommit = true;
   }
 
   becomeProbe(next: LogIndex): void {

@@ -8,7 +8,6 @@ import { invariant } from './invariant.ts';
 import { RaftLog } from './log.ts';
 import { isChanging, type MembershipTarget, proposeConfiguration } from './membership.ts';
 import { emptyOutbox, isReplacing, type RaftNode, restartElectionTimer } from './node.ts';
-import { hurry } from './pacing.ts';
 import { propose } from './proposals.ts';
 import { emptyReads, requestRead } from './reads.ts';
 import { hasReady, onPersisted, type SavedVote, takeReady } from './ready.ts';
@@ -151,7 +150,7 @@ export class Raft {
 
   /** Sends entries and the commit index to this follower at once, because it has forwarded a write. */
   hurry(follower: NodeId): void {
-    hurry(this.#node, follower);
+    this.#node.progress.get(follower)?.hurry();
   }
 
   /** Whether a follower gets no further entries until `endRests`. */

@@ -6,7 +6,6 @@
  */
 import { votingMembers } from './configuration.ts';
 import { type RaftNode, type ReadState, send, type WaitingRead } from './node.ts';
-import { hurry } from './pacing.ts';
 import { hasQuorum } from './quorum.ts';
 import type { LogIndex, NodeId, ReadIndexRequest, ReadIndexResponse } from './types.ts';
 import { lowerIndex } from './units.ts';
@@ -137,6 +136,6 @@ function answer(node: RaftNode, read: WaitingRead, index: LogIndex | null): void
     return;
   }
   // The follower can serve the read only when it knows that the index is committed.
-  if (index !== null) hurry(node, read.from);
+  if (index !== null) node.progress.get(read.from)?.hurry();
   send(node, read.from, { type: 'readIndexResponse', term: node.term, context: read.context, index });
 }

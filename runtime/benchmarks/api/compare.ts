@@ -22,7 +22,7 @@ export interface CompareOptions {
   readonly say: (line: string) => void;
 }
 
-/** The role of the node to which the client is connected. A follower must ask the leader, which costs time. */
+/** The role of the node to which the client is connected. A follower must ask the leader. */
 type Role = 'leader' | 'follower';
 
 /** Returns the file's absolute path. Throws if there is no such file. */

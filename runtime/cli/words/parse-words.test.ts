@@ -20,6 +20,8 @@ t.test('parseWords keeps every word as it was typed', async (t) => {
     '',
     ' ',
     '-',
+    '- {schedulerName: a}',
+    '---\na: b',
     'true',
     'false',
     'Infinity',

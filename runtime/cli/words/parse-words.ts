@@ -27,12 +27,13 @@ export function parseWords(cli: CAC, argv: readonly string[]): void {
   );
 }
 
+/** Values can begin with hyphens too: a list in YAML (`- a`), a YAML document or a certificate (`---`). */
 function isOption(word: string): boolean {
-  return word.startsWith('-') && word !== '-';
+  return /^--?[^\s-]/.test(word);
 }
 
 function markWord(word: string): string {
-  return isNumeric(word) || ['-', 'true', 'false'].includes(word) ? mark + word : word;
+  return isNumeric(word) || word.startsWith('-') || ['true', 'false'].includes(word) ? mark + word : word;
 }
 
 /** Marks the value in `--name=value`. A flag can have the value "true" or "false", which stays as it is. */

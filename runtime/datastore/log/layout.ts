@@ -84,7 +84,7 @@ export function alignUp(offset: number): number {
   return Math.ceil(offset / FRAME_ALIGNMENT) * FRAME_ALIGNMENT;
 }
 
-/** Like `Buffer.alloc`, but small buffers come from Node's pool, which saves the garbage collector much work. */
+/** Like `Buffer.alloc`, but small buffers come from Node's pool, which spares the garbage collector. */
 export function zeroBytes(length: number): Buffer {
   return Buffer.allocUnsafe(length).fill(0);
 }
