@@ -34,7 +34,7 @@ export interface BuildReport {
   readonly operators: readonly { readonly name: string; readonly fingerprint: string }[];
   /**
    * Where machines with this image look for updates, and the SHA-256 of the root document that they trust.
-   * Null: nowhere.
+   * Null if the image has no update source.
    */
   readonly updates: { readonly source: string; readonly channel: string; readonly root: string } | null;
   /** The name of the recipe's file, and the digest of that file. */

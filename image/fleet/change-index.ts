@@ -2,7 +2,7 @@
 import type { ChannelIndex, VersionEntry } from '../../runtime/fleet/channel-index.ts';
 import { compareVersions } from '../../runtime/updates/version-order.ts';
 
-/** Changes besides new versions. Null leaves a value as it is. */
+/** The changes that the user requests, apart from new versions. Null leaves a value as it is. */
 export interface Wishes {
   /** The share of all clusters that may install a version, from 0 to 1. */
   readonly share: number | null;
@@ -14,15 +14,15 @@ export interface Wishes {
 
 export const noWishes: Wishes = { share: null, paused: null, withdraw: [], prune: false };
 
-/** Machines install only updates for their own image. */
+/** The fields that identify an image. Machines install only updates for their own image. */
 export type Image = Pick<VersionEntry, 'name' | 'architecture' | 'target'>;
 
 /** The number of versions of each image that `prune` keeps. */
 export const keptVersions = 5;
-/** The index's own limit. The oldest are forgotten. */
+/** An index can name at most this many withdrawn versions. Above this limit, the oldest ones are dropped. */
 const maxWithdrawn = 1_000;
 
-/** The index of a channel without versions. The first index that is published has the next number. */
+/** The index of a channel without versions. It is never published itself, so its number is 0. */
 export function emptyIndex(channel: string): ChannelIndex {
   return {
     format: 'trivet-index-1',
@@ -59,8 +59,9 @@ export function changeIndex(
 }
 
 /**
- * Numbers an index like a DNS zone: 2026122401 is the first one of a day. So the number grows even if the
- * index was lost and is made again. Machines ignore an index with a lower number than they have seen.
+ * Returns the number for the next index, in the style of a DNS zone's serial: 2026122401 is the first index
+ * of that day. Because of the date, the number grows even if the index was lost and is made again. This
+ * matters because machines ignore an index with a lower number than they have seen.
  */
 export function nextNumber(previous: number, now: Date): number {
   const day = Number(now.toISOString().slice(0, 10).replaceAll('-', ''));
@@ -79,8 +80,8 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
 }
 
 /**
- * Keeps the newest versions of each image, and always one for all clusters: otherwise, clusters outside of
- * the share would find nothing.
+ * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, keeps
+ * older ones back to the newest that is. Otherwise, clusters outside of the shares would find no update.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));

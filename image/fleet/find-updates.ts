@@ -1,4 +1,7 @@
-/** Finds the update files that a user names, and checks that their machines will find the next update too. */
+/**
+ * Finds the update files that a user names. Also checks that machines that install one of them can get
+ * further updates from this source.
+ */
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -57,7 +60,10 @@ async function readReport(file: string): Promise<KnownReport> {
   }
 }
 
-/** Machines that install this image trust the root document in it. Earlier versions do not report it. */
+/**
+ * Checks that the image's root document belongs to this source, because machines with this image will trust
+ * that document. The reports of builds by earlier versions of Trivet lack `updates`, and are not checked.
+ */
 function checkSource(
   directory: string,
   { name, version, updates }: KnownReport,

@@ -12,7 +12,7 @@ import { isSameImage } from './change-index.ts';
 import { type CheckedUpdate, openUpdate } from './read-update.ts';
 import { patchPath } from './source-directory.ts';
 
-/** Machines with an older version download the full update. */
+/** Patches are made from this many previous versions. Machines with an older one download the full update. */
 const maxPatches = 3;
 
 export interface PatchesOptions {

@@ -53,7 +53,7 @@ export interface Publication {
   readonly deletedFiles: readonly string[];
 }
 
-/** @throws `BuildError`, and then the published indexes are as before */
+/** @throws `BuildError`. The published indexes are then unchanged. */
 export async function publishUpdates(options: PublishOptions): Promise<Publication> {
   const { directory } = options;
   checkDirectory(directory);

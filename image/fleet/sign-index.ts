@@ -1,4 +1,4 @@
-/** Signs an index, and reads it as machines do before anybody gets it. Pure. */
+/** Signs an index. Then reads it back as machines do, so that a faulty index is never published. Pure. */
 import { type ChannelIndex, indexPath, maxVersions, readIndex } from '../../runtime/fleet/channel-index.ts';
 import { maxDocumentBytes, type SignedDocument, signDocument } from '../../runtime/fleet/signed-document.ts';
 import { BuildError } from '../build-error.ts';

@@ -62,8 +62,8 @@ function listDirectory(directory: string): readonly string[] {
 }
 
 /**
- * Compares the published root documents with those of the keys.
- * @throws `BuildError` if the directory has others or later ones
+ * Compares the published root documents with those in the directory of keys.
+ * @throws `BuildError` if a published document differs, or is newer than all in the directory of keys
  */
 export function requireSameRoots(directory: string, roots: RootDocuments): void {
   for (let number = 1; existsSync(path.join(directory, rootPath(number))); number += 1) {
@@ -103,12 +103,12 @@ export function writeIndex(directory: string, channel: string, document: SignedD
   writeFileDurably(path.join(directory, indexPath(channel)), formatSigned(document), publicMode);
 }
 
-/** The place of an update in the source. */
+/** The path of an update in the source. */
 export function updatePath(sha256: string): string {
   return `${filesDirectory}/${sha256}.update`;
 }
 
-/** The place of a patch in the source. */
+/** The path of a patch in the source. */
 export function patchPath(sha256: string): string {
   return `${filesDirectory}/${sha256}.patch`;
 }
@@ -144,8 +144,8 @@ async function copyDurably(source: string, target: string): Promise<string> {
 
 /**
  * Deletes the files that no index names.
- * @param named the places of all files that must stay
- * @returns the places of the deleted files
+ * @param named the paths in the source of all files that must stay
+ * @returns the paths of the deleted files
  */
 export function deleteOtherFiles(directory: string, named: ReadonlySet<string>): readonly string[] {
   const all = readdirSync(path.join(directory, filesDirectory)).map((name) => `${filesDirectory}/${name}`);

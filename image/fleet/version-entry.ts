@@ -4,7 +4,7 @@ import { makePatches, type PatchesOptions } from './make-patches.ts';
 import type { CheckedUpdate } from './read-update.ts';
 import { updatePath } from './source-directory.ts';
 
-/** The update is in the source already. */
+/** The update file must already be stored in the source. */
 export async function makeEntry(
   update: CheckedUpdate,
   share: number,

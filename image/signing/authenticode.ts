@@ -49,7 +49,7 @@ export function signatureFits(signature: Uint8Array, program: Uint8Array): boole
   return readProgramSignature(attachSignature(program, signature))?.isValid === true;
 }
 
-/** The digest that a signature covers, and by which firmware lists allowed and refused programs. */
+/** The digest that a signature covers. Firmware also uses it in its lists of allowed and refused programs. */
 export function digestOf(program: Uint8Array): Buffer {
   const hash = createHash('sha256');
   for (const piece of signedPieces(program)) hash.update(piece);

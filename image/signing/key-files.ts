@@ -1,4 +1,4 @@
-/** Reads and writes the single files of a directory of keys. */
+/** Reads and writes the individual files in a directory of keys. */
 import { createPrivateKey, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { BuildError } from '../build-error.ts';

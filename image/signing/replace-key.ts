@@ -1,8 +1,8 @@
 /**
  * Replaces a key of an update source. The next root document names the new key. Machines accept the document
- * because the root keys before and after have signed it.
+ * because the root keys of both the previous and the new document have signed it.
  *
- * The document is written before the key gets its final name. After a power cut in between,
+ * The document is written before the key file gets its final name. After a power cut between these two steps,
  * `finishReplacement` does the rest.
  */
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
@@ -124,7 +124,7 @@ function keyFile(directory: string, name: SourceKeyName): string {
   return path.join(directory, `${name}.key`);
 }
 
-/** The new key, until a root document names it and it replaces the old one. */
+/** The file that holds a new key until a root document names the key. It is then renamed to `NAME.key`. */
 function nextKeyFile(directory: string, name: SourceKeyName): string {
   return path.join(directory, `next-${name}.key`);
 }

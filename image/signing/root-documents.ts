@@ -1,6 +1,6 @@
 /**
  * The root documents of an update source, which say who may sign its indexes and images. A directory of keys
- * has all of them, because a machine reads one after the other, beginning with the one in its image.
+ * keeps every root document, because a machine verifies them in order, beginning with the one in its image.
  */
 import { createHash, type KeyObject } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';

@@ -74,7 +74,10 @@ export async function provideRoots(directory: string, say: (text: string) => voi
   return roots;
 }
 
-/** Refuses an incomplete copy of newer keys: machines would not accept a second first root document. */
+/**
+ * Refuses a directory that has `index.key` but no `root.key`. It is an incomplete copy of existing keys, and
+ * machines would not accept a newly made `root/1.json`.
+ */
 function requireOldDirectory(directory: string): void {
   const [hasRoot, hasIndex] = [rootKeyFile, indexKeyFile].map((name) =>
     existsSync(path.join(directory, name)),
@@ -95,7 +98,7 @@ export async function createSourceKeys(directory: string): Promise<RootDocuments
   const document = signDocument(content, [root]);
   const file = path.join(directory, rootPath(1));
   mkdirSync(path.dirname(file), { recursive: true });
-  // This file comes last: without it, the next run continues with the keys that exist.
+  // Write the root document last. If the run is interrupted before, the next run reuses the keys that exist.
   writeFileDurably(file, formatSigned(document), 0o644);
   return [{ document, content }];
 }

@@ -36,7 +36,7 @@ t.test('rangeFor finds content that has moved', async (t) => {
   t.same([range.offset, range.bytes.length], [1.5 * mebibyte - 2048, 4 * mebibyte], 'most equal blocks');
 });
 
-t.test('rangeFor returns what there is of a small or missing part', async (t) => {
+t.test('rangeFor returns a shorter range if the old part is small or missing', async (t) => {
   const directory = t.testdir({ small: 'small', empty: '' });
   const piece = Buffer.from('piece');
   await using small = await OldPart.open(path.join(directory, 'small'));

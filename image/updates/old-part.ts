@@ -1,6 +1,7 @@
 /**
- * A part of the old version. Finds the range from which zstd can make a piece of the new version with the
- * fewest bytes. Parts of the content may have moved, because an added file moves all files behind it.
+ * One part of the old version, such as its root file system. For each piece of the new version, finds the
+ * range of old bytes that is the best dictionary for zstd. That range can be at another offset than the
+ * piece, because an added file moves all files behind it.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -9,7 +10,7 @@ import { pieces } from '../disk/write-disk.ts';
 
 /** The file system stores files in blocks of this size, so unchanged files have the same blocks. */
 const blockBytes = 4096;
-/** The usual range is used unless another one has more equal blocks than this in addition. */
+/** The range at the expected offset is used, unless another range has over this many more equal blocks. */
 const strayBlocks = 16;
 
 export interface OldRange {
@@ -29,7 +30,7 @@ export class OldPart implements AsyncDisposable {
   readonly #sizeBytes: number;
   /** The offset of each block by its digest; null if the block occurs more than once. */
   readonly #offsets: ReadonlyMap<string, number | null>;
-  /** The shift at the end of the last piece. The next piece probably has the same. */
+  /** The `shift` of the last equal block so far. The next piece has probably moved by the same distance. */
   #shift = 0;
 
   private constructor(file: FileHandle, sizeBytes: number, offsets: ReadonlyMap<string, number | null>) {
@@ -51,8 +52,8 @@ export class OldPart implements AsyncDisposable {
   }
 
   /**
-   * Returns a range that is equal to the piece, or else the range that has most of its content. Call it for
-   * all pieces in their order.
+   * Returns a range that is equal to the piece, or else the range that contains the most blocks of the piece.
+   * Call this method for all pieces in their order.
    * @param at the offset of the piece in the new part
    */
   async rangeFor(piece: Uint8Array, at: number): Promise<OldRange> {
@@ -87,7 +88,10 @@ export class OldPart implements AsyncDisposable {
   }
 }
 
-/** Returns the middle of the range with the most equal blocks, or `usual` if that range has about as many. */
+/**
+ * Returns the middle of the range with the most equal blocks. Returns `usual` instead if the range around
+ * `usual` has almost as many.
+ */
 function chooseMiddle(oldOffsets: readonly number[], usual: number): number {
   const sorted = oldOffsets.toSorted((a, b) => a - b);
   const countFrom = (start: number): number =>

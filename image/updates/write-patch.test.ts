@@ -90,7 +90,7 @@ t.test(
   },
 );
 
-t.test('writePatch refuses two updates between which no machine can change', async (t) => {
+t.test('writePatch refuses to make a patch that no machine could install', async (t) => {
   const old = makeUpdate({ version: '1.0' });
   const other = makeUpdate({ version: '2.0', change: (manifest) => ({ ...manifest, name: 'other' }) });
   await t.rejects(makePatch(old, other, publicKey), {

@@ -34,7 +34,7 @@ export interface PatchOptions {
   /** The full update of the version to install. */
   readonly to: UpdateFile;
   readonly output: string;
-  /** The unpacked old version is stored here for a while. */
+  /** The old version is unpacked into a temporary directory in this cache. */
   readonly cache: Cache;
 }
 

@@ -79,8 +79,8 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
 }
 
 /**
- * Returns the advice if the rebuilt image differs. The executable contains the commit from which it was
- * built, so another commit gives another image.
+ * Returns the advice to show if the rebuilt image differs. The executable contains the id of the commit from
+ * which it was built, so another commit gives another image.
  */
 async function adviceFor(image: ImageFile, commit: string): Promise<string> {
   const made = await commitOfReport(path.join(image.directory, 'build.json'));

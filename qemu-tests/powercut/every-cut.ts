@@ -7,7 +7,7 @@ import type { Piece } from './disk-after-cut.ts';
 import { sectorBytes } from './layout.ts';
 import type { LogEntry } from './write-log.ts';
 
-/** For a batch with more sectors, `selectionsOf` does not list every selection. */
+/** For a batch with more sectors than this, `selectionsOf` does not list every subset. */
 const maxSectorsForAll = 8;
 const randomSelections = 50;
 
@@ -26,8 +26,9 @@ export function batchesOf(entries: readonly LogEntry[]): readonly (readonly Piec
 }
 
 /**
- * Lists which sectors of a batch a disk may have stored. For a small batch, these are all selections. For a
- * large one: every prefix, every sector alone, all sectors but one, and some random selections.
+ * Lists the subsets of a batch's sectors that a disk may have stored at a power cut. For a small batch,
+ * returns all subsets. For a large batch, returns every prefix, every sector alone, all sectors but one, and
+ * some random subsets.
  */
 export function selectionsOf<Sector>(
   batch: readonly Sector[],

@@ -1,13 +1,13 @@
 /**
- * The timers for the messages that a Raft leader holds back: a new commit index, and the entries of followers
- * that rest (`raft/pacing.ts`).
+ * The timers for the messages that a Raft leader holds back: a new commit index, and the entries for
+ * followers that get them in batches. Such a follower "rests" between two batches (`raft/pacing.ts`).
  */
 import type { Raft } from '../raft/raft.ts';
 import type { Cancel, Clock } from './clock.ts';
 
 /** Usually the next append request is sent within this time, and already contains the commit index. */
 const commitNewsMilliseconds = 5;
-/** A follower that rests, and the watches on it, are behind by this time at most. */
+/** The length of a rest. A resting follower, and the watches that it serves, lag by at most this time. */
 const restMilliseconds = 20;
 
 export class HeldMessages {
@@ -22,7 +22,7 @@ export class HeldMessages {
     this.#onReleased = onReleased;
   }
 
-  /** Must be called after the output of the core was carried out. */
+  /** Starts or cancels the timers. Must be called after the output of the Raft core was carried out. */
   consider(raft: Raft): void {
     if (raft.holdsCommitNews) {
       this.#cancelNews ??= this.#clock.after(commitNewsMilliseconds, () => {

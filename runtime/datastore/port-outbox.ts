@@ -1,7 +1,7 @@
 /**
- * Sends everything that one turn of the event loop produces to another thread as one message, because a
- * message costs more than most requests. Frequent data is written as records of bytes, and other data as
- * objects.
+ * Sends everything that one turn of the event loop produces to another thread as one message, because sending
+ * a message takes longer than handling most requests. Frequent data is encoded as records of bytes. Other
+ * data is sent as objects.
  */
 import type { MessagePort } from 'node:worker_threads';
 import { ByteReader, ByteWriter } from '../encoding/bytes.ts';

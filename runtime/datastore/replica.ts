@@ -287,7 +287,7 @@ export class Replica {
     return outcome;
   }
 
-  /** Sends the newest entries and commit index to a follower now, because it waits for them. */
+  /** Sends the newest entries and commit index to a follower now, because that follower waits for them. */
   hurry(follower: NodeId): void {
     this.#raft.hurry(follower);
     this.#actSoon();

@@ -48,9 +48,9 @@ export type VersionEntry = z.infer<typeof versionSchema>;
 const indexSchema = z.object({
   format: z.literal('trivet-index-1'),
   channel: channelSchema,
-  /** Grows with every change. */
+  /** The index's serial number. It grows with every change. */
   number: z.int().min(1),
-  /** When the index was signed, for people. Machines do not use it, because their clocks can be wrong. */
+  /** When the index was signed. Only for people: machines ignore it, because their clocks can be wrong. */
   date: z.iso.datetime(),
   /** No cluster begins an update while this is true. */
   paused: z.boolean().default(false),

@@ -16,7 +16,7 @@ export interface Wishes {
   readonly pin: string | null;
   /** Versions that have failed in this cluster. */
   readonly failed: readonly string[];
-  /** The ID of the cluster. It decides whether the cluster belongs to the share that updates first. */
+  /** The ID of the cluster. It decides whether the cluster is in the share that may install a version. */
   readonly clusterId: string;
 }
 
@@ -38,8 +38,8 @@ export function chooseUpdate(
         (pin === null || compareVersions(version, pin) <= 0),
     )
     .toSorted((a, b) => compareVersions(b.version, a.version));
-  // Each version has its own share. With one share for the newest version, publishing a repaired version
-  // would release the faulty one before it to all clusters.
+  // Each version has its own share. If only the newest version had one, then publishing a repaired version
+  // would release the faulty version before it to all clusters.
   return (
     sorted.find(
       ({ version, share }) =>
@@ -49,8 +49,8 @@ export function chooseUpdate(
 }
 
 /**
- * Whether the cluster belongs to the share. The version is part of the hash, so that each version is first
- * installed by other clusters.
+ * Whether the cluster is in the share of clusters that may install this version. The version is part of the
+ * hash, so that the same clusters are not always the first to update.
  */
 export function isInShare(clusterId: string, version: string, share: number): boolean {
   const hash = createHash('sha256').update(`${clusterId} ${version}`).digest();

@@ -1,7 +1,7 @@
 /**
- * The root document of an update source: the keys that may sign indexes and images. It is replaced only by a
- * document with the next number, which the root keys of both documents have signed. So a lost or stolen key
- * can be replaced without a visit to the machines. Pure.
+ * The root document of an update source names the keys that may sign indexes and images. Only a document with
+ * the next number can replace it, and the root keys of both the old and the new document must have signed the
+ * new one. So a lost or stolen key can be replaced without a visit to the machines. Pure.
  */
 import * as z from 'zod';
 import { FleetError } from './fleet-error.ts';
@@ -56,9 +56,9 @@ export function readNextRoot(trusted: RootContent, next: SignedDocument): RootCo
 }
 
 /**
- * Follows the stored root documents from the first one, which comes from the image. A new image can contain a
- * later document already, or begin again with other root keys. In the second case, the stored ones are
- * dropped.
+ * Verifies the chain of stored root documents, beginning with `first`, which comes from the image. A new
+ * image can have a later document of the same chain: the stored documents up to its number are then skipped.
+ * A new image can also begin another chain with other root keys: all stored documents are then dropped.
  * @throws `FleetError` if the first document has an unknown form
  */
 export function followRoots(

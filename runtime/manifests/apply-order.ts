@@ -7,7 +7,9 @@ const first: readonly (readonly string[])[] = [
   ['ServiceAccount', 'ClusterRole', 'Role', 'NetworkPolicy', 'PersistentVolume'],
   ['ClusterRoleBinding', 'RoleBinding', 'Secret', 'ConfigMap', 'PersistentVolumeClaim', 'Service'],
 ];
-/** Kinds that refuse or answer requests come last, because the pods behind them must run first. */
+/**
+ * Kinds that make the API server call pods or refuse requests come last, because those pods must run first.
+ */
 const last = [
   'APIService',
   'MutatingWebhookConfiguration',

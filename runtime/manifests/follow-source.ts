@@ -1,6 +1,7 @@
 /**
- * Polls one source, and keeps its last accepted list applied. A new list is stored in the cluster before it
- * is applied, so that the next leader finishes the work and knows which revisions are old.
+ * Polls one source, and keeps the manifests that were last accepted from it applied. New manifests are stored
+ * in the cluster before they are applied. So the next leader can finish the work, and knows which revisions
+ * are old.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -22,16 +23,19 @@ import { openStoredList, type Stored, type StoredList } from './stored-list.ts';
 export interface FollowOptions extends Pick<ManifestsOptions, 'client' | 'inventories'> {
   readonly source: ManifestSource;
   readonly fetchSource: FetchSource;
-  /** Gets the warning that this node must show, because it may not be in the inventory; null if none. */
+  /**
+   * Called with the source's warning, or with null if there is none. This node must show the warning itself,
+   * because writing it to the inventory can fail.
+   */
   readonly onWarning: (warning: string | null) => void;
 }
 
-/** `settings` is a hash of the settings with which the list was fetched. */
+/** The field `settings` is a hash of the source's settings at the time when the manifests were fetched. */
 const aboutSchema = z.object({ settings: z.string(), revision: revisionSchema });
 type About = z.infer<typeof aboutSchema>;
 
 const firstRetryMilliseconds = 5_000;
-/** Longer problems are cut, because they can quote a file. */
+/** An error message is cut after this many characters, because it can quote a file. */
 const maxProblemLength = 4_000;
 
 /** Runs until `context.signal` aborts. */
@@ -100,7 +104,7 @@ class SourceFollower {
     await this.keep(await this.#store.read());
   }
 
-  /** Keeps this list applied from now on; null: none. */
+  /** Keeps these manifests applied from now on, instead of the previous ones. Null only stops applying. */
   async keep(stored: Stored<About> | null): Promise<void> {
     if (stored === (this.#kept?.stored ?? null)) return;
     await this.#kept?.task.stop();

@@ -19,13 +19,15 @@ import { type ManifestList, objectsIn, readListText } from './manifest-list.ts';
 import { openStoredList } from './stored-list.ts';
 
 export interface OwnManifests {
-  /** The file with the image's list. It may be missing. */
+  /** The file with the image's manifests. It may be missing. */
   readonly file: string;
   /** The sources in this machine's configuration. */
   readonly sources: readonly ManifestSource[];
   /** Whether this machine runs an image of Trivet. */
   readonly isImage: boolean;
-  /** The hash that this machine publishes; null if it publishes none. */
+  /**
+   * The hash of the manifests and sources, which this machine publishes on its Node; null if there is none.
+   */
   readonly hash: string | null;
 }
 
@@ -40,8 +42,8 @@ const firstPauseMilliseconds = 2_000;
 const longestPauseMilliseconds = 120_000;
 
 /**
- * Returns a function that finds the manifests in force, from the cluster's Nodes. It resolves with null until
- * a machine has stored them.
+ * Returns a function that takes the cluster's Nodes, and finds the manifests that must be applied. If these
+ * are in another machine's image, the function resolves with null until that machine has stored a copy.
  */
 export function imageManifestsReader(
   client: ApiClient,
@@ -68,7 +70,7 @@ export function imageManifestsReader(
   };
 }
 
-/** Nodes are parsed once, because the leader asks every few seconds. */
+/** A cache, so that each Node is parsed only once: the leader needs the facts every few seconds. */
 const parsedFacts = new WeakMap<ApiObject, SystemFacts | null>();
 
 function factsOf(nodes: readonly ApiObject[]): readonly SystemFacts[] {
@@ -89,7 +91,10 @@ function readOrReport(file: string, log: Log): readonly ApiObject[] {
   }
 }
 
-/** Stores this machine's manifests if they are in force and the cluster lacks them, until `signal` aborts. */
+/**
+ * Stores a copy of this machine's manifests in the cluster, whenever `chooseList` chooses them and the
+ * cluster has no copy. Runs until `signal` aborts.
+ */
 export async function shareImageManifests(
   client: ApiClient,
   { file, sources, hash }: OwnManifests,

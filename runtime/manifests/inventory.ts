@@ -1,7 +1,7 @@
 /**
- * The inventory: a ConfigMap that lists the applied objects, and says which ones are not applied. It is the
- * parent of an ApplySet (KEP-3659), and the objects that the controller has created carry the set's label. So
- * `kubectl get all -A -l LABEL` shows them. Pure.
+ * An inventory is a ConfigMap that records the objects applied from the image or from one source, and says
+ * which objects could not be applied. It is the parent of an ApplySet (KEP-3659). The objects that the
+ * controller has created carry the ApplySet's label, so `kubectl get all -A -l LABEL` shows them. Pure.
  */
 import { createHash } from 'node:crypto';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
@@ -10,10 +10,10 @@ import { type ObjectPlace, resources } from '../controllers/client/places.ts';
 import { parseKey } from './object-key.ts';
 
 const prefix = 'applyset.kubernetes.io';
-/** The label of the objects that the controller has created. Its value is the set's id. */
+/** The label of the objects that the controller has created. Its value is the ApplySet's id. */
 export const partOfLabel = `${prefix}/part-of`;
 
-/** The namespace of the inventories and of the stored lists. */
+/** The namespace of the inventories, and of the Secrets that store manifests (`stored-list.ts`). */
 export const namespace = 'kube-system';
 
 /** The inventory of the objects from the image. */
@@ -27,7 +27,7 @@ export function inventoryPlace(name: string): ObjectPlace {
   return { ...resources.configMaps, namespace, name };
 }
 
-/** The set's id is derived from the parent's name, as the KEP demands. */
+/** Derives the ApplySet's id from the inventory's name, as the KEP demands. */
 export function setIdOf(name: string): string {
   const hash = createHash('sha256').update(`${name}.${namespace}.ConfigMap.`).digest('base64url');
   return `applyset-${hash}-v1`;
@@ -43,7 +43,7 @@ export interface InventoryContent {
   readonly origin: string;
   /** The keys of the objects that the controller is responsible for. */
   readonly keys: readonly string[];
-  /** The number of objects in the list. */
+  /** The number of objects in the manifests. */
   readonly count: number;
   /** Null while the objects are being applied. */
   readonly problems: readonly Problem[] | null;

@@ -1,4 +1,7 @@
-/** A list of manifests. The build writes the one in the image (image/recipe/read-manifests.ts). */
+/**
+ * A list of manifests: all objects from the image, or from one source. The build writes the image's list
+ * (image/recipe/read-manifests.ts).
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
@@ -7,17 +10,17 @@ import { parseJson } from '../apiserver/schemas/json-text.ts';
 import type { ManifestSource } from '../config/manifests-schema.ts';
 
 export interface ManifestList {
-  /** The origin, for people, such as `kitchen 1.2`. */
+  /** Tells users where the objects come from, such as `kitchen 1.2`. */
   readonly origin: string;
   readonly objects: readonly ApiObject[];
 }
 
-/** The place in the image. */
+/** The path of the list in the image. */
 export const manifestsFile = '/usr/lib/trivet/manifests.json';
 
 const hashLength = 16;
 
-/** Returns the text of the image's list, which is empty if the image has none. */
+/** Returns the image's list as JSON. If the image has no manifests, the list has no items. */
 export function readListText(file: string): string {
   return existsSync(file) ? readFileSync(file, 'utf8') : '{"items":[]}';
 }

@@ -105,7 +105,7 @@ t.test('the controller applies a list, repairs its objects, and then writes noth
   t.equal(await revision(), before, 'an idle cluster gets no writes');
 });
 
-t.test('objects that leave the list are deleted, but no data and nothing of others', async (t) => {
+t.test('removed objects are deleted, unless they hold user data or belong to others', async (t) => {
   const { client, lead, apply, allApplied, find, checked } = await openSite(t);
   await client.create(resources.configMaps, {
     ...map('foreign', { a: 'theirs', b: 'theirs' }),
@@ -167,7 +167,7 @@ t.test('a refused object does not stop the others, and the inventory says why', 
   await until('the old object is deleted', async () => (await find(resources.configMaps, 'old')) === null);
 });
 
-t.test('objects wait for their kind, whose definition stays as long as others use it', async (t) => {
+t.test('custom objects wait for their definition, which stays while it has objects', async (t) => {
   const { client, lead, apply, allApplied, find, status, checked } = await openSite(t);
   const [group, names] = ['example.com', { plural: 'widgets', singular: 'widget', kind: 'Widget' }];
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };

@@ -18,7 +18,7 @@ export function formatKey({ group, kind, namespace, name }: ObjectName): string 
 
 /** Reads what `formatKey` has written. */
 export function parseKey(key: string): ObjectName {
-  // The names of roles may contain spaces.
+  // Split only at the first space, because the names of roles may contain spaces.
   const at = key.indexOf(' ');
   const [kind = '', ...group] = key.slice(0, at).split('.');
   const [name = '', namespace = ''] = key

@@ -1,4 +1,7 @@
-/** Reads from the API what a plan needs: the objects of the list, and those that have left it. */
+/**
+ * Reads from the API what `planManifests` needs: the objects that the manifests contain (`wanted`), and the
+ * objects that were removed from the manifests (`left`).
+ */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
@@ -13,8 +16,8 @@ export interface Observation {
 }
 
 /**
- * @param keys the objects of the inventory
- * @param appliedVersions the resource versions that this node's applies have returned, by manifest
+ * @param keys the keys of the objects that the inventory records
+ * @param appliedVersions for each manifest, the resource version after this node last applied it
  * @throws ApiError
  */
 export async function observe(

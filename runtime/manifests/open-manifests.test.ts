@@ -12,7 +12,7 @@ const { root, state: web, publish, makeKey, makeRepository } = await openSourceS
 const key = makeKey('ada');
 const pinned = (name: string, file: string, text: string) => ({ name, ...publish(file, { 'a.yaml': text }) });
 
-t.test('the manifests and sources of the highest version count, whichever machine leads', async (t) => {
+t.test('the manifests and sources of the highest version apply, whichever machine leads', async (t) => {
   const { client, openMachine, has, set } = await openSite(t, root);
   const sourcesOf = (value: string) => [pinned('shop', value, mapOf('shop', value))];
   const old = await openMachine('n1', { version: '1', maps: ['v1'], sources: sourcesOf('old') });

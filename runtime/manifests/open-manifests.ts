@@ -23,7 +23,7 @@ export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'so
   /** Returns the sources from `trivet config set`, which replace the machines' own; null if none are set. */
   readonly clusterSources: () => readonly ManifestSource[] | null;
   readonly fetchSource: FetchSource;
-  /** The list in the image. Default: `manifestsFile`. */
+  /** The file with the image's manifests. Default: `manifestsFile`. */
   readonly file?: string;
 }
 
@@ -32,7 +32,7 @@ export interface Manifests {
   readonly hash: string | null;
   /** Keeps the manifests applied, until `context.signal` aborts. Writes only through `server`. */
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
-  /** Returns a sentence for each problem, on every node. */
+  /** Returns a sentence for each problem. Works on every node, not only on the leader. */
   readonly warnings: () => Promise<readonly string[]>;
   readonly stop: () => void;
 }
@@ -88,7 +88,7 @@ function lead(
   });
 }
 
-/** Each source owns its fields under the name of its inventory. */
+/** The inventory's name becomes the field manager, so that each source owns the fields that it applies. */
 function clientOf(server: ClientOptions['server'], inventory: string): ApiClient {
   return clientAs({ server, userAgent: `${inventory}/1` }, masterUser);
 }

@@ -51,7 +51,7 @@ function objectOf(
   return { key, manifest, place, live, isInUse, appliedVersion } satisfies WantedObject & LeftObject;
 }
 
-t.test('planManifests deletes only its own objects, no data, and nothing if the list is empty', async () => {
+t.test('planManifests deletes no user data, nothing of others, and nothing for an empty list', async () => {
   const lists = fc.array(traits, { maxLength: 8 });
   fc.assert(
     fc.property(lists, lists, (first, second) => {
@@ -65,7 +65,7 @@ t.test('planManifests deletes only its own objects, no data, and nothing if the 
         const mayGo = wanted.length > 0 && isServed && isThere && isOwn && !isData && !isInUse;
         if (removed.has(key) !== mayGo) return false;
       }
-      // An object is listed as long as it exists, so that a later step can delete it.
+      // The inventory records an object as long as it exists, so that a later step can delete it.
       const isListed = [...removed].every((key) => plan.keys.includes(key));
       const changed = wanted.filter(({ place, live, appliedVersion }) => {
         return place !== null && (live === null || appliedVersion !== '7');

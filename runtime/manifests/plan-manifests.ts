@@ -1,4 +1,6 @@
-/** Decides which objects are applied, and which ones are deleted because they left the list. Pure. */
+/**
+ * Decides which objects are applied, and which are deleted because the manifests no longer have them. Pure.
+ */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../apiserver/objects/read-path.ts';
 import type { ObjectPlace } from '../controllers/client/places.ts';
@@ -6,10 +8,10 @@ import { compareKinds } from './apply-order.ts';
 import { type Problem, partOfLabel } from './inventory.ts';
 import { parseKey } from './object-key.ts';
 
-/** Allows the deletion of a protected object, if its value is `true`. */
+/** With the value `true`, this annotation allows the deletion of an object of `protectedKinds`. */
 export const pruneAnnotation = 'trivet/prune';
 
-/** An object of the list. */
+/** An object that the manifests contain. */
 export interface WantedObject {
   readonly key: string;
   readonly manifest: ApiObject;
@@ -21,7 +23,7 @@ export interface WantedObject {
   readonly appliedVersion: string | null;
 }
 
-/** An object of the inventory that is not in the list. */
+/** An object that the inventory records, but that the manifests no longer contain. */
 export interface LeftObject {
   readonly key: string;
   /** Null if the API does not serve this kind. */
@@ -35,7 +37,7 @@ export interface Apply {
   readonly key: string;
   readonly manifest: ApiObject;
   readonly place: ObjectPlace;
-  /** The manifest, with the label if the object belongs to the controller. */
+  /** The manifest to send. It has `partOfLabel` if the object belongs to the controller. */
   readonly body: ApiObject;
   /** The object as it was observed. */
   readonly live: ApiObject | null;
@@ -51,11 +53,11 @@ export interface Removal {
 
 export interface ManifestsPlan {
   readonly applies: readonly Apply[];
-  /** Carry these out only when all objects of the list are applied. */
+  /** Delete these objects only after all objects of the manifests are applied. */
   readonly removals: readonly Removal[];
   /** Objects that cannot be applied now. */
   readonly problems: readonly Problem[];
-  /** The keys for the inventory. */
+  /** The keys of the objects that the inventory must record. */
   readonly keys: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * Keeps the objects of a list of manifests applied. It runs on one node, beside the scheduler.
- * `plan-manifests.ts` decides. An idle cluster gets no writes, because an object is applied only if it has
- * changed since the last apply.
+ * Applies the objects of one list of manifests, and restores them if they change. This controller runs on one
+ * node, beside the scheduler. `plan-manifests.ts` decides what to apply and delete. An idle cluster gets no
+ * writes, because an object is applied only if it has changed since the last apply.
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
@@ -27,18 +27,19 @@ import { type Apply, type ManifestsPlan, planManifests, type Removal } from './p
 export interface ManifestsOptions {
   /** The name of the inventory. Each source of manifests needs its own. */
   readonly inventory: string;
-  /** Returns the names of the inventories of all sources in force. */
+  /** Returns the names of the inventories in use: that of the image, and those of all current sources. */
   readonly inventories: () => Promise<readonly string[]>;
-  /** Returns the list that counts now; null if this node must not apply one. */
+  /** Returns the manifests to apply now; null if this node must not apply any. */
   readonly list: () => Promise<ManifestList | null>;
   /**
-   * A client without limits, because manifests may have any kind. The first part of its user agent must be
-   * the name of the inventory, which then owns the applied fields.
+   * A client with all permissions, because manifests can contain objects of any kind. The first part of its
+   * user agent must be the name of the inventory, so that this name becomes the manager of the applied
+   * fields.
    */
   readonly client: ApiClient;
 }
 
-/** The pause between two checks if everything is applied, and the longest one after an error. */
+/** The pause between two checks if everything is applied. It is also the longest pause after an error. */
 const restMilliseconds = 120_000;
 const firstRetryMilliseconds = 1_000;
 /** Longer reasons are cut, because an answer can quote the whole object. */
@@ -67,8 +68,8 @@ class ManifestsKeeper {
   readonly #options: ManifestsOptions;
   readonly #record: RecordEvent;
   /**
-   * The resource version after the last apply, by manifest. Another list has other objects, so it is applied
-   * completely.
+   * For each manifest, the resource version after its last apply. The keys are compared by identity, so all
+   * manifests of a new list are applied again.
    */
   readonly #appliedVersions = new WeakMap<ApiObject, string>();
   /** The last reason why an object was refused, by key, so that each event is written only once. */
@@ -113,13 +114,13 @@ class ManifestsKeeper {
     const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
     const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys());
     const content = { origin, keys: plan.keys, count: objects.length };
-    // List the new objects before they exist. Otherwise, a node that fails in between would leave objects
-    // that nobody deletes later.
+    // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
+    // steps would leave objects that nobody deletes later.
     const isListed = plan.keys.every((key) => knownKeys.includes(key));
     const problems = [...plan.problems];
     const listed = isListed ? before : await this.#write(before, { ...content, problems: null });
     for (const apply of plan.applies) {
-      // A newer list may be waiting.
+      // Stop early, because newer manifests may be waiting for this loop to end.
       if (this.#context.signal.aborted) return false;
       problems.push(...(await this.#apply(apply, listed)));
     }
@@ -145,7 +146,8 @@ class ManifestsKeeper {
     const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
     try {
       let applied = await patch(body);
-      // Somebody else has created the object since it was observed: take the label away.
+      // If somebody else has created the object since it was observed, remove the label: the object is
+      // theirs.
       if (live === null && hasOtherManagers(applied, this.#options.inventory))
         applied = await patch(withoutLabel(body));
       this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');

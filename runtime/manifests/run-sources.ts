@@ -16,7 +16,7 @@ export interface SourcesOptions {
   readonly follow: (context: ControllerContext, source: ManifestSource) => Promise<void>;
 }
 
-/** A check reads only this node's memory, unless the settings have changed. */
+/** The interval of checks for changed sources. Unless they have changed, a check reads only local memory. */
 const checkMilliseconds = 2_000;
 
 /** Runs until `context.signal` aborts. */

@@ -7,11 +7,13 @@ import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
 import { imageInventory, inventoryOf, inventoryPlace, namespace, problemsIn } from './inventory.ts';
 
-/** The label of the inventories whose source is configured. Its value is the source's name. */
+/** An inventory has this label as long as its source is configured. The value is the source's name. */
 const sourceLabel = 'trivet/manifests-source';
 const upToDate = 'The source is up to date.';
 const removed = 'The source is no longer configured. Its objects stay.';
-/** `trivet status` shows at most this many objects of a source. The inventory has all of them. */
+/**
+ * `trivet status` shows at most this many objects of a source that are not applied. The inventory has all.
+ */
 const maxWarnings = 5;
 
 /**
@@ -22,7 +24,7 @@ export async function reportSource(client: ApiClient, name: string, problem: str
   await write(client, name, { label: name, text: problem ?? upToDate });
 }
 
-/** Marks the inventories of all other sources, so that their problems are no longer shown. */
+/** Marks the inventories of sources that are not in `names`, so that their problems are no longer shown. */
 export async function retireSourcesExcept(client: ApiClient, names: readonly string[]): Promise<void> {
   for (const name of await reportedSources(client))
     if (!names.includes(name)) await write(client, name, { label: null, text: removed });

@@ -1,6 +1,7 @@
 /**
- * Keeps a list of manifests in a Secret, so that every node can apply it: without the network, and whatever
- * its image. It is a Secret because manifests can contain Secrets.
+ * Keeps a list of manifests in a Secret, so that every node can apply the list, whichever image the node
+ * runs, and even if it cannot reach the source. A ConfigMap would not do, because manifests can contain
+ * Secrets.
  */
 import { gunzipSync } from 'node:zlib';
 import type * as z from 'zod';
@@ -15,14 +16,14 @@ const aboutAnnotation = 'trivet/manifests';
 const listKey = 'list.json.gz';
 
 export interface Stored<About> {
-  /** The description of the list. */
+  /** Facts that the caller stores with the list, such as its revision. */
   readonly about: About;
   readonly objects: readonly ApiObject[];
 }
 
 /** All functions reject with `ApiError`. */
 export interface StoredList<About> {
-  /** Reads only the description. Null if there is no list. */
+  /** Reads only the facts about the list, not its objects. Null if there is no list. */
   readonly about: () => Promise<About | null>;
   /** Returns the same value as long as the Secret is unchanged. Null if there is no list. */
   readonly read: () => Promise<Stored<About> | null>;

@@ -68,7 +68,7 @@ export interface RaftNode {
    */
   readonly holdCommitNews: boolean;
   commitNewsReleased: boolean;
-  /** Whether followers that a commit does not need get their entries in batches (`pacing.ts`). */
+  /** Whether followers outside the fastest quorum get their entries in batches (`pacing.ts`). */
   readonly paceFollowers: boolean;
   readonly log: RaftLog;
   electionTicks: number;
@@ -93,7 +93,7 @@ export interface RaftNode {
   /** The fields from here to `transfer` are used only on the leader. */
   progress: Map<NodeId, FollowerProgress>;
   sessions: number;
-  /** Counts the responses that confirmed entries. */
+  /** The number of responses that have confirmed new entries. A follower's `matchOrder` is taken from it. */
   matches: number;
   heartbeatElapsed: number;
   uncommittedBytes: number;

@@ -1,7 +1,8 @@
 /**
- * Decides which followers get their entries in batches. A commit needs only the fastest quorum. After another
- * follower was sent entries, it rests: it gets no further entries until the driver calls `endRests`. So it
- * syncs its disk once for many writes. If a faster follower fails, a commit waits for one rest at most.
+ * Decides which followers get their entries in batches. A commit needs only the fastest quorum. A follower
+ * outside this quorum "rests" after it was sent entries: it gets no further entries until the driver calls
+ * `endRests`. So it syncs its disk once for many writes. If a faster follower fails, a commit waits for one
+ * rest at most.
  */
 import { isChanging } from './membership.ts';
 import type { RaftNode } from './node.ts';
@@ -23,7 +24,10 @@ export function mayRest(node: RaftNode, progress: FollowerProgress): boolean {
   });
 }
 
-/** No two followers are ahead of each other, so the first ones of a quorum never rest. */
+/**
+ * Whether `other` is faster than the follower with `progress`. Ties are broken by `matchOrder`, so that the
+ * followers of the fastest quorum never rest.
+ */
 function isAhead(other: FollowerProgress, progress: FollowerProgress): boolean {
   if (other.hurriedTicks > 0) return true;
   return other.match === progress.match

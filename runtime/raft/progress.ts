@@ -33,12 +33,16 @@ export class FollowerProgress {
   verify = false;
   /** The highest commit index that was sent to the follower with an append request. */
   commitSent: LogIndex = NO_INDEX;
-  /** The follower waits for the commit index, so it is sent at once, even without entries. */
+  /**
+   * True if the follower waits for the commit index. The index is then sent at once, even without entries.
+   */
   awaitsCommit = false;
   /** While this is above 0, the follower does not rest (`pacing.ts`). */
   hurriedTicks = 0;
   resting = false;
-  /** If two followers have the same `match`, the one with the lower number has confirmed it first. */
+  /**
+   * Orders followers that have the same `match`: the one with the lower `matchOrder` has confirmed it first.
+   */
   matchOrder = 0;
   /** The newest read-index round that the follower has confirmed. */
   readRound = 0;

@@ -61,8 +61,8 @@ export interface RaftOptions {
    */
   readonly holdCommitNews?: boolean;
   /**
-   * If true, followers that a commit does not need get their entries in batches. While `hasRests` is true,
-   * the driver must call `endRests` every few milliseconds.
+   * If true, followers outside the fastest quorum get their entries in batches. While `hasRests` is true, the
+   * driver must call `endRests` every few milliseconds.
    */
   readonly paceFollowers?: boolean;
   /** Maximum number of messages with entries on their way to one follower. Default: 64. */
@@ -153,7 +153,7 @@ export class Raft {
     this.#node.progress.get(follower)?.hurry();
   }
 
-  /** Whether a follower gets no further entries until `endRests`. */
+  /** Whether any follower rests, which means that it gets no further entries until `endRests` is called. */
   get hasRests(): boolean {
     for (const { resting } of this.#node.progress.values()) if (resting) return true;
     return false;

@@ -107,7 +107,7 @@ t.test('Raft answers a read during a leadership transfer, or says "ask again" (6
   t.equal(answerTo(network, 'later'), network.checker.highestCommit);
 });
 
-t.test('Raft needs no heartbeats for the read of a follower that is a quorum with the leader', async (t) => {
+t.test('a read through a follower needs no heartbeats if follower and leader are a quorum', async (t) => {
   const network = ledBy('abc');
   network.passes = (m) => m.type !== 'heartbeat';
   network.read('b', 'r');

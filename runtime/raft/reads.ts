@@ -41,9 +41,9 @@ export function onReadIndexRequest(node: RaftNode, message: ReadIndexRequest): v
 }
 
 /**
- * Whether a follower's request needs no round of heartbeats, because this follower and the leader are a
- * quorum. The request has the leader's term, so both were still in that term after the read began. So no
- * later term had a leader when the read began.
+ * Whether a follower's read request can be answered without a round of heartbeats, because this follower and
+ * the leader are a quorum. The request has the leader's term, so both nodes were still in that term after the
+ * read began. Therefore no leader of a later term can have existed when the read began.
  */
 function isConfirmedBy(node: RaftNode, follower: NodeId): boolean {
   const confirms = (id: NodeId) => id === node.id || id === follower;

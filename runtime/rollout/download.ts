@@ -49,7 +49,7 @@ export function completeDownload(directory: string): string | null {
   return readdirSync(directory).find((name) => /^[0-9a-f]{64}$/.test(name)) ?? null;
 }
 
-/** Removes downloads that are older than this. Other machines may copy them until then. */
+/** Removes downloads that are older than `milliseconds`. Until then, other machines may copy them. */
 export function removeOldDownloads(directory: string, milliseconds: number): void {
   if (!existsSync(directory)) return;
   for (const name of readdirSync(directory)) {

@@ -1,6 +1,6 @@
 /**
- * Downloads the update of this machine's turn, and offers it to the service that installs updates. The agent
- * itself may not write to the slots.
+ * When it is this machine's turn to update, downloads the update, and offers it to the service that installs
+ * updates. The agent itself may not write to the slots.
  */
 import { open } from 'node:fs/promises';
 import net from 'node:net';
@@ -17,7 +17,8 @@ export interface InstallerOptions {
   readonly socket: string;
   readonly dataDirectory: string;
   /**
-   * Opens the update on another machine of the cluster; null if none has it. Rejects if the machine fails.
+   * Opens the update on another machine of the cluster. Resolves with null if no machine has the update.
+   * Rejects if the other machine fails.
    */
   readonly openShared: (sha256: string, offset: number) => Promise<AsyncIterable<Uint8Array> | null>;
   readonly tell: (sentence: string) => void;

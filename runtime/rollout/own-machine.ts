@@ -1,6 +1,6 @@
 /**
- * This machine's part in the update of the cluster. It publishes which version it runs. When it is its turn,
- * it downloads and installs the new version, and restarts.
+ * This machine's part in the update of the cluster. The machine publishes which version it runs. When its
+ * turn comes, it downloads and installs the new version, and restarts.
  */
 import type { SystemStatus } from '../admin/protocol.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
@@ -26,7 +26,7 @@ export interface OwnMachineOptions {
   readonly manifests?: string | null;
   /** Downloads the update and writes it into the slot that does not run. Rejects with the reason. */
   readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
-  /** The SHA-256 of an update that other machines can copy from this one; null if there is none. */
+  /** Returns the SHA-256 of an update that other machines can copy from this one; null if there is none. */
   readonly holds: () => string | null;
   /** Deletes downloads that no machine needs any more. */
   readonly tidy: (turn: Turn | null) => void;
@@ -70,7 +70,9 @@ class OwnMachine {
     this.#options = options;
   }
 
-  /** Returns whether this machine is being updated; null if it never can be. */
+  /**
+   * Returns whether this machine is being updated. Null if it runs no image of Trivet, and so never will be.
+   */
   async step(): Promise<boolean | null> {
     const { client, nodeName, readSystem, tidy } = this.#options;
     // Read the slots again only while the running version is on trial. At other times, only an installation

@@ -25,7 +25,7 @@ export interface RolloutRules {
    * forbid it.
    */
   readonly drainMilliseconds: number;
-  /** Ignore `drainMilliseconds`, and wait until the disruption budgets have let all pods leave. */
+  /** If true, `drainMilliseconds` is ignored: the machine waits until all its pods could be evicted. */
   readonly isStrict: boolean;
   /** An updated machine must be healthy for this time before the next one begins. */
   readonly settleMilliseconds: number;
@@ -62,12 +62,12 @@ export interface RolloutPlan {
   readonly text: string;
 }
 
-/** A machine that cannot install a version within this time is left out. */
+/** The rollout skips a machine that cannot install a version within this time. */
 export const installLimitMilliseconds = 2 * 3_600_000;
 /** A machine that has not returned this long after its restart counts as failed. */
 export const returnLimitMilliseconds = 3_600_000;
 
-/** With fewer machines, a restart interrupts the cluster. */
+/** In a cluster with fewer machines than this, a restart interrupts the cluster. */
 const leastMachines = 3;
 
 export function planRollout(observation: RolloutObservation): RolloutPlan {

@@ -16,7 +16,7 @@ import { readSource } from './source.ts';
 import { fastClock } from './testing/fast-clock.ts';
 import { SimulatedMachine } from './testing/simulated-machine.ts';
 
-// The machines wait for minutes of their own clock.
+// The time limit is long, because the simulated machines wait for many minutes on their faster clock.
 t.setTimeout(300_000);
 
 const hash = 'a'.repeat(64);

@@ -1,6 +1,6 @@
 /**
- * Updates the cluster from its update source. It runs on one node, beside the scheduler. `plan-rollout.ts`
- * decides, and every machine carries out its own turn (`own-machine.ts`).
+ * Updates the cluster from its update source. This controller runs on one node, beside the scheduler.
+ * `plan-rollout.ts` decides which machine's turn it is, and that machine updates itself (`own-machine.ts`).
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../apiserver/objects/read-path.ts';
@@ -21,7 +21,9 @@ import { readStored, type StoredState, writeStored } from './stored-state.ts';
 import { factsIn, type SourceFacts } from './system-facts.ts';
 import { explainClosed, type Windows } from './window.ts';
 
-/** A node with this annotation was cordoned by the rollout. The value is the version. */
+/**
+ * A node with this annotation was cordoned by the rollout. The value is the version that the node installs.
+ */
 export const cordonAnnotation = 'trivet/cordoned-for-update';
 
 export interface RolloutMember {
@@ -76,7 +78,9 @@ class Rollout {
   /** Why the source could not be read; null if it could. */
   #problem: string | null = null;
   #readAtMs = Number.NEGATIVE_INFINITY;
-  /** The number of the operator's last request for which the source was read. */
+  /**
+   * The value of `state.requestNumber` that was last handled. A new value makes this node read the source.
+   */
   #requestNumber = 0;
   /** The current phase of the turn, and the time at which this node first saw it. */
   #phase = { key: '', sinceMs: 0 };
@@ -157,8 +161,8 @@ class Rollout {
   }
 
   /**
-   * Returns how long the turn has been in its phase. A new leader measures from the beginning again, so a
-   * phase may take longer than its limit, but never shorter.
+   * Returns how long the turn has been in its phase. A new leader starts at 0 again, so a time limit can
+   * expire late, but never early.
    */
   #phaseMilliseconds({ turn }: RolloutState, isHighlyAvailable: boolean): number {
     const nowMs = this.#context.clock.now();
@@ -185,7 +189,8 @@ class Rollout {
   }
 
   /**
-   * @param version null to let the node take pods again. A node that an operator has cordoned is left alone.
+   * Cordons or uncordons a node. A node that an operator has cordoned is left alone.
+   * @param version the version that the node installs; null to let the node take pods again
    */
   async #cordon(node: ApiObject | null, version: string | null): Promise<void> {
     if (node === null) return;

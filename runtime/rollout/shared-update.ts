@@ -1,6 +1,6 @@
 /**
  * Copies an update from another machine of the cluster, so that a site downloads each update only once. The
- * machine that has it serves it as a page of its node agent (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
+ * node agent of the machine with the update serves the file (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
  */
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +12,7 @@ import { textAnswer } from '../apiserver/http/plain-answers.ts';
 import { masterUser } from '../controllers/open-context.ts';
 import { FleetError } from '../fleet/fleet-error.ts';
 
-/** Slower than the network of most sites, so that a copy does not disturb applications. */
+/** The speed limit of a copy. It is below that of most networks, so that applications are not disturbed. */
 const bytesPerSecond = 10_000_000;
 const pieceBytes = 256 * 1024;
 

@@ -12,7 +12,7 @@ import { maxDocumentBytes, parseSignedDocument, type SignedDocument } from '../f
 
 const silenceMilliseconds = 60_000;
 const maxRedirects = 5;
-/** More root documents than any source will have. */
+/** The cluster reads at most this many root documents. No real source will have so many. */
 const maxRoots = 100;
 
 export interface ReadSource {
@@ -47,7 +47,8 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
     root = readNextRoot(root, document);
     roots.push(document);
   }
-  // A thief of the old index key may have published a very high number. New index keys begin again.
+  // After the index keys were replaced, accept any index number, because a thief of the old key may have
+  // published a very high one.
   const hasNewKeys = String(root.index.keys) !== String(known.root.index.keys);
   return { roots, index: await readNewestIndex(url, channel, root, hasNewKeys ? 0 : indexNumber) };
 }

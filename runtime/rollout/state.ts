@@ -14,7 +14,7 @@ const turnSchema = z.object({
   /** The machine that is being updated. */
   node: z.string(),
   version: z.string(),
-  /** The update in the source. */
+  /** The full update file in the update source. */
   file: fileSchema,
   /** The patch from the version that the machine runs; null if the source has none. */
   patch: fileSchema.nullable().default(null),
@@ -32,7 +32,7 @@ const stateSchema = z.object({
   paused: z.boolean().default(false),
   /** The highest version that an operator allows. */
   pin: z.string().nullable().default(null),
-  /** An operator has started the update: windows do not matter until all machines are up to date. */
+  /** True after `trivet update now`: `updates.windows` is ignored until all machines are up to date. */
   startedByOperator: z.boolean().default(false),
   /** Grows when an operator starts an update, so that each request makes the cluster read its source. */
   requestNumber: z.int().default(0),
@@ -41,9 +41,9 @@ const stateSchema = z.object({
   /** The root documents that follow the one in the image. */
   roots: z.array(signedDocumentSchema).default([]),
   turn: turnSchema.nullable().default(null),
-  /** Versions that a machine has given up. No machine of the cluster tries them again. */
+  /** Versions that have failed on a machine. No machine of the cluster tries them again. */
   failures: z.array(z.object({ version: z.string(), node: z.string(), reason: z.string() })).default([]),
-  /** Machines that could not install a version. They are left out until the next version. */
+  /** Machines that could not install a version. The rollout skips them until there is another version. */
   skipped: z.array(z.object({ version: z.string(), node: z.string(), reason: z.string() })).default([]),
 });
 export type RolloutState = z.infer<typeof stateSchema>;

@@ -1,6 +1,6 @@
 /**
- * The times at which machines may restart for an update, such as `sat,sun 02:00-05:00`. Without a day, a time
- * counts for every day. Pure.
+ * Windows: the times at which machines may restart for an update, such as `sat,sun 02:00-05:00`. A window
+ * that names no days is open every day. Pure.
  */
 import { readSchedule } from '../controllers/cron-jobs/schedule.ts';
 

@@ -19,7 +19,7 @@ export type Choice =
       readonly candidates: readonly string[];
     };
 
-/** The search does not end before the pod fits on this many nodes. */
+/** The search for nodes ends early only after it has found at least this many on which the pod fits. */
 const minFitting = 100;
 
 /** @param random returns a number from 0 to 1. It chooses between nodes that are equally good. */
@@ -55,7 +55,10 @@ export function chooseNode(pod: PodFacts, cluster: Snapshot, profile: Profile, r
   return { kind: 'node', name: bestOf(pod, fitting, cluster, profile, random) };
 }
 
-/** The search ends when the pod fits on this many nodes. Without a percentage, it is that of Kubernetes. */
+/**
+ * Returns after how many fitting nodes the search ends. If `percentage` is 0, Kubernetes' formula derives it
+ * from the number of nodes.
+ */
 function enoughFitting(nodeCount: number, percentage: number): number {
   const used = percentage > 0 ? percentage : Math.max(5, 50 - Math.floor(nodeCount / 125));
   return Math.max(minFitting, Math.floor((nodeCount * used) / 100));

@@ -6,7 +6,10 @@ import { localProvisioner } from '../controllers/volumes/local-class.ts';
 import type { PodFacts } from './cluster/pod-facts.ts';
 import type { Snapshot } from './cluster/snapshot.ts';
 
-/** Returns an event for each local claim of the pod that has a node, through its volume or through a pod. */
+/**
+ * Returns an event for each of the pod's local claims that is tied to a node. That is the node of the claim's
+ * volume, or, if there is no volume yet, the node of a pod that uses the claim.
+ */
 export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapshot): readonly EventText[] {
   return claims.flatMap((name) => {
     const claim = cluster.claim(namespace, name);

@@ -49,8 +49,9 @@ async function bind(
 }
 
 /**
- * Gives the same result as `kind.normalize`. The largest parts of the pod are left out meanwhile, because a
- * binding does not change them. Placeholders keep their positions among the fields.
+ * Gives the same result as `kind.normalize`, but faster: the largest fields of the pod are not normalized,
+ * because a binding does not change them. Placeholders stand in for these fields, so that the order of all
+ * fields stays the same.
  */
 function normalizeBound(kind: ServedKind, pod: ApiObject): ApiObject {
   const { managedFields } = pod.metadata;

@@ -32,7 +32,7 @@ const deviceLineSchema = z.union([
 /** `tell`: progress for the user. `end`: the last line, with the result. */
 export type DeviceLine = z.infer<typeof deviceLineSchema>;
 
-/** An offer with many root documents is the longest line. */
+/** The limit for one line. It must leave room for the longest line: an offer with many root documents. */
 const longestLineBytes = 256 * 1024;
 
 /** The device's side of the connection. */

@@ -1,4 +1,4 @@
-/** Opens a full update or a patch, whichever the first bytes announce. */
+/** Opens a full update or a patch. The first bytes of the file tell which of the two it is. */
 import type { Device } from './device.ts';
 import { PatchFile, readPatchStart } from './patch-file.ts';
 import { isPatch } from './patch-format.ts';

@@ -64,7 +64,7 @@ export class PatchFile {
   readonly #description: PatchDescription;
   readonly #running: RunningVersion;
   readonly #recipes: ReadonlyMap<UpdatePart, PartRecipe>;
-  /** The hash tree, after it was computed once. */
+  /** Caches the hash tree. Null until it was computed. */
   #tree: Buffer | null = null;
 
   /**
@@ -75,7 +75,8 @@ export class PatchFile {
     const { description } = start;
     const { parts } = description;
     if (parts.length !== manifest.parts.length) throw damagedPatch();
-    // The root is read to compute the tree, so the root itself must not need the tree.
+    // Only the verity part may be a hash tree. The tree is computed from the root, so a root that is marked
+    // as a hash tree would depend on itself.
     if (parts.some(({ isHashTree }, index) => isHashTree && manifest.parts[index]?.kind !== 'verity')) {
       throw damagedPatch();
     }
@@ -134,7 +135,7 @@ export class PatchFile {
     await this.#source.close();
   }
 
-  /** Yields the part's content in its signed size, without checking the digest. */
+  /** Yields the part's content. Checks its size against the signed manifest, but not its digest. */
   async *#makePart(part: UpdatePart): AsyncGenerator<Uint8Array> {
     const { pieces, isHashTree } = this.#recipes.get(part)!;
     let size = 0;
@@ -155,11 +156,11 @@ export class PatchFile {
 
   async #makePiece(part: UpdatePart, piece: PlacedPiece): Promise<Uint8Array> {
     const { oldOffset, oldBytes, storedBytes } = piece;
-    // A new device tree has no old file.
+    // The range is empty if the old version lacks this part, as with a new device tree.
     const old = oldBytes === 0 ? Buffer.alloc(0) : await this.#readOld(part, oldOffset, oldBytes);
     if (storedBytes === 0) return old;
     const stored = await this.#readStored(piece);
-    // The large chunk avoids a second copy of the content.
+    // A `chunkSize` that holds the whole piece avoids a second copy of the content.
     const options = { dictionary: old, maxOutputLength: pieceBytes, chunkSize: pieceBytes };
     return unpack(stored, options).catch((cause: unknown) => {
       throw this.#wrongContent(cause);
@@ -190,7 +191,9 @@ export class PatchFile {
     return buildTree(Buffer.concat(leaves), salt);
   }
 
-  /** @throws `UpdateError` `damaged` if the stored pieces are not those that the patch was written with */
+  /**
+   * @throws `UpdateError` `damaged` if the stored pieces do not have the digest in the patch's description
+   */
   async #checkStored(): Promise<void> {
     const hash = createHash('sha256');
     for (const { pieces } of this.#recipes.values()) {

@@ -26,8 +26,9 @@ const longestDescriptionBytes = 4 * 1024 * 1024;
 const longestUpdateStartBytes = headBytes + 1024 * 1024;
 
 /**
- * A part is made in pieces of at most this much content, each from at most `longestRangeBytes` of the old
- * version. This bounds the reader's memory. Larger pieces and ranges do not make smaller patches.
+ * A part is split into pieces of at most `pieceBytes`. Each piece is made from a range of at most
+ * `longestRangeBytes` of the old version. This bounds the reader's memory. Larger pieces and ranges do not
+ * make smaller patches.
  */
 export const pieceBytes = 2 * 1024 * 1024;
 export const longestRangeBytes = 4 * 1024 * 1024;
@@ -36,7 +37,7 @@ const longestStoredBytes = pieceBytes + 64 * 1024;
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');
 const pieceSchema = z.strictObject({
-  /** The size of the zstd frame in the patch. 0: the piece is equal to the range. */
+  /** The size of the zstd frame in the patch. 0 if the piece is equal to its range in the old version. */
   storedBytes: z.int().min(0).max(longestStoredBytes),
   /** A range of the same part in the old version. It is the dictionary of the zstd frame. */
   oldOffset: z
@@ -57,7 +58,9 @@ const descriptionSchema = z.strictObject({
     .array(
       z.strictObject({
         pieces: z.array(pieceSchema),
-        /** The pieces are only the first block of the hash tree. The rest is computed from the new root. */
+        /**
+         * If true, `pieces` has only the block before the hash tree. The tree is computed from the new root.
+         */
         isHashTree: z.boolean(),
       }),
     )

@@ -1,4 +1,4 @@
-/** Reads the version that runs, from which a patch makes the new version. Its slot is never written. */
+/** Reads the running version, from which a patch makes the new version. The running slot is never written. */
 import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,7 +11,10 @@ export interface RunningVersion {
   readonly version: string;
   /** The root hash that dm-verity uses now. Null if the kernel's command line has none. */
   readonly rootHash: string | null;
-  /** Reads a range of the running version's part of the same kind and name. Fewer bytes mean its end. */
+  /**
+   * Reads a range from the part of the running version that has the same kind and name as `part`. Returns
+   * fewer than `length` bytes at the end of that part.
+   */
   readPart(part: UpdatePart, offset: number, length: number): Promise<Buffer>;
 }
 

@@ -78,7 +78,8 @@ export function sizeOfDevice(file: string): number {
 }
 
 /**
- * Yields the content in blocks of `size` bytes; the last one may be shorter. A block is valid until the next.
+ * Yields the content in blocks of `size` bytes; the last one may be shorter. The buffer is reused, so a block
+ * is valid only until the next one is requested.
  */
 export async function* inBlocks(content: AsyncIterable<Uint8Array>, size: number): AsyncGenerator<Buffer> {
   const block = Buffer.alloc(size);

@@ -1,7 +1,7 @@
 /**
- * Finds the damage of a FAT32 file system that makes writing to it dangerous. If a file names a free cluster,
- * or a cluster of another file, then deleting it can free the content of another file. Clusters that are in
- * use but belong to no file only take space, so they are not reported.
+ * Finds the damage of a FAT32 file system that makes writing to it dangerous. If a file points to a free
+ * cluster, or to a cluster of another file, then deleting it can free the content of another file. Clusters
+ * that are in use but belong to no file only take space, so they are not reported.
  */
 import { decodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
@@ -79,7 +79,7 @@ function readClusters(read: ReadBytes, geometry: FatGeometry, chain: readonly nu
   );
 }
 
-/** Reads on after an unused entry, which should end a directory, because Linux does the same. */
+/** An unused entry should end a directory. This function still reads the entries after it, as Linux does. */
 function decodeDirectory(directory: string, bytes: Uint8Array): readonly Entry[] {
   const { attribute, nameMark } = layout;
   const entries: Entry[] = [];

@@ -83,7 +83,7 @@ let variablesFile: string | null = null;
 
 /** Makes systemd print on the console what has become of each unit. */
 const showStatus = 'io.systemd.stub.kernel-cmdline-extra=systemd.show_status=true';
-/** A unit that is skipped prints nothing, but the start ends only after it. */
+/** A skipped unit prints nothing. So also accept the end of the boot, which comes only after the unit. */
 const unitHasEnded = /(Finished|Failed to start) trivet-boot-loader|Reached target multi-user/;
 const startLimitSeconds = 900;
 

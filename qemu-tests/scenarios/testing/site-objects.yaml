@@ -25,7 +25,7 @@ spec:
   selector: { app: database }
   ports: [{ port: 6379 }]
 ---
-# Together with the Deployment of the page (qemu-tests/demo/page.yaml).
+# The disruption budget for the Deployment of the page (qemu-tests/demo/page.yaml).
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: { name: page }

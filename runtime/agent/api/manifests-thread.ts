@@ -8,7 +8,7 @@ import { messageOf } from '../../message-of.ts';
 import { JobThread } from '../../threads/job-thread.ts';
 import { startWorker } from '../core/start-worker.ts';
 
-/** A slower fetch is ended, because the other sources wait for it. */
+/** A fetch that takes longer than this is aborted, because the other sources wait for it. */
 const limitMilliseconds = 600_000;
 const tooSlow = 'Fetching has taken more than ten minutes: check the network, or make the source smaller.';
 
@@ -17,7 +17,7 @@ export function fetchOnThread(): FetchSource {
   return (request, signal) => {
     const outcome = last.then(() => fetchOnce(request, signal));
     last = outcome;
-    // Do not let a source that is stopped wait for its turn.
+    // If the caller stops this source, resolve at once instead of waiting for the fetches that are queued.
     return new Promise((resolve) => {
       const abandon = (): void => resolve({ kind: 'unchanged' });
       signal.addEventListener('abort', abandon, { once: true });

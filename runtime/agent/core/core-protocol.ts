@@ -8,7 +8,9 @@ import type { Credentials } from '../../peers/trust.ts';
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
 export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
   Pick<Config, 'updates' | 'scheduler'> & {
-    /** Null if the cluster's settings have no sources of manifests, so that those of the machines count. */
+    /**
+     * Null if the cluster's settings have no sources of manifests. The machines' own sources are then used.
+     */
     readonly manifestSources: readonly ManifestSource[] | null;
   };
 

@@ -45,7 +45,7 @@ export async function handOver(parts: HandOverParts): Promise<void> {
     // roles.
     if (performance.now() - lastLed > 3 * replica.electionMilliseconds) return;
     const mayStop = status.role === 'leader' ? giveLeadership(parts, status) : await reporter.asksToLeave();
-    // This node may have learnt of the new leader only while it asked.
+    // Log here too, because this node may have learnt of the new leader only during `asksToLeave`.
     logNewLeader();
     if (mayStop) return;
     await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));

@@ -19,7 +19,7 @@ export interface AnswerOptions {
   readonly form: AnswerForm;
   /** How much of each object a table includes. */
   readonly includeObject: IncludedObject;
-  /** The time for the ages in a table. A watch asks again for each event. */
+  /** Returns the time from which the ages in a table are computed. A watch calls it again for each event. */
   readonly nowMs: () => number;
 }
 

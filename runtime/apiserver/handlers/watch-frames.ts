@@ -44,13 +44,13 @@ function initialEventsEnd(kind: ServedKind, { form, registry }: AnswerOptions): 
   };
 }
 
-/** The frames of the changes that are being delivered, by their stored bytes. */
+/** The encoded events of the changes that are being delivered. The key is the object's stored bytes. */
 const sharedFrames = new WeakMap<
   Uint8Array,
   (Omit<ObjectEvent, 'bytes'> & { form: string; frame: Uint8Array })[]
 >();
 
-/** @param form is the same for all watches that encode an event alike */
+/** @param form names the encoding. Watches with the same `form` share their encoded events. */
 function shared(form: string, encode: WatchFrames['event']): WatchFrames['event'] {
   return (event) => {
     const { type, bytes, revision } = event;
@@ -92,7 +92,7 @@ export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFram
     // Like kube-apiserver, adds `stream=watch` only to media types other than JSON.
     mediaType: form.encoding === 'json' ? form.mediaType : `${form.mediaType};stream=watch`,
     event,
-    // A table depends on the watch: only its first event has the columns.
+    // Events that are tables cannot be shared, because only the first event of each watch has the columns.
     sharedEvent: form.as === 'Table' ? event : shared(`${form.encoding} ${form.as}`, event),
     bookmark: (revision, endsInitialEvents) => {
       const zero = kind.managed.zero as ApiObject;

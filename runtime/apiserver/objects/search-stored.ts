@@ -3,7 +3,9 @@
  * watch with a selector. Pure.
  */
 
-/** Only this many bytes at the start of an object are searched. Names and labels nearly always end there. */
+/**
+ * Only this many bytes at the start of an object are searched. Names and labels nearly always fit in them.
+ */
 const searchedBytes = 2048;
 
 /**
@@ -32,10 +34,10 @@ export function jsonOfWord(value: string): Buffer | null {
   return /^(?!true$|false$)[A-Za-z][\w.:-]*$/.test(value) ? Buffer.from(`"${value}"`) : null;
 }
 
-/** False only if the object does not contain this string of JSON. */
+/** Returns false only if the object certainly does not contain this JSON string. */
 export function mayContain(stored: Uint8Array, json: Buffer): boolean {
   const bytes = asBuffer(stored);
-  // JSON can spell any letter as an escape.
+  // JSON can write any letter as `\u…`, so an object with such an escape may contain the string too.
   return bytes.includes(json) || bytes.includes(unicodeEscape);
 }
 

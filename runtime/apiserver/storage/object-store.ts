@@ -146,8 +146,9 @@ export class ObjectStore {
    * @returns null if there is no such object, or if another write has deleted it
    */
   async change(place: string, decide: Decide): Promise<Outcome | null> {
-    // Begin with this node's copy, which saves asking the leader. A write proves that the copy was current,
-    // because it compares the revision. Any other result needs a linearizable read to prove this.
+    // Begin with this node's copy, which saves asking the leader. A successful write proves that the copy was
+    // current, because the write compares the revision. After any other result, a linearizable read must show
+    // whether the copy was current.
     const copy = await this.get(place, '0');
     const guess = copy === null ? null : this.#decideOn(copy, decide);
     const step = (await guess?.catch(() => null)) ?? null;
@@ -347,7 +348,10 @@ function withoutOwners(object: ApiObject): ApiObject | null {
   return { ...object, metadata };
 }
 
-/** An outdated copy of an object does not show all claims that the object itself holds. */
+/**
+ * Turns a `ClaimsTakenError` into null, so that the change is tried again with the current object. The error
+ * can be false, because an outdated copy of an object does not show all claims that the object itself holds.
+ */
 function ignoreClaims(error: unknown): null {
   if (error instanceof ClaimsTakenError) return null;
   throw error;

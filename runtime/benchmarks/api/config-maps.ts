@@ -13,7 +13,7 @@ export function configMapsIn(namespace: string): string {
 
 interface Content {
   readonly name: string;
-  /** Makes this version differ from others. The label `shard` has its last digit. */
+  /** Makes this version of the ConfigMap differ from others. Its last digit becomes the label `shard`. */
   readonly number: number;
   readonly textBytes: number;
 }

@@ -24,7 +24,10 @@ export interface Load {
 
 const [created, changed, listed] = [configMapsIn('created'), configMapsIn('changed'), configMapsIn('listed')];
 const listLength = 5_000;
-/** Several times the number of requests in flight, so that two updates of one object rarely conflict. */
+/**
+ * The number of objects that the loads update. It is several times the number of requests in flight, so that
+ * two updates of one object rarely conflict.
+ */
 const changedCount = 256;
 const watchers = 50;
 /** With this text, a ConfigMap has about 300 bytes. */

@@ -116,8 +116,8 @@ function findDue(observed: ObservedCronJob): Due {
 }
 
 /**
- * Returns why the time cannot be trusted; null if it can. No job starts meanwhile, because a start that is
- * recorded with a time in the future would prevent all starts until then.
+ * Returns why the time cannot be trusted; null if it can. No job starts while the time is in doubt. A start
+ * could otherwise be recorded with a time in the future, which would prevent all starts until that time.
  */
 function doubtOf({ cronJob, nowMs, isTimeAgreed = true }: ObservedCronJob): string | null {
   if (!isTimeAgreed) return 'No job starts until the members of the cluster have agreed on the time.';

@@ -9,10 +9,13 @@ import { controllerOf } from '../machinery/ownership.ts';
 /** Returns the sum of the replicas, or why it is unknown. Rejects with `ApiError`. */
 export type ScaleOf = (pods: readonly ApiObject[]) => Promise<number | string>;
 
-/** @param watched the informers of the built-in kinds, by kind. Other owners are asked for their scale. */
+/**
+ * @param watched the informers of the built-in kinds, by kind. For an owner of another kind, the subresource
+ * `scale` is read from the API.
+ */
 export function ownerScales(client: ApiClient, watched: Readonly<Record<string, Informer>>): ScaleOf {
   let discovered: readonly DiscoveredResource[] = [];
-  /** The object whose replicas count: the Deployment of a ReplicaSet, for example. */
+  /** Returns the topmost watched owner, which sets the replicas: for a ReplicaSet, its Deployment. */
   const watchedOwner = (object: ApiObject): ApiObject | null => {
     const owner = controllerOf(object);
     const informer = watched[owner?.kind ?? ''];
@@ -36,7 +39,7 @@ export function ownerScales(client: ApiClient, watched: Readonly<Record<string, 
     const replicas = new Map<string, number>();
     for (const pod of pods) {
       const uid = controllerOf(pod)?.uid;
-      // A pod without a controller does not come back, so it does not count.
+      // Skip a pod without a controller: nobody would replace it, so it adds no replicas.
       if (uid === undefined || replicas.has(uid)) continue;
       const owner = watchedOwner(pod) ?? (await askedScale(pod));
       if (owner === null) return `found no controllers for pod ${JSON.stringify(pod.metadata.name)}`;

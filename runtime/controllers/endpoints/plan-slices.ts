@@ -23,7 +23,9 @@ export interface ObservedSlices {
   readonly slices: readonly ApiObject[];
   /** The zones of nodes, by node name. Nodes without a zone are left out. */
   readonly zones: ReadonlyMap<string, string>;
-  /** The processors of each zone, for a Service that wants hints in proportion to them. Default: none. */
+  /**
+   * The number of CPUs in each zone, for a Service that wants zone hints in proportion to it. Default: none.
+   */
   readonly processors?: ReadonlyMap<string, number>;
 }
 

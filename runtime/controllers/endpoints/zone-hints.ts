@@ -19,7 +19,9 @@ export function wantsZoneHints({ metadata }: ApiObject): boolean {
   return mode === 'Auto' || mode === 'auto';
 }
 
-/** Returns the processors of the ready nodes in each zone. Empty if such a node has no zone or processor. */
+/**
+ * Returns the number of CPUs of the ready nodes in each zone. Empty if a ready node has no zone or no CPU.
+ */
 export function processorsByZone(nodes: readonly ApiObject[]): ReadonlyMap<string, number> {
   const sums = new Map<string, number>();
   for (const node of nodes.filter(isReady)) {

@@ -1,6 +1,7 @@
 /**
- * Finds the zones in which so many nodes seem lost that a fault of the network is the likely cause. Their
- * pods probably still run, and the remaining nodes could not take them all, so they are not evicted.
+ * Finds outages: zones in which so many nodes seem lost that a fault of the network is the likely cause. The
+ * pods of these nodes are not evicted, because they probably still run, and the remaining nodes could not
+ * take them all.
  * (pkg/controller/nodelifecycle, handleDisruption) Pure.
  */
 
@@ -10,11 +11,17 @@ export interface NodeInZone {
   readonly isLost: boolean;
 }
 
-/** An outage needs more than `maxLostNodes` lost nodes in a zone, and at least `lostPart` of its nodes. */
+/**
+ * A zone has an outage if more than `maxLostNodes` of its nodes are lost, and these are at least the fraction
+ * `lostPart` of its nodes.
+ */
 const maxLostNodes = 2;
 const lostPart = 0.55;
 
-/** A zone that is lost completely has no outage while another zone has nodes: its pods should move there. */
+/**
+ * Returns the zones with an outage. A zone that is lost completely is not among them, because its pods should
+ * move to other zones. But if all nodes of the cluster are lost, all zones are returned.
+ */
 export function findOutages(nodes: readonly NodeInZone[]): ReadonlySet<string> {
   const isAllLost = nodes.every(({ isLost }) => isLost);
   const zones = [...Map.groupBy(nodes, ({ zone }) => zone)].filter(([, own]) => {

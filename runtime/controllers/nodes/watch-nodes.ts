@@ -74,9 +74,10 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
 }
 
 /**
- * Returns a function that tells whether a node's zone has an outage. Offline members count at once, because
- * the Nodes of machines that were lost together change one after the other. The result is used for a whole
- * round of checks, so that not every lost node goes through all nodes.
+ * Returns a function that tells whether a node's zone has an outage. An offline member counts as lost even
+ * before its Node says so, because the Nodes of machines that were lost together change one after the other.
+ * The result is cached for a whole round of checks, so that all nodes are not scanned again for each lost
+ * one.
  */
 function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
   let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;

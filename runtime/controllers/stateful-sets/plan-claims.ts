@@ -1,6 +1,7 @@
 /**
- * Applies a StatefulSet's retention policy to its claims. The garbage collector deletes a claim after its
- * owner, which is the StatefulSet for `whenDeleted: Delete`, and a surplus pod for `whenScaled: Delete`.
+ * Applies a StatefulSet's retention policy to its claims, by setting their owners. The garbage collector
+ * deletes a claim when its owner is gone. With `whenDeleted: Delete`, the owner is the StatefulSet. With
+ * `whenScaled: Delete`, a pod that the StatefulSet no longer wants becomes the owner of its claims.
  * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -27,7 +28,8 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
     const podName = podNameOf(set, claim);
     if (podName === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
     const pod = byName.get(podName);
-    // A claim without a pod gets no new owner. It only loses the StatefulSet if the policy retains claims.
+    // A claim without a pod gets no new owner. The only possible change is that the StatefulSet stops owning
+    // the claim, if the policy retains claims.
     if (pod === undefined && whenDeleted === 'Delete') return [];
     const isScaledAway = pod !== undefined && whenScaled === 'Delete' && surplus.includes(pod);
     const owner = isScaledAway ? pod : whenDeleted === 'Delete' ? set : null;

@@ -135,7 +135,7 @@ function planReplica(facts: Facts, ordinal: number, pod: ApiObject | null): read
   const { set, claims } = facts;
   if (pod !== null) {
     if (isSet(pod.metadata, 'deletionTimestamp')) return [];
-    // A pod cannot start if its claim was deleted before it got a node.
+    // Create missing claims again: a pending pod whose claim was deleted could never start.
     if (stringAt(pod, 'status', 'phase') === 'Pending') return createClaims(facts, pod.metadata.name ?? '');
     if (!hasEnded(pod)) return [];
     const reason = 'RecreatingFailedPod';

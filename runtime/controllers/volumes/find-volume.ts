@@ -17,7 +17,7 @@ export type ClaimReference = NonNullable<NonNullable<PersistentVolume['spec']>['
 /** A class with this provisioner has only the volumes that users create. */
 export const noProvisioner = 'kubernetes.io/no-provisioner';
 
-/** Returns the volume that names the claim, or else the free volumes that fit, smallest first. */
+/** Returns the volume that is reserved for the claim, or else the free volumes that fit, smallest first. */
 export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): readonly ApiObject[] {
   const { namespace, name, uid } = claim.metadata;
   const spec = claimSpecOf(claim);

@@ -79,7 +79,7 @@ export class StateView {
    * changes.
    */
   readonly ownKeys = new OwnKeyCache();
-  /** `Versions` adds each change. */
+  /** The newest changes, in memory. The class `Versions` adds each change to them. */
   readonly recent = new RecentChanges();
   readonly #connection: Database.Database;
   readonly #meta;

@@ -1,6 +1,6 @@
 /**
- * The changes of the newest revisions, in memory. Watches ask for a change just after it was applied, and so
- * need no query.
+ * The changes of the newest revisions, in memory. Watches usually ask for a change just after it was applied,
+ * so this cache saves them a query of the database.
  */
 import type { Change } from './model.ts';
 

@@ -25,7 +25,7 @@ t.test('a pinned archive gives the manifests in its folder, in all encodings of 
   t.match(await fetchPinned(files, { sha256: 'a'.repeat(64) }), /does not have the configured SHA-256/);
 });
 
-t.test('one bad file refuses the whole archive', async (t) => {
+t.test('the whole archive is refused if one file is bad', async (t) => {
   const fetchWith = (bad: string | Buffer) => fetchPinned({ 'a.yaml': mapOf('a'), 'b.yaml': bad });
   t.match(await fetchWith(`${mapOf('b')}---\nkind: Secret\n`), /^b\.yaml, line 8: .* lacks apiVersion/);
   t.match(await fetchWith(mapOf('a')), /b\.yaml, line 1: ConfigMap a is already in a\.yaml/);

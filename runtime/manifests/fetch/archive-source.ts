@@ -10,7 +10,7 @@ import { unpackArchive } from './unpack-archive.ts';
 /** The value for `ssh-keygen -Y sign -n`. */
 const namespace = 'trivet-manifests';
 
-/** Returns null if the archive is the accepted one. Rejects with `SourceError`. */
+/** Returns null if the cluster has already accepted this archive. Rejects with `SourceError`. */
 export async function fetchArchive(address: string, request: FetchRequest): Promise<SourceFiles | null> {
   const { sha256, folder = '' } = request.source;
   const server = { url: new URL(address), credentials: request.credentials };

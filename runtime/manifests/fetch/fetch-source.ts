@@ -35,11 +35,13 @@ function packManifests(all: readonly SourceFile[]): Uint8Array {
     files.reduce((sum, { bytes }) => sum + (bytes?.length ?? 0), 0),
   );
   const texts = files.map(({ path, bytes }) => {
-    // Leaving the file out would delete its objects.
+    // Refuse a link instead of skipping it, because skipping would delete the file's objects from the
+    // cluster.
     if (bytes === null) throw new SourceError(`${path} is a link: replace it by the file itself.`);
     return { name: path, text: requireText(bytes, path) };
   });
-  // Count the documents first, because parsing is slow. A `List` can still have more objects.
+  // Count the YAML documents first, because parsing is slow. The objects are counted again after parsing,
+  // because one document of the kind `List` can contain many.
   requireWithin('objects', texts.flatMap(({ text }) => splitDocuments(text)).length);
   const objects = listManifests(texts);
   if (objects.length === 0)
@@ -48,7 +50,7 @@ function packManifests(all: readonly SourceFile[]): Uint8Array {
     );
   requireWithin('objects', objects.length);
   const list = formatList(objects);
-  // Aliases can make the list much longer than its files.
+  // YAML aliases are expanded here, so the JSON can be much longer than the files.
   requireWithin('unpackedBytes', list.length);
   const packed = gzipSync(list);
   requireWithin('packedBytes', packed.length);

@@ -7,13 +7,15 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** One state of a source. A signed source moves only to later states. */
+/** Identifies one commit or archive of a source. A signed source moves only to later revisions. */
 export const revisionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('git'), commit: z.string().regex(/^[0-9a-f]{40}$/) }),
   z.object({
     kind: z.literal('archive'),
     sha256: z.string(),
-    /** The archive's number, and the SHA-256 of its signature file. Null if the archive is pinned. */
+    /**
+     * The number in the archive's file `serial`, and the SHA-256 of its signature file. Null if it is pinned.
+     */
     signed: z.object({ serial: z.number(), signatureHash: z.string() }).nullable(),
   }),
 ]);
@@ -24,7 +26,10 @@ export interface FetchRequest {
   readonly credentials: Credentials | null;
   /** The revision that the cluster has accepted last; null if there is none. */
   readonly accepted: Revision | null;
-  /** Whether the cluster has the list of `accepted`, and has fetched it with the present settings. */
+  /**
+   * Whether the cluster has stored the objects of the revision `accepted`, and the source's settings have not
+   * changed since.
+   */
   readonly hasList: boolean;
 }
 

@@ -26,7 +26,10 @@ export function headersOf(content: Buffer, name: string): readonly string[] {
 
 type Signature = Pick<SignedData, 'data' | 'signature'>;
 
-/** The signature of a commit is a header, and covers all other bytes. It is empty if there is none. */
+/**
+ * The signature of a commit is one of its headers, and covers all other bytes. `signature` is empty if the
+ * commit is not signed.
+ */
 export function signatureOfCommit(commit: Buffer): Signature {
   // Latin-1 keeps all bytes, whatever the encoding of the message.
   const text = commit.toString('latin1');
@@ -44,7 +47,7 @@ export function signatureOfTag(tag: Buffer): Signature | null {
   return at === 0 ? null : { signature: tag.toString('latin1', at), data: tag.subarray(0, at) };
 }
 
-/** Whether the commits in `objects` lead from `commit` to the ancestor `since`. */
+/** Whether `since` is `commit` or one of its ancestors, as far as the commits in `objects` show. */
 export function descends(
   objects: GitObjects,
   { commit, since }: { readonly commit: string; readonly since: string },

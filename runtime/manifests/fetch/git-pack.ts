@@ -20,7 +20,9 @@ interface Entry {
   readonly content: Buffer;
 }
 
-/** An entry has an object, or a delta against a base, which it names by offset or by id. */
+/**
+ * An entry is a whole object, or a delta against a base object. A delta names its base by offset or by id.
+ */
 type Head = { readonly type: GitObject['type'] } | { readonly base: number | string };
 
 /** Counts bytes that are about to be allocated. Throws above the limit. */
@@ -135,7 +137,7 @@ class Cursor {
     throw new RangeError('a size is too long');
   }
 
-  /** Reads seven bits from each byte, the highest first. Each further byte also adds one. */
+  /** Reads seven bits from each byte, the highest first. As in Git, one is added before each shift. */
   distance(): number {
     for (let value = -1; ; ) {
       const byte = this.byte();
@@ -144,7 +146,9 @@ class Cursor {
     }
   }
 
-  /** Reads a number of which only the bytes are stored whose bits are set in the mask. */
+  /**
+   * Reads a number of up to four bytes. The mask has one bit for each byte that is stored; the others are 0.
+   */
   sparse(mask: number): number {
     let value = 0;
     for (let place = 0; place < 4; place += 1) if (mask & (1 << place)) value += this.byte() * 256 ** place;

@@ -64,7 +64,10 @@ function parseAdvertisement(bytes: Buffer, url: URL) {
   return { refs, capabilities };
 }
 
-/** Returns the pack in an answer. It comes in the packets of band 1, or without packets at the end. */
+/**
+ * Returns the pack in an answer. The server either splits the pack into packets of side band 1, or appends it
+ * unchanged after the last packet.
+ */
 function packIn(answer: Buffer): Buffer {
   const pack = Buffer.alloc(answer.length);
   let length = 0;
@@ -76,7 +79,7 @@ function packIn(answer: Buffer): Buffer {
   return pack.subarray(0, length);
 }
 
-/** Yields the payload of each packet that has one, and then a pack that follows the packets. */
+/** Yields the payload of each packet that is not empty. If a pack follows the packets, yields it last. */
 function* packetsIn(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length; ) {
     const head = bytes.toString('latin1', at, at + 4);

@@ -68,7 +68,7 @@ t.test('a branch moves only forward, and only to commits that a listed key has s
   t.equal(await fetch(source), 'a=5');
 });
 
-t.test('a tag counts if it or its commit is signed', async (t) => {
+t.test('a tag is accepted if it or its commit is signed', async (t) => {
   const { url, commit, git } = makeRepository('tags');
   const fetch = openFetcher();
   const fetchTag = (tag: string) => fetch({ git: url, tag, signers });

@@ -9,7 +9,7 @@ import { requireSignature } from './ssh-signature.ts';
 
 const namespace = 'git';
 
-/** Returns null if the commit is the accepted one. Rejects with `SourceError`. */
+/** Returns null if the cluster has already accepted this commit. Rejects with `SourceError`. */
 export async function fetchRepository(address: string, request: FetchRequest): Promise<SourceFiles | null> {
   const { source, credentials, accepted, hasList } = request;
   const remote = await openRemote({ url: new URL(address), credentials });
@@ -31,7 +31,7 @@ export async function fetchRepository(address: string, request: FetchRequest): P
 }
 
 /**
- * Returns the id of the commit that a listed key has signed, directly or through the tag.
+ * Returns the id of the commit, after checking that a key in `signers` has signed the commit or its tag.
  * @param id a commit or an annotated tag
  */
 function signedCommit(objects: GitObjects, id: string, { tag, signers = [] }: ManifestSource): string {

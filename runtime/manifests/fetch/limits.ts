@@ -10,7 +10,7 @@ export const limits = {
   entries: { max: 10_000, excess: 'There are more than 10,000 files and folders' },
   manifestBytes: { max: 4 * mebibyte, excess: 'The manifests are larger than 4 MiB' },
   objects: { max: 2_000, excess: 'The manifests have more than 2,000 objects' },
-  // The list must fit into a Secret.
+  // The compressed manifests must fit into one Secret.
   packedBytes: { max: 1_000_000, excess: 'The manifests are larger than 1 MB when compressed' },
 } as const;
 

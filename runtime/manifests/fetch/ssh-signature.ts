@@ -3,7 +3,7 @@ import { createHash, createPublicKey, verify } from 'node:crypto';
 import { SourceError } from './source-error.ts';
 
 export interface SignedData {
-  /** The subject of messages, such as "The commit 1234". */
+  /** Names the signed data in error messages, such as "The commit 1234". */
   readonly title: string;
   readonly data: Uint8Array;
   /** The text from "-----BEGIN SSH SIGNATURE-----" on. */
@@ -82,10 +82,10 @@ function matches(
   }
 }
 
-/** No structure has more fields. Further ones are ignored. */
+/** The largest number of fields in a key or signature. `fieldsOf` ignores further fields. */
 const maxFields = 5;
 
-/** Splits SSH's strings, each of which follows its length. Leaves out a string that is cut off. */
+/** Splits bytes into SSH strings: a length of four bytes, then the content. Leaves out a truncated string. */
 function fieldsOf(bytes: Buffer): readonly Buffer[] {
   const fields: Buffer[] = [];
   for (let at = 0; at + 4 <= bytes.length && fields.length < maxFields; ) {

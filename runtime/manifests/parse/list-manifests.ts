@@ -11,7 +11,7 @@ export interface ManifestText {
 /** The search for faults ends after this many faulty documents. */
 const maxFaults = 20;
 
-/** Whether a file has manifests, by its path below the folder. Hidden files and folders are left out. */
+/** Tells from a file's path in the folder whether it has manifests. False for hidden files and folders. */
 export function isManifestFile(path: string): boolean {
   return /\.(ya?ml|json)$/.test(path) && !isHidden(path);
 }
@@ -69,7 +69,7 @@ function duplicatesIn(found: readonly ParsedManifest[]): readonly string[] {
   });
 }
 
-/** Identifies an object. Versions of the same group give the same objects, so the version is left out. */
+/** Identifies an object. The API version is left out, because all versions of a group share their objects. */
 function sortKey({ apiVersion, kind, metadata: { namespace = 'default', name } }: Manifest): string {
   const group = apiVersion.includes('/') ? apiVersion.split('/')[0] : '';
   return JSON.stringify([group, kind, namespace, name]);

@@ -53,8 +53,8 @@ export function parseManifests(
     return parseText(text, file).map((one) => ({ ...one, line: one.line + linesBefore }));
   } catch (error) {
     if (!(error instanceof YamlFaultsError)) throw error;
-    // Fail again behind empty lines, so that the message has the file's line numbers. Doing this for all
-    // documents would take minutes in a long file.
+    // Parse the document again with empty lines in front, so that the error has the file's line numbers.
+    // Adding these lines to every document would take minutes in a long file.
     return parseText('\n'.repeat(linesBefore) + text, file);
   }
 }

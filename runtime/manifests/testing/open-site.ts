@@ -19,12 +19,12 @@ import { openManifests } from '../open-manifests.ts';
 
 export interface TestImage {
   readonly version: string;
-  /** The names of the ConfigMaps in its list. */
+  /** The names of the ConfigMaps in the image's manifests. */
   readonly maps: readonly string[];
   readonly sources?: readonly object[];
 }
 
-/** @param directory for the lists of the images */
+/** @param directory the directory in which the manifests of the images are written */
 export async function openSite(t: Test, directory: string) {
   const { client, server: real } = await openCluster(t);
   for (const name of ['default', 'kube-system']) await client.create(resources.namespaces, namespaceOf(name));

@@ -1,5 +1,6 @@
 /**
- * Applies two limits of volumes: a claim for a single pod, and the zone in the labels of a volume.
+ * Two filters for volumes: only one pod may use a `ReadWriteOncePod` claim, and a pod must run in a zone that
+ * the labels of its volume name.
  * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
  */
 import { stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';

@@ -41,7 +41,7 @@ export function readProfiles(settings: SchedulerSettings): ReadonlyMap<string, P
 
 export function readProfile(profile: ProfileSettings, settings = defaultSettings): Profile {
   const { schedulerName = defaultSchedulerName, plugins = {}, pluginConfig = [] } = profile;
-  // No two plugins have an argument with the same name.
+  // The arguments of all plugins can be merged, because no two plugins have an argument with the same name.
   const args: PluginArguments = Object.assign({}, ...pluginConfig.map((one) => one.args));
   return {
     name: schedulerName,

@@ -12,7 +12,7 @@ import type { Score } from './score.ts';
 import { ownerSpread, preferredSpread } from './spread.ts';
 
 export interface PluginScore {
-  /** Profiles name a score by its plugin in Kubernetes. */
+  /** The name of the Kubernetes plugin by which profiles refer to this score. */
   readonly plugin: PluginName;
   readonly score: Score;
   readonly weight: number;

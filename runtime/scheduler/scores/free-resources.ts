@@ -11,10 +11,13 @@ type Resources = NonNullable<Strategy['resources']>;
 type Shape = NonNullable<Strategy['requestedToCapacityRatio']>['shape'];
 
 const usualResources: Resources = [{ name: 'cpu' }, { name: 'memory' }];
-/** The highest score of a point in a shape. */
+/** The highest score that a point in `requestedToCapacityRatio.shape` can have. */
 const bestOfShape = 10;
 
-/** By default, prefers nodes with much free CPU and memory. Estimates containers that request nothing. */
+/**
+ * By default, prefers nodes with much free CPU and memory. For containers that request nothing, an estimate
+ * is used.
+ */
 export function allocation({ scoringStrategy = { type: 'LeastAllocated' } }: PluginArguments): Score {
   const rate = ratingOf(scoringStrategy);
   return (pod, nodes) => {
@@ -33,7 +36,7 @@ export function allocation({ scoringStrategy = { type: 'LeastAllocated' } }: Plu
   };
 }
 
-/** Returns a function that rates the used part of a resource, which is from 0 to 1. */
+/** Returns a function that rates a resource by the fraction that is used, from 0 to 1. */
 function ratingOf({ type, requestedToCapacityRatio }: Strategy): (used: number) => number {
   switch (type) {
     case 'LeastAllocated':
@@ -54,7 +57,7 @@ function scoreAt(shape: Shape, percent: number): number {
   return from.score + part * (to.score - from.score);
 }
 
-/** The rating falls with the standard deviation of the used parts of the resources. */
+/** Prefers nodes whose resources are used evenly: the used fractions should have a low standard deviation. */
 export function balancedAllocation({ resources = usualResources }: PluginArguments): Score {
   return (pod, nodes) => {
     const counted = countedFor(pod, resources, 'requests');
@@ -76,7 +79,10 @@ export function balancedAllocation({ resources = usualResources }: PluginArgumen
   };
 }
 
-/** Adds the pod's amount to each resource. An extended resource counts only for pods that request it. */
+/**
+ * Returns the resources to rate, each with its weight and the amount that the pod needs. An extended resource
+ * is left out unless the pod requests it.
+ */
 function countedFor(pod: PodFacts, resources: Resources, amounts: 'requests' | 'expected') {
   return resources
     .map(({ name, weight = 1 }) => ({ name, weight, amount: pod[amounts].get(name) ?? 0 }))

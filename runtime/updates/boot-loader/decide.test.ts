@@ -40,7 +40,7 @@ t.test('findObstacle requires that the firmware would start the new boot loader'
   t.match(obstacleIn({ secureBoot: 'unknown' }), /cannot be read/);
 });
 
-t.test('findObstacle keeps the signer if the TPM measures it for encrypted data', async (t) => {
+t.test('findObstacle refuses another signer if the TPM protects encrypted data', async (t) => {
   const encrypting = { ...loader, encryptsData: true };
   const otherSigner = [copyOf(programOf('256', 'another key'))];
   t.match(findObstacle(encrypting, otherSigner, fine), /TPM would no longer open/);

@@ -18,7 +18,7 @@ export interface Copy {
   readonly content: Buffer | null;
 }
 
-/** `current` needs nothing, `outdated` is replaced, and the others are left as they are. */
+/** An `outdated` copy is replaced. A `current` copy is up to date. All other copies are left as they are. */
 export type CopyState = 'current' | 'outdated' | 'newer' | 'foreign' | 'missing';
 
 export interface Surroundings {
@@ -46,7 +46,10 @@ export function judgeCopy({ content }: Copy, loader: Loader): CopyState {
   return compareVersions(version, loader.version) > 0 ? 'newer' : 'outdated';
 }
 
-/** Returns sentences that say why the copies must not be replaced now, and what to do. Null if they may. */
+/**
+ * Returns sentences that say why the copies must not be replaced now, and what to do. Null if replacing them
+ * is safe.
+ */
 export function findObstacle(loader: Loader, outdated: readonly Copy[], around: Surroundings): string | null {
   return (
     secureBootObstacle(loader, outdated, around.secureBoot) ??
@@ -70,7 +73,8 @@ function secureBootObstacle(
     case 'revoked':
       return "Secure Boot would refuse it, because it or its key is in the firmware's list dbx. Install a version with a newer boot loader, or with another key.";
     case 'accepted':
-      // The firmware measures into PCR 7 each certificate with which it has accepted a program.
+      // The firmware records in the TPM (PCR 7) each certificate with which it has accepted a program. So
+      // another signer changes the value to which the key of the data partition is bound.
       return loader.encryptsData && outdated.some((copy) => hasOtherSigner(copy, loader))
         ? `It is signed with another key than the present one, so the TPM would no longer open the data partition. To change the key, copy ${loader.copies.join(' and ')} from the new image to the boot partition, together with the machine's recovery key.`
         : null;

@@ -4,9 +4,11 @@
  * Firmware finds a file by its directory entry, which names the first cluster and the size. When Linux
  * renames a file onto an existing one, it changes the existing entry in place, and a disk writes that one
  * sector completely or not at all. But Linux does not order this write with the others. So each step here
- * ends with a flush. The steps rely on what `fsync` writes on Linux' FAT: for a directory, the table of
- * clusters and the entries that were added or removed; for a file, also its content, and its first cluster
- * and size.
+ * ends with a flush.
+ *
+ * The steps rely on how `fsync` works on Linux' FAT. For a directory, it writes the table of clusters, and
+ * the entries that were added or removed. For a file, it also writes the content, and the first cluster and
+ * size in the file's entry.
  */
 import {
   closeSync,
@@ -24,7 +26,7 @@ import { withWritableBootPartition } from '../boot-partition.ts';
 import type { Device } from '../device.ts';
 import { UpdateError } from '../update-error.ts';
 
-/** A short name in capitals needs only one directory entry, which cannot be written in part. */
+/** A short name in capitals needs only one directory entry, so a power cut cannot leave half of the name. */
 export const temporaryName = 'LOADER.NEW';
 
 export function temporaryFileOf(file: string): string {
@@ -45,8 +47,9 @@ export async function replaceFile(device: Device, file: string, content: Buffer)
     }
     keepingClusters(file, () => {
       renameSync(temporary, file);
-      // Remove the temporary name before the file gets its clusters. If both names had them after a power
-      // cut, removing the temporary file would destroy the file.
+      // Flush the removal of the temporary name first, and then the file's entry with the new clusters. If
+      // both names pointed to these clusters after a power cut, removing the temporary file would destroy the
+      // file.
       syncDirectory(path.dirname(file));
       syncFile(file);
     });
@@ -54,9 +57,9 @@ export async function replaceFile(device: Device, file: string, content: Buffer)
 }
 
 /**
- * Removes the temporary file of an interrupted `replaceFile`. The file must share no clusters with another.
- * If its chain of clusters is broken, Linux makes the file system read-only after the name is removed. So the
- * removal has a writable period of its own.
+ * Removes the temporary file of an interrupted `replaceFile`. The temporary file must share no clusters with
+ * another file. If its chain of clusters is broken, Linux makes the file system read-only after the name is
+ * removed. So the partition is made writable just for this removal, and again for later writes.
  */
 export async function removeTemporaryFile(device: Device, file: string): Promise<void> {
   const temporary = temporaryFileOf(file);
@@ -74,7 +77,7 @@ function writeNewFile(file: string, content: Buffer): void {
   try {
     syncDirectory(path.dirname(file));
     writeFileSync(descriptor, content);
-    // Store the table before the entry, so that the entry never names clusters that count as free.
+    // Flush the table of clusters before the file's entry, so that the entry never points to free clusters.
     syncDirectory(path.dirname(file));
     fsyncSync(descriptor);
   } finally {
@@ -83,8 +86,9 @@ function writeNewFile(file: string, content: Buffer): void {
 }
 
 /**
- * Keeps the file open while `work` takes its name away durably. Linux frees the clusters only when the file
- * is closed. Otherwise the table could reach the disk first, and the old entry would name free clusters.
+ * Keeps the file open while `work` removes or replaces its directory entry and flushes that change. Linux
+ * frees the file's clusters only when the file is closed. Otherwise, the table of clusters could reach the
+ * disk first, and the old entry would point to free clusters.
  */
 function keepingClusters(file: string, work: () => void): void {
   const descriptor = openSync(file, 'r');

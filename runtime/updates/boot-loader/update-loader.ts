@@ -1,7 +1,7 @@
 /**
- * Implements `trivet update boot-loader`, which `trivet-boot-loader.service` runs at every start at which the
- * boot partition has another boot loader than the root. It keeps no state, so the next start finishes an
- * update that was interrupted.
+ * Implements `trivet update boot-loader`. `trivet-boot-loader.service` runs this command at every start if
+ * the boot loader on the boot partition differs from the one in the root file system. The command keeps no
+ * state, so the next start finishes an update that was interrupted.
  */
 import path from 'node:path';
 import { readBootState } from '../boot-state.ts';
@@ -37,7 +37,7 @@ async function update(device: Device): Promise<LastOutcome | null> {
     return { ok: false, message: `The boot loader ${loader.version} was not installed. ${obstacle}` };
   }
   const fileOf = (name: string): string => path.join(device.paths.bootPartition, name);
-  // Remove all temporary files first, because a broken one names clusters that a new file may get.
+  // Remove all temporary files first, because a broken one points to free clusters that a new file may get.
   for (const name of loader.copies) await removeTemporaryFile(device, fileOf(name));
   for (const copy of outdated) await replaceFile(device, fileOf(copy.path), loader.program);
   return { ok: true, message: [`The boot loader ${loader.version} is installed.`, ...remarks].join(' ') };
