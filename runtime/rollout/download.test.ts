@@ -36,6 +36,13 @@ t.test('an interrupted download continues where it stopped', async (t) => {
   t.equal(completeDownload(directory), sha256);
 });
 
+t.test('an interrupted download is completed by a server that ignores ranges', async (t) => {
+  const directory = t.testdir({ [`${sha256}.part`]: content.subarray(0, 700_001) });
+  const url = await serve(t, (_, response) => response.end(content));
+  const complete = await downloadUpdate(directory, file, (offset) => openDownload(url, file.path, offset));
+  t.ok(readFileSync(complete).equals(content));
+});
+
 t.test('a damaged file is deleted, and the next attempt downloads it from the beginning', async (t) => {
   const directory = t.testdir();
   writeFileSync(path.join(directory, `${sha256}.part`), Buffer.alloc(1_000));

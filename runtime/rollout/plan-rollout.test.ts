@@ -254,3 +254,18 @@ function restart(machine: Simulated, isGood: boolean, tried: Set<number>, number
     machine.other = { version, state: 'good' };
   } else machine.other = { ...machine.other, state: 'failed' };
 }
+
+t.test(
+  'planRollout restarts no machine into a version that was withdrawn, pinned out or paused meanwhile',
+  async (t) => {
+    const installed = facts('1', { other: { version: '2', state: 'trial' } });
+    for (const phase of ['install', 'drain'] as const) {
+      const withdrawn = during(phase, installed, { index: { ...usual.index!, withdrawn: ['2'] } });
+      t.match(withdrawn, { state: { turn: null }, drain: null, text: /withdrawn version 2/ });
+      t.same(withdrawn.uncordon, phase === 'drain' ? ['b'] : []);
+      const paused = during(phase, installed, { index: { ...usual.index!, paused: true } });
+      t.equal(paused.state.turn?.phase, 'install');
+      t.match(during(phase, installed, { state: { ...paused.state, pin: '1' } }), { state: { turn: null } });
+    }
+  },
+);

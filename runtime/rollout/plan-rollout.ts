@@ -5,6 +5,7 @@
  */
 import type { ChannelIndex, VersionEntry } from '../fleet/channel-index.ts';
 import { chooseUpdate } from '../fleet/choose-update.ts';
+import { compareVersions } from '../updates/version-order.ts';
 import type { RolloutState, Turn } from './state.ts';
 import type { SystemFacts } from './system-facts.ts';
 
@@ -135,13 +136,14 @@ function obstacleOf(observation: RolloutObservation): string | null {
   const { state, machines, isHighlyAvailable, closedWindow, hasWindows } = observation;
   const { turn, paused, startedByOperator } = state;
   if (paused) return 'Updates are paused (trivet update resume).';
+  if (observation.index?.paused) return 'The publisher has paused all updates.';
   const trial = machines.find(({ name, system }) => system?.state === 'trial' && name !== turn?.node);
   if (trial !== undefined) return `${trial.name} is trying a new version now.`;
   if (machines.length >= leastMachines && !isHighlyAvailable)
     return 'The cluster is not highly available, so no machine may restart.';
   if (startedByOperator) return null;
   if (machines.length < leastMachines && !hasWindows)
-    return `A restart interrupts a cluster of ${machines.length}: name the times when this may happen (updates.windows), or start the update with trivet update now.`;
+    return `A restart interrupts a cluster with fewer than three machines: name the times when this may happen (updates.windows), or start the update with trivet update now.`;
   return closedWindow;
 }
 
@@ -159,6 +161,10 @@ function advance(observation: RolloutObservation, turn: Turn): Step {
       turn,
       'The new version did not become healthy, and the machine returned to the old one.',
     );
+  const objection =
+    turn.phase === 'install' || turn.phase === 'drain' ? objectionTo(observation, turn) : null;
+  if (objection !== null)
+    return { state: { ...state, turn: null }, text: `The update of ${turn.node} is cancelled. ${objection}` };
   switch (turn.phase) {
     case 'install':
       return install(observation, turn, machine);
@@ -171,6 +177,13 @@ function advance(observation: RolloutObservation, turn: Turn): Step {
     case 'settle':
       return settle(observation, turn);
   }
+}
+
+/** Why the version of a turn that has begun is not wanted any more; null if it is wanted. */
+function objectionTo({ index, state: { pin } }: RolloutObservation, { version }: Turn): string | null {
+  if (index?.withdrawn.includes(version)) return `The publisher has withdrawn version ${version}.`;
+  const isAbovePin = pin !== null && compareVersions(version, pin) > 0;
+  return isAbovePin ? `Version ${version} is above the pinned version ${pin}.` : null;
 }
 
 function install(observation: RolloutObservation, turn: Turn, { isOnline, system }: RolloutMachine): Step {
@@ -186,7 +199,7 @@ function install(observation: RolloutObservation, turn: Turn, { isOnline, system
   if (phaseMilliseconds > installLimitMilliseconds) {
     const reason = problem ?? 'The installation took more than two hours.';
     const skipped = [...state.skipped, { version, node, reason }];
-    return { state: { ...state, turn: null, skipped }, text: `${node} is left out. ${reason}` };
+    return { state: { ...state, turn: null, skipped }, text: `${node} skips version ${version}. ${reason}` };
   }
   return { state, text: problem === null ? describe(turn) : `${describe(turn)} ${problem}` };
 }

@@ -16,7 +16,7 @@ import { compareVersions } from '../updates/version-order.ts';
 import { podsToEvict } from './drain.ts';
 import { planRollout, type RolloutMachine, type RolloutRules } from './plan-rollout.ts';
 import type { ReadSource } from './source.ts';
-import type { RolloutState } from './state.ts';
+import { forSource, type RolloutState } from './state.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
 import { factsIn, type SourceFacts } from './system-facts.ts';
 import { explainClosed, type Windows } from './window.ts';
@@ -150,10 +150,11 @@ class Rollout {
     if (!isAsked && clock.now() - this.#readAtMs < waitMs) return state;
     this.#readAtMs = clock.now();
     try {
-      const { index, roots } = await this.#options.read(source, state);
+      const known = forSource(state, source);
+      const { index, roots } = await this.#options.read(source, known);
       this.#index = index;
       this.#problem = null;
-      return { ...state, indexNumber: index.number, roots: [...roots] };
+      return { ...known, indexNumber: index.number, roots: [...roots] };
     } catch (error) {
       this.#problem = messageOf(error);
       return state;

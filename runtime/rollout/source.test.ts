@@ -56,12 +56,31 @@ t.test('readSource drops stored root documents if a new image has other root key
   t.same(roots, []);
 });
 
+t.test('readSource reads a bucket that answers 403 for files that do not exist', async (t) => {
+  const url = await serve(t, ({ url: asked }, response) =>
+    asked === '/stable.json' ? response.end(indexOf(4)) : response.writeHead(403).end(),
+  );
+  t.equal((await read(url)).index.number, 4);
+});
+
+t.test("readSource reads a source without TLS through the machine's proxy", async (t) => {
+  const proxy = await serve(t, ({ url }, response) =>
+    url === 'http://updates.invalid/stable.json' ? response.end(indexOf(4)) : response.writeHead(404).end(),
+  );
+  const before = process.env;
+  process.env = { ...before, HTTP_PROXY: proxy, NO_PROXY: '' };
+  t.teardown(() => {
+    process.env = before;
+  });
+  t.equal((await read('http://updates.invalid')).index.number, 4);
+});
+
 t.test('readSource says why an update source cannot be read', async (t) => {
   const answers: readonly (readonly [RequestListener, RegExp])[] = [
     [(_, response) => response.writeHead(404).end(), /stable\.json does not exist: publish the channel/],
     [(_, response) => response.writeHead(200).end('<html>Log in</html>'), /web page.*proxy or a login page/],
     [(_, response) => response.writeHead(403).end(), /answers 403 Forbidden/],
-    [(_, response) => response.writeHead(302, { location: '/again' }).end(), /without an end/],
+    [(_, response) => response.writeHead(302, { location: '/again' }).end(), /redirects too often/],
     [(_, response) => response.writeHead(200).end(Buffer.alloc(5_000_000)), /longer than 4 MiB/],
   ];
   for (const [listener, message] of answers) await t.rejects(read(await serve(t, listener)), { message });

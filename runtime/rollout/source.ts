@@ -4,7 +4,7 @@
  */
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
-import { proxyAgentFor } from '../apiserver/outgoing/proxy-agent.ts';
+import { agentForUrl } from '../apiserver/outgoing/proxy-agent.ts';
 import { type ChannelIndex, indexPath, readIndex } from '../fleet/channel-index.ts';
 import { FleetError } from '../fleet/fleet-error.ts';
 import { followRoots, type RootContent, readNextRoot, rootPath } from '../fleet/root-document.ts';
@@ -12,6 +12,7 @@ import { maxDocumentBytes, parseSignedDocument, type SignedDocument } from '../f
 
 const silenceMilliseconds = 60_000;
 const maxRedirects = 5;
+const missingCodes = [404, 410];
 /** The cluster reads at most this many root documents. No real source will have so many. */
 const maxRoots = 100;
 
@@ -41,7 +42,8 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
   const roots = [...known.roots];
   while (roots.length < maxRoots) {
     const name = rootPath(root.number + 1);
-    const text = await readDocument(url, name);
+    // A bucket whose files may not be listed answers 403 for a file that does not exist.
+    const text = await readDocument(url, name, [403, ...missingCodes]);
     if (text === null) break;
     const document = parseSignedDocument(text, name);
     root = readNextRoot(root, document);
@@ -60,7 +62,7 @@ async function readNewestIndex(
   lowest: number,
 ): Promise<ChannelIndex> {
   const name = indexPath(channel);
-  const text = await readDocument(url, name);
+  const text = await readDocument(url, name, missingCodes);
   if (text === null)
     throw new FleetError(
       `${addressOf(url, name)} does not exist: publish the channel (trivet publish), or correct update.source and update.channel in the recipe.`,
@@ -72,10 +74,10 @@ async function readNewestIndex(
   );
 }
 
-/** Returns null if the file does not exist. Rejects with `FleetError`. */
-async function readDocument(base: string, name: string): Promise<string | null> {
+/** Returns null if the server answers with one of the codes in `missing`. Rejects with `FleetError`. */
+async function readDocument(base: string, name: string, missing: readonly number[]): Promise<string | null> {
   const response = await get(addressOf(base, name), {});
-  if (response.statusCode === 404 || response.statusCode === 410) {
+  if (missing.includes(response.statusCode ?? 0)) {
     response.destroy();
     return null;
   }
@@ -96,11 +98,25 @@ async function readDocument(base: string, name: string): Promise<string | null> 
 }
 
 /** Returns the bytes of a file from `offset` on. The caller checks their hash. Rejects with `FleetError`. */
-export async function openDownload(base: string, name: string, offset: number): Promise<IncomingMessage> {
+export async function openDownload(
+  base: string,
+  name: string,
+  offset: number,
+): Promise<AsyncIterable<Uint8Array>> {
   const url = addressOf(base, name);
   const response = await get(url, offset === 0 ? {} : { range: `bytes=${offset}-` });
-  requireStatus(response, offset === 0 ? 200 : 206, url);
-  return response;
+  if (offset > 0 && response.statusCode === 206) return response;
+  requireStatus(response, 200, url);
+  // Some servers and proxies ignore the range, and send the whole file.
+  return skip(response, offset);
+}
+
+async function* skip(pieces: AsyncIterable<Uint8Array>, bytes: number): AsyncIterable<Uint8Array> {
+  let left = bytes;
+  for await (const piece of pieces) {
+    if (piece.length > left) yield piece.subarray(left);
+    left = Math.max(0, left - piece.length);
+  }
 }
 
 function addressOf(base: string, name: string): string {
@@ -126,20 +142,20 @@ async function get(address: string, headers: Readonly<Record<string, string>>): 
     url = new URL(answered.location, url);
     if (url.protocol !== 'http:' && url.protocol !== 'https:') break;
   }
-  throw new FleetError(`${address} leads from one address to another without an end: correct update.source.`);
+  throw new FleetError(
+    `${address} redirects too often, or to an address that is not HTTP: correct update.source.`,
+  );
 }
 
 function getOnce(url: URL, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
-  const isEncrypted = url.protocol === 'https:';
-  const agent = isEncrypted ? proxyAgentFor(url.hostname) : undefined;
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void =>
       reject(
         new FleetError(`${url.origin} does not answer: ${error.code ?? error.message}.`, { cause: error }),
       );
-    const request = (isEncrypted ? https : http).get(
+    const request = (url.protocol === 'https:' ? https : http).get(
       url,
-      { headers, ...(agent === undefined ? {} : { agent }) },
+      { headers, agent: agentForUrl(url) },
       resolve,
     );
     request.setTimeout(silenceMilliseconds, () => request.destroy(new Error('it was silent for a minute')));

@@ -38,6 +38,8 @@ const stateSchema = z.object({
   requestNumber: z.int().default(0),
   /** The highest number of an index that this cluster has seen. */
   indexNumber: z.int().default(0),
+  /** The URL and channel to which `indexNumber` belongs, because each channel has its own numbers. */
+  indexSource: z.string().default(''),
   /** The root documents that follow the one in the image. */
   roots: z.array(signedDocumentSchema).default([]),
   turn: turnSchema.nullable().default(null),
@@ -58,4 +60,13 @@ export function readState(text: string | undefined): RolloutState | null {
   } catch {
     return firstState;
   }
+}
+
+/** Returns the state for reading this source: without the index number of another source or channel. */
+export function forSource(
+  state: RolloutState,
+  { url, channel }: { readonly url: string; readonly channel: string },
+): RolloutState {
+  const indexSource = `${url} ${channel}`;
+  return state.indexSource === indexSource ? state : { ...state, indexSource, indexNumber: 0 };
 }

@@ -21,7 +21,7 @@ export function explainClosed({ windows, timeZone }: Windows, nowMs: number): st
   if (nowMs < earliestMs)
     return 'No window for updates is open, because the clocks of the machines are not set: they need a time server.';
   if (windows.some((text) => isOpen(text, timeZone, nowMs))) return null;
-  return `It waits for the next window for updates: ${windows.join('; ')} (${timeZone}).`;
+  return `The update waits for the next window: ${windows.join('; ')} (${timeZone}).`;
 }
 
 function isOpen(text: string, timeZone: string, nowMs: number): boolean {

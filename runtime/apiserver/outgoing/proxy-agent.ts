@@ -3,6 +3,7 @@
  * and `NO_PROXY`, as kube-apiserver does. Node.js alone would not understand networks such as 10.0.0.0/8 in
  * `NO_PROXY`. Requests to nodes, pods and Services do not use this file.
  */
+import http from 'node:http';
 import https from 'node:https';
 import { BlockList, isIP } from 'node:net';
 
@@ -16,6 +17,20 @@ export function proxyAgentFor(host: string, environment: Environment = process.e
   if (proxy === '' || isReachedDirectly(host, direct)) return undefined;
   if (known?.proxy !== proxy) known = { proxy, agent: new https.Agent({ proxyEnv: { HTTPS_PROXY: proxy } }) };
   return known.agent;
+}
+
+/**
+ * Like `proxyAgentFor`, for a URL that may also begin with `http:`, which needs `HTTP_PROXY`. Returns false
+ * for a direct connection that serves only one request.
+ */
+export function agentForUrl(
+  { protocol, hostname }: URL,
+  environment: Environment = process.env,
+): http.Agent | false {
+  if (protocol === 'https:') return proxyAgentFor(hostname, environment) ?? false;
+  const { HTTP_PROXY = '', NO_PROXY = '' } = environment;
+  if (HTTP_PROXY === '' || isReachedDirectly(hostname, NO_PROXY)) return false;
+  return new http.Agent({ proxyEnv: { HTTP_PROXY } });
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Sends one HTTP request to a source, through the machine's proxy, and reads the answer into memory. */
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
-import { isReachedDirectly, proxyAgentFor } from '../../apiserver/outgoing/proxy-agent.ts';
+import { agentForUrl } from '../../apiserver/outgoing/proxy-agent.ts';
 import type { Credentials } from './fetched.ts';
 import { requireWithin } from './limits.ts';
 import { SourceError } from './source-error.ts';
@@ -67,7 +67,7 @@ function send(url: URL, credentials: Credentials | null, posted?: Posted): Promi
       // Some Git hosts speak Git's protocol only to clients whose name begins with "git/".
       headers: { 'user-agent': 'git/trivet', 'cache-control': 'no-cache', ...posted?.headers },
       auth: credentials === null ? null : `${credentials.username}:${credentials.password}`,
-      agent: agentFor(url),
+      agent: agentForUrl(url),
       timeout: silenceMilliseconds,
     };
     const request = (url.protocol === 'https:' ? https : http).request(url, options, resolve);
@@ -75,14 +75,6 @@ function send(url: URL, credentials: Credentials | null, posted?: Posted): Promi
     request.on('error', reject);
     request.end(posted?.body);
   });
-}
-
-/** `false` stands for a direct connection that serves only one request. */
-function agentFor({ protocol, hostname }: URL): http.Agent | false {
-  if (protocol === 'https:') return proxyAgentFor(hostname) ?? false;
-  const { HTTP_PROXY = '', NO_PROXY = '' } = process.env;
-  if (HTTP_PROXY === '' || isReachedDirectly(hostname, NO_PROXY)) return false;
-  return new http.Agent({ proxyEnv: { HTTP_PROXY } });
 }
 
 async function readBody(response: IncomingMessage): Promise<Buffer> {
