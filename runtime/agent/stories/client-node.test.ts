@@ -268,6 +268,11 @@ await t.test('an informer continues at another node without missing or repeating
     config.setCurrentContext(asked.address);
     informer.start().catch(() => {});
   });
+  // Stop the informer even if the test fails. Otherwise it would reconnect without a pause, for ever.
+  t.teardown(async () => {
+    isOver = true;
+    await informer.stop();
+  });
   await informer.start();
   const names: string[] = [];
   for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
@@ -296,8 +301,6 @@ await t.test('an informer continues at another node without missing or repeating
   const whole = ['add 1', 'update 2', 'update 3', 'delete 3'];
   t.same(Object.fromEntries(seen.told), Object.fromEntries(names.map((name) => [name, whole])));
   t.equal(seen.lists, 1, 'the informer listed the objects only once');
-  isOver = true;
-  await informer.stop();
 });
 
 await t.test('an informer lists objects again if the events that it missed were compacted', async (t) => {
