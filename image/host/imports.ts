@@ -4,8 +4,8 @@ import type { SourceFile } from './sources.ts';
 
 /**
  * The allowed imports. An area is a folder or a single file. A file belongs to the area with the longest
- * matching name. It may import files of its own area, of the areas listed for it, and of all areas below
- * these. The tables below this one list what every file may import, and what only tests may import.
+ * matching name. A file may import from its own area, from the areas listed for that area, and from their
+ * subfolders. The next tables list what every file may import, and what only tests may import.
  */
 const areas: Readonly<Record<string, readonly string[]>> = {
   'runtime/main.ts': ['runtime/cli', 'runtime/cli/commands', 'runtime/cli/words'],

@@ -228,7 +228,7 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
   t.same(
     taken.signProgram('it', program),
     signed,
-    'the signature of the finished image gives the same bytes',
+    'the reused signature gives the same bytes as the first signing',
   );
   t.same(taken.signFile(Buffer.from('sums')), own.signFile(Buffer.from('sums')));
   const other = Uint8Array.from(program);

@@ -50,8 +50,7 @@ function refuse(facts: MachineFacts, ports: readonly number[]): readonly string[
       : [
           `${other.name} is installed on this machine (${other.evidence}), and two Kubernetes distributions cannot share a machine. Remove it first: ${other.removal}.`,
         ]),
-    // If there is another distribution, it is the program that uses the ports. A second message would not
-    // help.
+    // Do not report the ports if another Kubernetes distribution was found, because it uses them.
     ...(other === null ? facts.listeners.filter(({ port }) => ports.includes(port)).map(refusePort) : []),
   ];
 }

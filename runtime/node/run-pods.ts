@@ -64,8 +64,8 @@ export interface RunPodsOptions {
 }
 
 /**
- * The number of pods on which the node works at the same time. A node has fewer pods, so no pod waits while
- * the image of another pod is pulled.
+ * The number of pods on which the node works at the same time. It is above the most pods that a node can
+ * have, so no pod waits while the image of another pod is pulled.
  */
 const workers = 200;
 /** The number of containers that start at the same time. More would only make each start slower. */
