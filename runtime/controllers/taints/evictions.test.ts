@@ -13,7 +13,9 @@ t.test('a pod of a dead machine is replaced when its toleration has run out', as
   const { client } = cluster;
   const clock = fakeClock();
   let isOnline = true;
-  runControllers(t, cluster, { clock, members: () => [{ id: 'm', name: 'n', isOnline }] });
+  // The cluster needs a second node, because no pod is evicted while all nodes seem lost.
+  const other = { id: 'o', name: 'other', isOnline: true };
+  runControllers(t, cluster, { clock, members: () => [{ id: 'm', name: 'n', isOnline }, other] });
   runWorkloads(t, cluster, { clock });
   /** Advances the clock until `check` succeeds. */
   const later = <T>(what: string, check: () => Promise<T | null | false>) =>
@@ -26,6 +28,12 @@ t.test('a pod of a dead machine is replaced when its toleration has run out', as
   await client.create(resources.namespaces, namespaceOf('d'));
   await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name: 'n' } });
   const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
+  await client.create(resources.nodes, {
+    kind: 'Node',
+    apiVersion: 'v1',
+    metadata: { name: 'other' },
+    status: ready,
+  });
   const node = { ...resources.nodes, namespace: '', name: 'n', subresource: 'status' };
   await client.patch(node, { kind: 'merge', body: { status: ready } });
   const labels = { app: 'web' };
