@@ -45,7 +45,7 @@ export interface ProvenanceOptions {
 }
 
 const executable = 'usr/bin/trivet';
-/** Account files from this project. The build can add the accounts that extra packages need. They count as generated. */
+/** Account files of this project. The build can add accounts for extra packages. They count as generated. */
 const rewritten = new Set(['etc/passwd', 'etc/group', 'etc/shadow']);
 
 /** Records all files and links of the tree, and the packed programs, sorted by path. */
