@@ -30,6 +30,8 @@ const addressesPerRound = 250;
 /** How long to wait for outstanding answers after the last packet of a round. */
 const settleMilliseconds = 1_500;
 const rounds = 4;
+/** An ARP request is repeated at this interval, until the time limit. */
+const [arpEveryMilliseconds, arpLimitMilliseconds] = [1_000, 120_000];
 /** The number of TCP rounds in a row without any answer after which the remaining ports count as silent. */
 const silentRounds = 3;
 const ownPort = 40_000;
@@ -71,9 +73,7 @@ export class PortScan {
     socket.on('data', (chunk: Buffer) => {
       for (const frame of reader.push(chunk)) scan.#receive(frame.subarray(4));
     });
-    const found = scan.#next((packet) => packet.kind === 'arp' && packet.sender.ip.equals(target.ip));
-    scan.#send(encodeArp(scan.#ownHost(0), null, target.ip));
-    const answer = await found;
+    const answer = await scan.#catchUp();
     if (answer.kind === 'arp') answer.sender.mac.copy(target.mac);
     return scan;
   }
@@ -162,7 +162,8 @@ export class PortScan {
     this.#listeners.add(hear);
     for (const [index, port] of ports.entries()) {
       this.#send(encode(port, index));
-      if (index % pace.burst === pace.burst - 1) await pause(pace.milliseconds);
+      if (index % pace.burst === pace.burst - 1)
+        await Promise.all([pause(pace.milliseconds), this.#catchUp()]);
     }
     await pause(settleMilliseconds);
     this.#listeners.delete(hear);
@@ -191,16 +192,28 @@ export class PortScan {
     return ip.subarray(0, 2).equals(this.#target.ip.subarray(0, 2)) && isInBlock;
   }
 
-  #next(wanted: (packet: Packet) => boolean): Promise<Packet> {
-    return new Promise((resolve, reject) => {
-      const timer = setTimeout(() => reject(new Error('the machine does not answer on the link')), 10_000);
-      const hear = (packet: Packet): void => {
-        if (!wanted(packet)) return;
-        clearTimeout(timer);
-        this.#listeners.delete(hear);
-        resolve(packet);
-      };
-      this.#listeners.add(hear);
+  /**
+   * Waits until the machine has handled all packets that were sent so far, and returns its answer to an ARP
+   * request. Without this, packets would queue up for a slow machine, and its answers would come too late.
+   */
+  #catchUp(): Promise<Packet> {
+    const { promise, resolve, reject } = Promise.withResolvers<Packet>();
+    const { ip } = this.#target;
+    const hear = (packet: Packet): void => {
+      if (packet.kind === 'arp' && !packet.isRequest && packet.sender.ip.equals(ip)) resolve(packet);
+    };
+    const ask = (): void => this.#send(encodeArp(this.#ownHost(0), null, ip));
+    const asking = setInterval(ask, arpEveryMilliseconds);
+    const limit = setTimeout(
+      () => reject(new Error('the machine does not answer on the link')),
+      arpLimitMilliseconds,
+    );
+    this.#listeners.add(hear);
+    ask();
+    return promise.finally(() => {
+      clearInterval(asking);
+      clearTimeout(limit);
+      this.#listeners.delete(hear);
     });
   }
 
