@@ -6,6 +6,6 @@ name: demo
 cluster: { evictAfterSeconds: 0 }
 images:
   - name: page
-    debian: [busybox-static]
+    debian: [busybox-static, lighttpd]
     command: [/usr/bin/page]
     files: [{ path: /usr/bin/page, source: page.sh, mode: "0755" }]

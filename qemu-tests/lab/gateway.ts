@@ -97,7 +97,8 @@ function gatewayArguments(
   ]);
   const outside = [
     'user,id=outside,restrict=on,ipv6=off',
-    `net=${network}.0/24,host=${network}.1,dhcpstart=${network}.${firstHost}`,
+    // The network is large, because a port scan needs a thousand addresses on the machines' link.
+    `net=${network}.0/16,host=${network}.1,dhcpstart=${network}.${firstHost}`,
     ...options,
     // The network stack starts this command for each connection.
     ...(webPort === null

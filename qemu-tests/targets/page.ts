@@ -1,6 +1,7 @@
 /** Runs the demo's application on one machine of another recipe. */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { parse, stringify } from 'yaml';
 import { manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { Lab } from '../lab/lab.ts';
@@ -45,10 +46,9 @@ async function buildWithPage({ recipe, architecture }: RecipeImage, directory: s
   const own = path.join(directory, 'page');
   mkdirSync(own, { recursive: true });
   cpSync(path.join(demoDirectory, 'page.sh'), path.join(own, 'page.sh'));
-  const demo = readFileSync(path.join(demoDirectory, 'demo.yaml'), 'utf8');
+  const demo: object = parse(readFileSync(path.join(demoDirectory, 'demo.yaml'), 'utf8'));
   const parent = path.relative(own, path.resolve(recipe));
-  const text = demo.replace(/^extends: .*$/m, `extends: ${parent}\ncluster: { expect: 1 }`);
-  writeFileSync(path.join(own, 'page.yaml'), text);
+  writeFileSync(path.join(own, 'page.yaml'), stringify({ ...demo, extends: parent, cluster: { expect: 1 } }));
   return await buildRecipe(path.join(own, 'page.yaml'), {
     architecture,
     outputDirectory: path.join(own, 'out'),

@@ -3,7 +3,7 @@ extends: ../../../recipes/cloud-x86_64.yaml
 name: site
 images:
   - name: page
-    debian: [busybox-static]
+    debian: [busybox-static, lighttpd]
     command: [/usr/bin/page]
     files: [{ path: /usr/bin/page, source: ../../demo/page.sh, mode: "0755" }]
   - name: database
