@@ -43,7 +43,7 @@ t.test(
     const raw = path.join(directory, 'released.raw');
     execFileSync('zstd', ['-q', '-d', released, '-o', raw]);
     const subject = await addSecondVersion(
-      { name: 'released', recipe, architecture: 'x86_64', image: openImage(raw), version: release },
+      { name: 'cloud-x86_64', recipe, architecture: 'x86_64', image: openImage(raw), version: release },
       directory,
     );
 
