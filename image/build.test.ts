@@ -31,7 +31,7 @@ const asOther =
 
 /**
  * Makes another checkout of the same sources, with hard links to the same npm packages. The two builds give
- * the same image only if it contains no path of the checkout.
+ * the same image only if no path of the checkout ends up in the image.
  */
 function copyCheckout(directory: string): string {
   const names = ['package.json', 'npm-shrinkwrap.json', 'LICENSE', 'image', 'recipes', 'runtime'];
@@ -126,8 +126,8 @@ t.test(
   { timeout: 1_200_000 },
   async (t) => {
     const formats = ['--format', 'qcow2,vmdk,vhd'];
-    // The second build keeps its cache, lock file and image here. prepareOther gives the directory to the
-    // user of that build.
+    // The second build keeps its cache, lock file and image here. prepareOther makes that build's user the
+    // owner of the directory.
     const directory = mkdtempSync(path.join(tmpdir(), 'trivet-build-'));
     t.teardown(() => rmSync(directory, { recursive: true, force: true }));
     // The first build creates the operator's key here, and the second build uses it.

@@ -33,8 +33,8 @@ export interface BuildOptions {
   readonly lockFile: string | null;
   readonly offline: boolean;
   /**
-   * The directory of the signing keys. Null: the directory that the recipe names, otherwise the development
-   * keys.
+   * The directory of the signing keys. If null, the build uses the directory that the recipe names. If the
+   * recipe names none, it uses the development keys.
    */
   readonly keysDirectory: string | null;
   /**

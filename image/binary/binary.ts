@@ -38,7 +38,9 @@ export interface BinaryOptions {
   readonly progress?: Progress | undefined;
   /** Entry points to bundle instead of the runtime's. The tests give those of the example program. */
   readonly entryPoints?: EntryPoints | undefined;
-  /** Whether the executable can install itself on a foreign system. An appliance does not need this. */
+  /**
+   * Whether the executable can install itself on an ordinary Linux machine. An appliance does not need this.
+   */
   readonly withInstaller?: boolean;
 }
 
@@ -122,7 +124,7 @@ export async function buildExecutable(options: BinaryOptions): Promise<Executabl
         application: await readFile(application),
       });
       await writeFile(path.join(output, 'trivet'), merged);
-      // Set the mode explicitly. The image copies it, so it must not depend on the user's umask.
+      // Set the mode explicitly. The image gets the same mode, which must not depend on the user's umask.
       await chmod(path.join(output, 'trivet'), 0o755);
     }),
   );
@@ -189,12 +191,12 @@ interface Bundles extends AsyncDisposable {
   readonly directory: string;
   /** The source files that the bundles were made from. */
   readonly files: readonly string[];
-  /** The components that the data files beside the bundles come from, such as the Kubernetes API. */
+  /** The sources of the data files, such as the Kubernetes API. These files lie beside the bundles. */
   readonly data: readonly Component[];
 }
 
 /**
- * Makes the bundles in a temporary directory, which is deleted after use. They are in its subdirectory
+ * Makes the bundles in a temporary directory, which is deleted after use. The bundles are in the subdirectory
  * `trivet`, because pkg puts the name of the bundles' directory into the paths that the program sees.
  * @param checkout the directory with the sources and their packages; see locked-checkout.ts.
  */

@@ -14,7 +14,7 @@ t.test('bundleRuntime keeps rarely used libraries out of the bundles that an idl
   t.same(readdirSync(directory).sort(), names.sort());
   const has = (name: string, text: string): boolean =>
     readFileSync(path.join(directory, name), 'utf8').includes(text);
-  // For each library, a string that every bundle with that library contains.
+  // Marker strings: a bundle that includes one of these libraries contains the library's string.
   const [grpc, x509, zod] = ['grpc-node-js/', 'tsyringe', 'ZodError'];
   t.ok(has('grpc.cjs', grpc) && has('x509.cjs', x509) && has('agent.cjs', zod));
   for (const name of ['agent.cjs', 'core-thread.cjs']) {

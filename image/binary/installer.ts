@@ -1,6 +1,7 @@
 /**
- * Puts the files that `trivet install` writes beside the bundles, as one asset of the executable: the units
- * of the image, the settings of the container engine, and the small programs for containers.
+ * Packs the files that `trivet install` needs into one asset of the executable, and puts this asset beside
+ * the bundles. The files are the units of the image, the settings of the container engine, and the small
+ * programs for containers.
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';

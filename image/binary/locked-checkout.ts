@@ -1,8 +1,8 @@
 /**
- * Provides the sources of the executable with exactly the npm packages of the lock file. In a checkout, they
- * are installed already. But when npm installs Trivet from a file or from git, it ignores Trivet's lock file.
- * The dependencies of our dependencies then get their newest versions, and an image would depend on the day
- * of the installation.
+ * Provides the sources of the executable with exactly the npm packages of the lock file. In a checkout, these
+ * packages are installed already. But when npm installs Trivet from a file or from git, it ignores Trivet's
+ * lock file. The dependencies of our dependencies then get their newest versions, and an image would depend
+ * on the day of the installation.
  */
 import { copyFile, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -12,12 +12,13 @@ import { type Temporary, temporaryDirectory } from '../cache/temporary.ts';
 import { runNpm } from '../process/npm.ts';
 import { lockFile } from './locked-package.ts';
 
-/** The parts of a checkout, without its packages, that influence the executable. */
+/** The files and folders of a checkout that influence the executable, apart from npm packages. */
 const sources = ['image', 'runtime', 'LICENSE', 'package.json', 'tsconfig.json', lockFile];
 
 /**
- * Returns `checkout`, or for an installed npm package a temporary directory that looks like a checkout. It
- * has links to the sources of the package, and to other npm packages in the cache.
+ * Returns `checkout`. If Trivet was installed as an npm package, returns instead a temporary directory that
+ * looks like a checkout. That directory has links to Trivet's sources, and to the other npm packages in the
+ * cache.
  * @throws BuildError `command-failed` if npm cannot fetch the packages.
  */
 export async function lockedCheckout(checkout: string, cache: Cache): Promise<Temporary> {

@@ -14,8 +14,8 @@ import { hostArchitecture } from '../tools/tools.ts';
 import { buildExecutable } from './binary.ts';
 
 /**
- * Builds the executable for an architecture. Returns a program that starts it on this machine, with an
- * emulator if necessary.
+ * Builds the executable for an architecture. Returns a program that starts the executable on this machine,
+ * with an emulator if necessary.
  */
 async function programFor(name: ArchitectureName, directory: string): Promise<string> {
   const architecture = architectureOf(name);

@@ -22,8 +22,8 @@ t.test(
       message: /sizes\.esp\) has 61 MiB and must hold 3 kernel images of 20 MiB: give it 62M\./,
     });
     t.notOk(existsSync(output), 'no file is created');
-    // With the size that the message names, the build gets past the check, and fails at tools that do not
-    // exist.
+    // With the size that the message suggests, the check passes. The build then fails only because the tools
+    // do not exist.
     await t.rejects(buildEsp({ ...options, sizeBytes: 62 * mebibyte }), { code: 'missing-tool' });
     const large = { ...options, uki: new Uint8Array(100 * mebibyte), sizeBytes: 302 * mebibyte };
     await t.rejects(buildEsp(large), { message: /give it 306M/ }, "the file system's tables need more room");

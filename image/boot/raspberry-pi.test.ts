@@ -22,7 +22,7 @@ const bytes = new Uint8Array([1, 2, 3]);
 const signer = { enrolment: { PK: bytes, KEK: bytes, db: bytes } };
 
 t.test(
-  'raspberryPiFiles returns firmware, u-boot, the script, and the device trees twice: for the firmware and for slot a',
+  'raspberryPiFiles returns firmware, u-boot, the script, and two copies of the device trees: one for the firmware, one for slot a',
   async (t) => {
     const options = { packageTree: packageTree(t.testdir()), kernelVersion, signer, sourceDateEpoch: 1 };
     const files = await raspberryPiFiles(options);
@@ -56,8 +56,8 @@ t.test(
     };
     t.same(decodeEnvironment(contentOf('trivet/slots.env')), { good: 'a', trial: '', id: '' });
     t.same(decodeEnvironment(contentOf('trivet/tries.env')), { tried: '', count: '0' });
-    // The script begins at byte 72, after the header (64 bytes) and the list of lengths: the length of the
-    // script and a final zero (4 bytes each).
+    // The script begins at byte 72. Before it are the header (64 bytes), the script's length (4 bytes), and a
+    // zero that ends the list of lengths (4 bytes).
     const script = contentOf('boot.scr');
     t.equal(script.readUInt32BE(0), 0x27051956);
     const source = readFileSync(new URL('boot.scr.txt', import.meta.url));

@@ -31,7 +31,8 @@ t.test(
         { target, content },
       );
 
-    // The variable's content follows a date of 16 bytes, and a signature that begins with its own size.
+    // The file has a date (16 bytes), then a signature that begins with its own size, and then the variable's
+    // content.
     const enrolled = (file: Uint8Array): Uint8Array => file.subarray(16 + Buffer.from(file).readUInt32LE(16));
     const efivars = path.join(packageTree, 'efivars');
     writeVariables(efivars, { state: Uint8Array.of(1), db: enrolled(signer.enrolment.db) });

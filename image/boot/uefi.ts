@@ -19,11 +19,11 @@ const loaderConfiguration = 'timeout 0\neditor no\nsecure-boot-enroll if-safe\nd
 
 /**
  * A menu entry for a factory reset, for each slot. It starts the slot's normal kernel image. systemd-boot
- * stores the name of the chosen entry in a variable, from which the initrd learns that a reset is wanted. (A
- * second profile in the kernel image is the intended way to make such an entry. But systemd-boot 257 confuses
- * the profiles of an image while it still counts the image's boot attempts.) These entries are never chosen
- * automatically, because `default` matches only kernel images. systemd-boot hides the entry of a slot without
- * a kernel image.
+ * stores the name of the chosen entry in an EFI variable, from which the initrd learns that a reset is
+ * wanted. (A second profile in the kernel image is the intended way to make such an entry. But systemd-boot
+ * 257 confuses the profiles of an image while it still counts the image's boot attempts.) The reset entries
+ * are never chosen automatically, because `default` matches only kernel images. systemd-boot hides the entry
+ * of a slot without a kernel image.
  */
 function resetEntries(): readonly BootFile[] {
   return slotNames.map((slot) => ({

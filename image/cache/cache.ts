@@ -25,8 +25,8 @@ export function openCache(environment: NodeJS.ProcessEnv = process.env): Cache {
 }
 
 /**
- * The key of a stage's result: the hash of its inputs, which must be plain data. The same data in another
- * order gives another key.
+ * The key of a stage's result: the hash of its inputs, which must be plain data. The same data in a different
+ * order gives a different key.
  */
 export function cacheKey(inputs: unknown): string {
   return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 32);
@@ -60,8 +60,8 @@ export async function cached(
     const now = new Date();
     await utimes(unfinished, now, now);
     await rename(unfinished, finished).catch((error: NodeJS.ErrnoException) => {
-      // With these codes, the directory exists: another build has made the same result, because this process
-      // was suspended and lost its lock.
+      // These codes mean that the directory already exists. This happens if this process was suspended and
+      // lost its lock, and another build made the same result meanwhile.
       if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error;
     });
   } finally {

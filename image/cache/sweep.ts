@@ -15,8 +15,8 @@ const workDirectories = [
   'verifying',
 ];
 /**
- * A result whose name begins with a dot is unfinished. If it is older than this, it is abandoned, because no
- * build runs this long.
+ * The age above which an unfinished result (its name begins with a dot) counts as abandoned. No build runs
+ * this long.
  */
 const abandonedMilliseconds = 24 * 60 * 60 * 1000;
 
@@ -27,7 +27,7 @@ export async function sweepCache(cache: Cache): Promise<void> {
     const isWork = workDirectories.includes(name);
     for (const entry of await namesIn(directory)) {
       const file = path.join(directory, entry);
-      // An unpacked package sets an old date on its directory, so check the process too, not only the age.
+      // Unpacking a package gives the directory an old date, so check the process too, not only the age.
       const isAbandoned =
         !isAlive(processIdIn(entry)) && (isWork || (entry.startsWith('.') && (await isOld(file))));
       if (isAbandoned) await rm(file, { recursive: true, force: true });

@@ -12,7 +12,9 @@ const staleMilliseconds = 20_000;
 const lookAgainMilliseconds = 200;
 
 export interface Turn extends AsyncDisposable {
-  /** Whether another process had the lock before: the result may exist now. */
+  /**
+   * Whether this process had to wait for the lock. If so, another process may have made the result meanwhile.
+   */
   readonly hasWaited: boolean;
 }
 

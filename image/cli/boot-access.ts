@@ -25,8 +25,8 @@ export class BootAccess {
   readonly #lab: Lab;
   readonly #gateway: Gateway;
   /**
-   * A directory with a copy of the operator's key. The commands store what they know about a cluster beside
-   * the key. This cluster exists only for a short time, so it is not stored in the user's own directory.
+   * A directory with a copy of the operator's key. Commands store their records of a cluster beside the key.
+   * This cluster is short-lived, so the copy keeps its records out of the user's own directory.
    */
   readonly #keys: string;
 
@@ -62,8 +62,8 @@ export class BootAccess {
         ].join('\n');
       } catch (error) {
         problem = messageOf(error);
-        // Other errors disappear when the machines have started. But a cluster that does not know the key
-        // will never accept it.
+        // Give up only if the cluster does not know the operator's key, because that will never change. Other
+        // errors disappear when the machines have started.
         if (problem.includes('knows no operator')) return `kubectl cannot be used: ${problem}`;
       }
     }
@@ -98,7 +98,7 @@ export class BootAccess {
     }));
     writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes }));
     // Do not look up waiting machines by address, because members may know an address that is not forwarded.
-    // The ports that lead to no member lead to the waiting machines.
+    // Instead, take all forwarded ports that do not belong to a member.
     const waiting = this.#gateway.forwards.filter((forward) => !forwards.includes(forward));
     return [
       ...forwards.map(({ peerPort }, i) => ({ name: members[i]?.name ?? '', peerPort })),
@@ -107,7 +107,7 @@ export class BootAccess {
   }
 }
 
-/** Rejects if a machine is neither a member nor waits for a person's approval. */
+/** Rejects unless every machine is a member or is waiting for a person's approval. */
 async function findMembers(machines: readonly Machine[]): Promise<readonly Machine[]> {
   const members: Machine[] = [];
   const others: (string | undefined)[] = [];

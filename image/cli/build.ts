@@ -53,8 +53,8 @@ export async function buildCommand(words: BuildCommandOptions): Promise<void> {
 }
 
 /**
- * Returns the next commands to try. Print them to standard error, because the last line of standard output
- * must be the path of the image, which scripts read.
+ * Returns the next commands to try. The caller prints them to standard error, because the last line of
+ * standard output must be the path of the image, which scripts read.
  */
 function suggestNext(image: string): string {
   return `\nTry it:    trivet boot ${image}\nWrite it:  trivet flash ${image}.zst\n`;

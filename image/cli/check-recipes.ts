@@ -17,7 +17,7 @@ interface Passed {
     readonly target: string;
   }[];
   readonly warnings: readonly string[];
-  /** The fields of the recipe whose values only a build can check, because it needs Debian's packages. */
+  /** The fields of the recipe that only a build can check, because checking them needs Debian's packages. */
   readonly unchecked: readonly string[];
 }
 

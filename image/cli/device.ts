@@ -24,10 +24,11 @@ export function isForDevice(words: readonly string[]): boolean {
  * same process group.
  */
 export async function runDeviceCommand(words: readonly string[]): Promise<number> {
-  // Only an executable knows its licences, because they are collected while it is built.
+  // The command `licenses` needs the executable, because the licences are collected during its build.
   const needsExecutable = words[0] === 'licenses' && !words.includes('--help') && !words.includes('-h');
   if (needsExecutable) return await run(await provideExecutable(), words);
-  // The options of this process let Node load the TypeScript files of an installed npm package.
+  // Pass on this process's Node options, because they let Node load the TypeScript files of an installed npm
+  // package.
   return await run(process.execPath, [...process.execArgv, path.join(checkout, 'runtime/main.ts'), ...words]);
 }
 

@@ -26,7 +26,10 @@ interface Ran {
   readonly stderr: string;
 }
 
-/** Makes a directory with `recipes`. `trivet` runs `trivet factory` there, as a user does. */
+/**
+ * Makes a directory with the files in `recipes`. The returned function `trivet` runs `trivet factory` there,
+ * as a user does.
+ */
 function stage(t: Test): { readonly at: (...names: string[]) => string; trivet(...words: string[]): Ran } {
   const cwd = t.testdir(recipes);
   const main = path.join(checkout, 'image/main.ts');
@@ -148,7 +151,7 @@ t.test(
 );
 
 t.test(
-  'trivet factory verify reports changed, swapped and extra files, secrets that others can read, another key, and a missing batch',
+  'trivet factory verify reports changed, swapped and extra files, secret files that others can read, a wrong key, and a missing batch',
   async (t) => {
     const { at, trivet } = stage(t);
     const { devices, batch } = JSON.parse(
@@ -167,7 +170,7 @@ t.test(
     for (const [i, [file, message]] of changes.entries()) {
       cpSync(at('good'), at(`good-${i}`), { recursive: true });
       const text = readFileSync(at(`good-${i}`, file), 'utf8');
-      // Changes the name of the cluster, a digit of a fingerprint, or a module of a QR code.
+      // Changes the name of the cluster, a digit of a fingerprint, or one square of a QR code.
       const changed = text.replace(/name: edge|[0-9a-f]\\?"|[0-9a-f]\r|1h1v1/, (part) =>
         part.replace('edge', 'edg3').replace(/^[0-9a-f]/, (digit) => (digit === '1' ? '2' : '1')),
       );

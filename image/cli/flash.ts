@@ -68,7 +68,7 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
   report(options, place, checked, boot, result, seconds);
 }
 
-/** Returns null for an image from a pipe, because it can be checked only while it is written. */
+/** Returns null for an image from a pipe, because such an image can be checked only while it is written. */
 async function check(
   source: ImageSource,
   signal: AbortSignal,

@@ -55,7 +55,7 @@ const standardInput = ['-', '/dev/stdin'];
 
 /**
  * @param ask null if nobody can answer
- * @param isInputTaken standard input is the image
+ * @param isInputTaken whether the image is read from standard input
  * @throws BuildError `usage` if a secret is missing, or if options do not fit together
  */
 async function completeSecrets(

@@ -12,7 +12,7 @@ export function newRecipe(name: string, base: string): void {
   const checked = recipeFields.shape.name.safeParse(name);
   if (!checked.success)
     throw new BuildError('usage', `${name}: the name ${checked.error.issues[0]?.message}`);
-  // Throws if there is no such recipe, and names those that exist.
+  // If there is no such recipe, findRecipe throws an error that lists the existing recipes.
   if (publishedRecipe(base) === null) findRecipe(base);
   const file = `${name}.yaml`;
   const text = `# Build it: trivet build ${file}

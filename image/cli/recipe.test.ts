@@ -11,8 +11,8 @@ cluster: { name: lab, secret: 0123456789abcdef }
 `;
 
 /**
- * Runs the command as a user does, in a directory with a valid recipe, one that extends it, and an invalid
- * one.
+ * Runs the command as a user does, in a directory with three recipes: a valid recipe, an extension of it, and
+ * an invalid recipe.
  */
 function trivet(t: Test, ...words: string[]): { status: number | null; stdout: string; stderr: string } {
   const bad = 'name: Edge!\narchitecture: vax\ntarget: cloud\n';

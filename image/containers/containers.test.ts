@@ -17,7 +17,7 @@ import { digestOf, imageFiles } from './write-image.ts';
 const architecture = architectureOf('x86_64');
 const sourceDateEpoch = 1_767_225_600;
 
-/** Makes the images with an empty cache. Returns their directories, without that of the built-in image. */
+/** Makes the images with an empty cache. Returns the directories of all images except the built-in one. */
 async function make(
   t: Test,
   images: readonly RecipeImage[],

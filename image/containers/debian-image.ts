@@ -37,7 +37,7 @@ const directories: Readonly<Record<string, number>> = {
   var: 0o755,
   'var/tmp': 0o1777,
 };
-/** Directories of /usr to which the root directory has a link, such as /bin. */
+/** Top-level directories that are links into /usr, such as /bin. */
 const mergedDirectories = ['bin', 'sbin', 'lib', 'lib64'];
 /** Documentation is left out, except the copyright files: an image must not be distributed without them. */
 const documentation =

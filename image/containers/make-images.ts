@@ -40,7 +40,7 @@ export interface MadeImage {
   readonly description: string;
 }
 
-/** Part of the cache key. Increase it when changed code makes another image from the same inputs. */
+/** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
 const format = 1;
 
 /** Returns the built-in image and those of the recipe. */

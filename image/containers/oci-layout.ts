@@ -114,7 +114,7 @@ export async function extractLayer(
   checkDigest(layout, name, digest, hash.digest('hex'));
 }
 
-/** Chooses by the layer's first bytes, because some tools write the wrong media type. */
+/** Chooses the decompressor by the layer's first bytes, because some tools write the wrong media type. */
 async function decompressorOf(file: string, offset: number): Promise<Transform> {
   await using handle = await open(file);
   const { buffer } = await handle.read(Buffer.alloc(4), 0, 4, offset);

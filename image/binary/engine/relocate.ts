@@ -1,10 +1,11 @@
 /**
  * Changes Debian's programs so that they run on any distribution, with the libraries that come with them. A
  * program names its dynamic loader by an absolute path, and the loader contains the directories in which it
- * looks for libraries. Both are replaced in place by shorter paths of Trivet's own directory, so no byte
- * moves. Rejected: LD_LIBRARY_PATH, because programs of the distribution that containerd starts would get the
- * wrong libraries; starting the loader with the program as its argument, because containerd's shim starts
- * itself again through /proc/self/exe, which would then be the loader. Pure.
+ * looks for libraries. All these paths are overwritten in place with shorter paths into Trivet's own
+ * directory, so no offsets in the file change. Rejected: LD_LIBRARY_PATH, because containerd also starts
+ * programs of the host distribution, and these would get the wrong libraries; starting the loader with the
+ * program as its argument, because containerd's shim starts itself again through /proc/self/exe, which would
+ * then be the loader. Pure.
  */
 import type { Architecture } from '../../architecture.ts';
 import { BuildError } from '../../build-error.ts';
@@ -19,7 +20,7 @@ const emptyDirectory = '/usr/local/lib/trivet/';
 const cacheFile = '/etc/ld.so.cache';
 const noFile = '/nonexistent/lib';
 
-/** Returns the program with Trivet's loader. Static programs stay as they are. */
+/** Returns the program, changed to use Trivet's loader. Static programs stay as they are. */
 export function relocateProgram(bytes: Uint8Array, name: string): Uint8Array {
   const file = readElf(bytes);
   const interpreter = file === null ? undefined : segmentsOf(file, 'interpreter')[0];
@@ -32,7 +33,7 @@ export function relocateProgram(bytes: Uint8Array, name: string): Uint8Array {
   return changed;
 }
 
-/** Returns Debian's loader with Trivet's directories. */
+/** Returns Debian's loader, changed to search Trivet's directories. */
 export function relocateLoader(bytes: Uint8Array, architecture: Architecture): Uint8Array {
   const changed = Buffer.from(bytes);
   // Begin with the longer path, because it contains the shorter one.

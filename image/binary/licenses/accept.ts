@@ -28,9 +28,7 @@ const accepted: ReadonlySet<string> = new Set([
   'GPL-3.0-or-later WITH GCC-exception-3.1',
 ]);
 
-/**
- * A text with fewer characters is not accepted as a licence. It may say only "see the homepage", for example.
- */
+/** The minimum number of characters in a licence text. A shorter text might say only "see the homepage". */
 const minTextLength = 100;
 
 /**
@@ -51,7 +49,7 @@ export function acceptComponents(components: readonly Component[]): void {
   );
 }
 
-/** Whether accepted licences satisfy an SPDX expression: all operands of AND, one operand of OR. */
+/** Whether an SPDX expression is accepted. AND needs all operands to be accepted, OR needs one. */
 export function isAccepted(expression: string): boolean {
   const tokens = expression.match(/\(|\)|[^\s()]+/g) ?? [];
   let at = 0;

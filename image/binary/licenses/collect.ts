@@ -25,8 +25,8 @@ export interface CollectOptions {
 }
 
 /**
- * Packages whose code is in the executable but does not come from bundled files. `requiredBy` is the package
- * from whose directory the search starts; empty for the checkout.
+ * Packages whose code is in the executable but does not come from bundled files. The search for each package
+ * starts in the directory of the package `requiredBy`, or in the checkout if `requiredBy` is empty.
  */
 const otherPackages: readonly (readonly [name: string, requiredBy: string])[] = [
   ['better-sqlite3', ''],

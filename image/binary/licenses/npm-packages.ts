@@ -38,7 +38,7 @@ export function searchPackage(start: string, name: string): string | null {
   }
 }
 
-/** Reads name, version and licence of a package. The field for a missing licence or licence text is empty. */
+/** Reads name, version and licence of a package. A missing licence or licence text gives an empty field. */
 export async function readPackage(directory: string): Promise<Component> {
   const manifest = JSON.parse(await readFile(path.join(directory, 'package.json'), 'utf8')) as Manifest;
   const names = (await readdir(directory)).filter((name) => licenseFile.test(name)).sort();

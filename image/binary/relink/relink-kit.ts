@@ -1,7 +1,7 @@
 /**
- * Makes an archive with which everybody who has the executable can link it again with another C library. The
- * licence of the C library requires this. The archive contains all other parts of the executable, and scripts
- * for the two steps that join them.
+ * Makes an archive for linking the executable again with another C library. The licence of the C library
+ * requires that everybody who has the executable can do this. The archive contains all other parts of the
+ * executable, and scripts for the two steps that join them.
  */
 import { chmod, copyFile, cp, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -21,8 +21,8 @@ export interface RelinkKitOptions {
 }
 
 /**
- * Writes the archive. The same executable always gives the same bytes. The archive contains one directory,
- * `trivet-ARCH-relink`.
+ * Writes the archive. The same executable always gives the same archive, byte for byte. The archive contains
+ * one directory, `trivet-ARCH-relink`.
  */
 export async function writeRelinkKit(options: RelinkKitOptions): Promise<void> {
   const { architecture, cache, output } = options;

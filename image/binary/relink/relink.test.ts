@@ -70,7 +70,7 @@ t.test('relink.sh prints its usage', async (t) => {
 });
 
 /**
- * Makes a directory with a copy of the C library in which one message is replaced by another of the same
+ * Makes a directory with a modified copy of the C library: one message is replaced by another of the same
  * length.
  */
 function placeLibrary(directory: string, before: string, after: string): void {

@@ -7,8 +7,8 @@ import { knownCopies, knownWeakImports, replacedImports } from './known-imports.
 import type { NodeFacts, Slot } from './node-facts.ts';
 
 /**
- * The largest alignment of thread-local data in the libraries. Node's block is padded to it on x86_64, where
- * the block comes after those of the libraries.
+ * The largest alignment of thread-local data in the libraries. On x86_64, Node's block comes after the
+ * libraries' blocks, and is padded to this alignment.
  */
 const threadLocalAlignment = 64;
 export const threadBlockSymbol = 'node_thread_block';
@@ -60,8 +60,8 @@ function table(name: string, rows: readonly string[]): string[] {
 
 /**
  * thread-local.S: space for Node's own thread-local block, at the position that Node's code expects. If the
- * block comes first, it is initialized here. If it comes last, `placeThreadLocal` initializes it, because the
- * linker cannot store content after the libraries' uninitialized data.
+ * block comes before the libraries' blocks, it is initialized here. If it comes last, `placeThreadLocal`
+ * initializes it, because the linker cannot store content after the libraries' uninitialized data.
  */
 export function threadLocalAssembly(facts: NodeFacts, architecture: Architecture): string {
   const { fileOffset, fileSize, memorySize } = facts.threadLocal;

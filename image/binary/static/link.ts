@@ -1,7 +1,8 @@
 /**
- * Links the second program of the executable from the glue (our own code in glue/), SQLite, and Debian's
- * static C and C++ libraries. Its addresses are fixed, and come after Node's. It is a complete static program
- * whose main function starts Node. merge.ts then joins both programs into one file.
+ * Links the second program of the executable (the "linked part") from the glue (our own code in glue/),
+ * SQLite, and Debian's static C and C++ libraries. The program's addresses are fixed, and come after Node's.
+ * It is a complete static program whose main function starts Node. merge.ts then joins both programs into one
+ * file.
  */
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';

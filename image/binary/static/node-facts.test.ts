@@ -1,6 +1,6 @@
 /**
- * Tests `readNodeFacts` with the real program of Node.js, and with programs that it must refuse. For these,
- * the tests change a few bytes of the real program in memory.
+ * Tests `readNodeFacts` with the real program of Node.js, and with programs that it must refuse. To get such
+ * programs, the tests change a few bytes of the real program in memory.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';

@@ -21,10 +21,10 @@ export interface SqliteOptions {
 }
 
 /**
- * Flags for objects that are linked into a program, not into a shared library. Most come from
- * better-sqlite3's own build. We replace its -O3 by -O2, because -O3 takes a third longer to compile, and
- * SQLite's authors recommend -O2. Each function and variable gets its own section, so that the linker can
- * leave out unused ones.
+ * Compiler flags for objects that are linked into a program, not into a shared library. Most flags come from
+ * better-sqlite3's own build. We replace that build's -O3 by -O2, because -O3 takes a third longer to
+ * compile, and SQLite's authors recommend -O2. Each function and variable gets its own section, so that the
+ * linker can leave out unused ones.
  */
 const shared = ['-O2', '-DNDEBUG', '-fno-pie', '-fno-plt', '-ffunction-sections', '-fdata-sections'];
 const cFlags = [...shared, '-std=c99', '-w', '-D_GNU_SOURCE'];

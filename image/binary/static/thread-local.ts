@@ -19,8 +19,8 @@ export interface PlacedThreadLocal {
 
 /**
  * If Node's block comes first, the linker has already placed it with its content, so only its position is
- * checked. If it comes last, uninitialized data of the libraries precede it, so the whole content is made
- * here, with Node's block at the end.
+ * checked. If Node's block comes last, it follows uninitialized data of the libraries. In that case, this
+ * function builds the content of the whole segment, with Node's block at the end.
  */
 export function placeThreadLocal(
   architecture: Architecture,
@@ -39,8 +39,8 @@ export function placeThreadLocal(
       'link.ts: the position of thread-local.o in the order of objects is wrong',
     );
   }
-  // The ABI leaves 16 bytes between the thread pointer and a first block. A last block must end at the end of
-  // the aligned segment.
+  // If Node's block comes first, the ABI leaves 16 bytes between it and the thread pointer. If the block
+  // comes last, it must end where the aligned segment ends.
   if (isFirst ? segment.alignment > 16 : segment.memorySize % segment.alignment !== 0) {
     refuseParts(`the thread-local segment needs an alignment of ${segment.alignment} bytes`, 'generate.ts');
   }

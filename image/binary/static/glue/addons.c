@@ -1,7 +1,7 @@
 /*
  * Replaces the C library's functions for dynamic loading. For the path that bundle.ts uses, process.dlopen() gets
- * the SQLite addon, which is linked into the executable. Every other path is refused. So are the libraries that
- * glibc itself would load for name lookups and character set conversion.
+ * the SQLite addon, which is linked into the executable. Every other path is refused, as are the libraries
+ * that glibc itself would load for name lookups and character set conversion.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>

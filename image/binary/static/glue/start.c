@@ -23,7 +23,7 @@ static void fill_slots(void) {
   *node_once_call_offset = (char *)&_ZSt11__once_call - thread;
 }
 
-/* Makes read-only the memory that only the loader writes (RELRO). Like a real loader, protects only whole pages. */
+/* Write-protects the memory that only the loader writes (RELRO), in whole pages, as a real loader does. */
 static void protect(void) {
   uintptr_t page = getauxval(AT_PAGESZ);
   uintptr_t start = (uintptr_t)node_read_only_start & -page;
