@@ -1,6 +1,6 @@
 /**
- * Reads files that the builder writes with its own code, and checks them with independent tools. These tools
- * come from Debian packages.
+ * The builder writes some file formats with its own code. These tests check such files with independent tools
+ * from Debian packages.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -166,8 +166,8 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
 }
 
 /**
- * The Debian packages of the image. They include those whose files are only in the initrd or the kernel
- * image.
+ * The Debian packages of the image. The list includes packages whose files are only in the initrd or the
+ * kernel image.
  */
 function sourcesOf({ lock, packageTree, extraTree }: Inputs): readonly PackageSource[] {
   const names = (packages: InputLock['base']): readonly string[] => packages.map(({ name }) => name);
@@ -216,8 +216,8 @@ async function identityOf({
   readonly images: readonly MadeImage[];
 }): Promise<{ readonly uuid: string; readonly salt: string }> {
   const key = JSON.stringify({
-    // Replace the plan's list of images by their descriptions. The list has paths of archives, and a path
-    // does not change the content of the root file system.
+    // Replace the plan's list of images by their descriptions. That list contains the paths of archives,
+    // which have no effect on the content of the root file system.
     plan: { ...plan, images: images.map((image) => image.description) },
     description,
     base: path.basename(base),

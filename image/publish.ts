@@ -54,8 +54,8 @@ type Files = BuildReport['files'];
 type Digests = BuildReport['sha256'];
 
 /**
- * Writes all output files, and returns the report. The report and the digests describe a complete image. So
- * old ones are removed first, and new ones are written last.
+ * Writes all output files, and returns the report. The report and the digests must exist only for a complete
+ * image. So the old report and digests are removed first, and the new ones are written last.
  */
 export async function publishImage(options: PublishOptions): Promise<BuildReport> {
   const { plan, parts, formats, signer, outputDirectory: out } = options;

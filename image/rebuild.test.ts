@@ -84,8 +84,8 @@ t.test(
         ['rebuild', 'not started, because an earlier check has failed'],
       ],
     );
-    // Let the owner of the keys sign the digest of the changed recipe. Now only the rebuild shows that the
-    // image was built from another recipe.
+    // Sign the digest of the changed recipe, as the owner of the keys could. Now only the rebuild shows that
+    // the image was built from another recipe.
     const sums = path.join(at('elsewhere'), 'SHA256SUMS');
     const names = [...parseSums(readFileSync(sums, 'utf8')).keys()];
     rmSync(sums);

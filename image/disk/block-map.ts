@@ -1,8 +1,8 @@
 /**
  * Makes the block map of a disk image: the list of blocks that a flasher must write. It includes blocks of
  * zeros that have a meaning: dm-verity needs the zeros in a root file system, and zeros in a FAT mark free
- * clusters. It also includes the start of empty partitions and the space after the last partition, so that
- * old content of the disk is overwritten where programs could misread it.
+ * clusters. The map also includes the start of empty partitions and the space after the last partition. Old
+ * content of the disk must be overwritten in these places, because programs could misread it.
  */
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
@@ -36,7 +36,10 @@ export async function writeBlockMap(
   await writeAtomically(output, (file) => file.writeFile(text));
 }
 
-/** The whole file, or only the used ranges if it is a FAT file system. */
+/**
+ * Returns the ranges of a partition's file that must be written: the whole file, or for FAT only the used
+ * ranges.
+ */
 async function usedOf(file: string): Promise<readonly ByteRange[]> {
   await using handle = await open(file);
   const sector = Buffer.alloc(bootSectorSize);

@@ -24,7 +24,7 @@ const concurrency = 2;
 
 /**
  * @param offset the input's position in a disk image. The input is then cut at the same places as the image,
- * so that both use the same cached frames.
+ * so that input and image share the same cached frames.
  * @returns the sizes of the compressed frames in bytes.
  */
 export async function compressImage(

@@ -110,7 +110,7 @@ t.test(
     writeFileSync(input, '');
     truncateSync(input, 8 * mebibyte);
     const output = path.join(directory, 'zeros.zst');
-    // Repeat the test, because it is random which of the two frames is finished first.
+    // Repeat the test, because either of the two frames may finish first.
     for (let round = 0; round < 20; round += 1) {
       const cache = openCache({ XDG_CACHE_HOME: path.join(directory, `cache-${round}`) });
       await compressImage(cache, input, output);

@@ -237,7 +237,7 @@ t.test(
       readFileSync(path.join(directory, 'kernel.out')).equals(readFileSync(path.join(directory, 'kernel'))),
     );
     const mapped = ranges.reduce((sum, { firstBlock, lastBlock }) => sum + lastBlock - firstBlock + 1, 0);
-    t.ok(mapped * blockSize < 9 * mebibyte, 'the map leaves out blocks without meaning');
+    t.ok(mapped * blockSize < 9 * mebibyte, 'the map leaves out blocks whose content does not matter');
   },
 );
 

@@ -52,7 +52,7 @@ export function bundleText(
   );
 }
 
-/** The settings of the device itself, such as its address. They can have a password. */
+/** The settings of the device itself, such as its address. They can contain a password. */
 export function machineText(settings: Readonly<Record<string, unknown>>, id: string): string {
   return `# The settings of device ${id}.\n${stringify(settings, { lineWidth: 0 })}`;
 }

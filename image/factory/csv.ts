@@ -64,8 +64,8 @@ export function parseCsv(text: string): Csv {
 }
 
 /**
- * Whether a row is a comment, which begins with "#". In a row with several cells, it must begin with "# " or
- * "##", because a column may be called "#" or have values such as "#1".
+ * Whether a row is a comment, which begins with "#". A row with several cells is a comment only if it begins
+ * with "# " or "##", because a column may be called "#" or have values such as "#1".
  */
 function isComment([first = '', ...others]: readonly string[]): boolean {
   if (!first.startsWith('#') || failedFormula.test(first)) return false;
@@ -73,8 +73,9 @@ function isComment([first = '', ...others]: readonly string[]): boolean {
 }
 
 /**
- * Chooses the first separator that occurs outside quotes in at least two thirds of the lines, because a
- * serial number may contain a comma. If there is none, returns a character that cannot occur.
+ * Chooses the first separator that occurs outside quotes in at least two thirds of the lines. A single
+ * occurrence is not enough, because a serial number may contain a comma. If no separator qualifies, returns a
+ * character that cannot occur.
  */
 function separatorOf(text: string): string {
   const lines = text.split('\n').filter((line) => line.trim() !== '' && !/^#[\s#]/.test(line));
@@ -84,8 +85,8 @@ function separatorOf(text: string): string {
 }
 
 /**
- * Returns the text in a formula such as `="00123"`, which keeps a spreadsheet from converting the text to a
- * number.
+ * Extracts the text from a formula such as `="00123"`. Such formulas keep a spreadsheet from converting the
+ * text to a number.
  */
 function withoutFormula(cell: string): string {
   const text = cell.trim();

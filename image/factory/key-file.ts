@@ -12,8 +12,8 @@ export interface BatchKey {
 }
 
 /**
- * Lies beside the directory of the image signing keys, not in it, because `trivet keys create` refuses a
- * directory that exists already.
+ * The default key file is outside the directory of the image signing keys, because `trivet keys create`
+ * refuses a directory that exists already.
  */
 export const defaultKeyFile = 'factory.key';
 

@@ -21,7 +21,7 @@ t.test('drawLabel draws a QR code with id and fingerprint of the device', async 
   t.ok(masks.size > 4, 'the codes use more than four masks');
 });
 
-t.test('readQr, which these tests use, detects a changed module', async (t) => {
+t.test('readQr, which these tests use, detects a changed square in the QR code', async (t) => {
   const modules = modulesOfSvg(drawLabel(device(1))).map((row) => [...row]);
   modules[15]![15] = !modules[15]![15];
   t.throws(() => readQr(modules), /error correction/);

@@ -9,7 +9,7 @@ import type { BatchDevice } from '../../runtime/vouchers/manifest.ts';
 const width = 62;
 const height = 29;
 const margin = 1.5;
-/** The width of a monospaced character, as a part of the font size. */
+/** The width of a monospaced character, as a fraction of the font size. */
 const characterWidth = 0.6;
 /** The smallest font size that people can read, in millimetres. */
 const smallestSize = 2;
@@ -64,7 +64,7 @@ interface Line {
   readonly size: number;
 }
 
-/** Makes a line smaller until it fits into the width, and wraps it if it would become too small to read. */
+/** Reduces the font size until the line fits. Wraps the line if the font would become too small to read. */
 function fit({ text, size }: Line, lineWidth: number): readonly Line[] {
   const fitting = lineWidth / (text.length * characterWidth);
   if (fitting >= smallestSize) return [{ text, size: round(Math.min(size, fitting)) }];

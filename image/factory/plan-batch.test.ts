@@ -5,7 +5,7 @@ const wish = { count: undefined, prefix: undefined, first: 1, serials: null, mac
 const list = (text: string) => ({ file: 'serials.txt', text });
 
 t.test(
-  'planDevices numbers the names with the same number of digits, and gives no names without a prefix',
+  'planDevices pads the numbers in names to the same width, and assigns names only if there is a prefix',
   async (t) => {
     t.same(
       planDevices({ ...wish, count: 2, prefix: 'pos', first: 9 }).map(({ name }) => name),
@@ -49,27 +49,30 @@ t.test(
   },
 );
 
-t.test('planDevices gives each device the settings of its row, and its name as host name', async (t) => {
-  const machines = list('name;address;Ort\nshop-1;192.0.2.11/24;Köln\nshop-2;;Bonn\n');
-  t.same(planDevices({ ...wish, machines }), [
-    {
-      name: 'shop-1',
-      serial: null,
-      settings: {
-        hostname: 'shop-1',
-        network: { interfaces: [{ name: 'eth0', dhcp: false, addresses: ['192.0.2.11/24'] }] },
+t.test(
+  "planDevices gives each device the settings of its row, and uses the device's name as host name",
+  async (t) => {
+    const machines = list('name;address;Ort\nshop-1;192.0.2.11/24;Köln\nshop-2;;Bonn\n');
+    t.same(planDevices({ ...wish, machines }), [
+      {
+        name: 'shop-1',
+        serial: null,
+        settings: {
+          hostname: 'shop-1',
+          network: { interfaces: [{ name: 'eth0', dhcp: false, addresses: ['192.0.2.11/24'] }] },
+        },
       },
-    },
-    { name: 'shop-2', serial: null, settings: { hostname: 'shop-2' } },
-  ]);
-  const dns = list('dns,serial\n192.0.2.53,PF3K9ABC\n');
-  t.same(planDevices({ ...wish, machines: dns, prefix: 'pos' }), [
-    {
-      name: 'pos-0001',
-      serial: 'PF3K9ABC',
-      settings: { hostname: 'pos-0001', network: { dns: ['192.0.2.53'] } },
-    },
-  ]);
-  t.throws(() => planDevices({ ...wish, machines, prefix: 'pos' }), { message: /leave --prefix out/ });
-  t.throws(() => planDevices({ ...wish, machines, serials: dns }), { message: /either --serials or/ });
-});
+      { name: 'shop-2', serial: null, settings: { hostname: 'shop-2' } },
+    ]);
+    const dns = list('dns,serial\n192.0.2.53,PF3K9ABC\n');
+    t.same(planDevices({ ...wish, machines: dns, prefix: 'pos' }), [
+      {
+        name: 'pos-0001',
+        serial: 'PF3K9ABC',
+        settings: { hostname: 'pos-0001', network: { dns: ['192.0.2.53'] } },
+      },
+    ]);
+    t.throws(() => planDevices({ ...wish, machines, prefix: 'pos' }), { message: /leave --prefix out/ });
+    t.throws(() => planDevices({ ...wish, machines, serials: dns }), { message: /either --serials or/ });
+  },
+);

@@ -1,6 +1,6 @@
 /**
  * Reads the settings of each device from a table that a spreadsheet has saved (CSV). The first row names the
- * columns. A wrong setting would be noticed only on site, so every fault is refused, with its line. Pure.
+ * columns. A wrong setting would be noticed only on site, so any fault is an error that names the line. Pure.
  */
 import { nearestWord } from '../../runtime/config/did-you-mean.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
@@ -65,7 +65,7 @@ export function readMachines(text: string, file: string): readonly ListedMachine
 
 type Column = MachineValueName | 'serial' | null;
 
-/** Returns null for a column with other facts, such as the place of the device. */
+/** Returns null for a column that is not a setting, such as the location of the device. */
 function columnOf(cell: string, line: number, refuse: Refuse): Column {
   if (isSerialHeading(cell)) return 'serial';
   const word = cell.toLowerCase().replaceAll(/[^a-z]/g, '');

@@ -1,7 +1,7 @@
 /**
  * Reads serial numbers from a list with one number in each line, or from a table saved by a spreadsheet
  * (CSV). A wrong serial number would bind a device's voucher to a machine that does not exist, which would be
- * noticed only on site. So every doubtful value is refused, with its line. Pure.
+ * noticed only on site. So any doubtful value is an error that names the line. Pure.
  */
 import { cleanSerial } from '../../runtime/vouchers/clean-serial.ts';
 import { BuildError } from '../build-error.ts';
@@ -117,8 +117,8 @@ function whyNot(text: string): string | null {
 }
 
 /**
- * Refuses numbers that a spreadsheet has rounded: it keeps only the first 15 digits and replaces all later
- * ones by zeros.
+ * Refuses numbers that a spreadsheet has rounded. A spreadsheet keeps only the first 15 digits and replaces
+ * all later ones by zeros.
  */
 function checkRounded(cells: readonly Cell[], refuse: Refuse): void {
   const long = cells.filter(({ text }) => /^\d{16,}$/.test(text));

@@ -109,8 +109,8 @@ async function checkBundle(directory: string, device: BatchDevice, manifest: Man
 }
 
 /**
- * Checks the settings of one device (`machine.yaml`). The manifest does not list them, so only their form and
- * the permissions of the file are checked.
+ * Checks the settings of one device (`machine.yaml`). The manifest does not cover these settings, so only
+ * their format and the permissions of the file are checked.
  */
 async function checkSettings(directory: string, { id }: BatchDevice): Promise<string[]> {
   const name = path.join(names.bundles, id, names.machine);

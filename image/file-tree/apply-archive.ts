@@ -18,8 +18,8 @@ import {
 
 export interface ApplyOptions {
   /**
-   * Keep a link to a directory where the archive has a directory. dpkg does this, so that /lib stays a link
-   * to /usr/lib. Container tools replace the link.
+   * Whether an existing symbolic link to a directory stays if the archive has a directory at that path. dpkg
+   * does this, so that /lib stays a link to /usr/lib. Container tools replace the link.
    */
   readonly keepsDirectoryLinks: boolean;
 }
@@ -34,7 +34,7 @@ const opaqueMark = '.wh..wh..opq';
  */
 export function applyArchive(root: DirectoryNode, archive: string, options: ApplyOptions): void {
   const entries = readEntries(archive);
-  // Whiteouts affect only lower layers, wherever they are in the archive.
+  // Apply whiteouts first: they affect only lower layers, regardless of their position in the archive.
   for (const { name } of entries) applyWhiteout(root, name);
   for (const entry of entries) {
     if (!path.posix.basename(entry.name).startsWith(whiteoutPrefix))

@@ -1,7 +1,6 @@
 /**
  * A tree of files in memory, with owners, modes and extended attributes. The builder has no privileges, so it
- * could not give files on its disk to other users. The contents stay where they are until an archive is
- * written.
+ * cannot make other users the owners of real files. File contents are not copied until an archive is written.
  */
 
 export interface Ownership {

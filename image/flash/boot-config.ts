@@ -17,7 +17,7 @@ import type { Range } from './ranges.ts';
 export interface BootFile {
   readonly name: 'trivet.yaml' | 'machine.yaml';
   readonly text: string;
-  /** The beginning of a sentence: the file's path on this machine, or "The settings". */
+  /** Names the file at the start of a message: the file's path on this machine, or "The settings". */
   readonly source: string;
 }
 
@@ -67,8 +67,8 @@ async function resolveTools(
 
 /**
  * Returns the image's pieces with the configuration on the boot partition. The boot partition is kept in a
- * temporary file until it is complete. So the image can come from a pipe. The pieces already contain the
- * configuration, so it is also compared when the disk is read back.
+ * temporary file until it is complete. So the image can come from a pipe. Because the configuration is part
+ * of the pieces, it is also verified when the disk is read back.
  */
 export async function* withBootConfig(
   pieces: AsyncIterable<Piece>,

@@ -165,7 +165,7 @@ function checkWifi({ network }: MachineSettings, recipe: RecipeBeside | null): v
   );
 }
 
-/** Whether the image can join a Wi-Fi network, as far as the files beside it tell. */
+/** Whether the image supports Wi-Fi, judging by the files beside the image. */
 export function mayHaveWifi(imageFile: string | null): boolean {
   const recipe = readRecipeBeside(imageFile);
   return recipe === null || recipe.network?.wifi !== undefined;

@@ -22,7 +22,7 @@ export interface CheckedImage {
 }
 
 /**
- * @param file the path of the source.
+ * @param file the path of the image file.
  * @throws BuildError `damaged-input` or `not-an-image`.
  */
 export async function checkImage(

@@ -1,7 +1,7 @@
 /**
  * Lists the disks and decides which may be written, from the kernel's information (`disk-facts.ts`). Pure. A
- * disk is in use if anything on it is in use: a partition, a volume on a partition, or a file that is mounted
- * as a disk.
+ * disk is in use if anything on it is in use: a partition, a volume on a partition, or the backing file of a
+ * loop device.
  */
 
 /** An entry of /sys/class/block. */
@@ -108,7 +108,7 @@ export function refusalOf(disk: Disk, { force }: { readonly force: boolean }): s
   return null;
 }
 
-/** The disk of a partition; null if the name is not a partition's. */
+/** The disk that contains a partition; null if `name` is not a partition. */
 export function diskOfPartition(facts: MachineFacts, name: string): string | null {
   return facts.blocks.find((block) => block.name === name)?.partitionOf ?? null;
 }
@@ -148,8 +148,8 @@ function usesByBlock(facts: MachineFacts): ReadonlyMap<string, readonly string[]
   const byNumber = new Map(facts.blocks.map(({ device, name }) => [device, name]));
   for (const { device, source, mountPoint } of parseMounts(facts.mountInfo)) {
     add(byNumber.get(device), mountPoint);
-    // btrfs and other file systems on several disks have a device number that belongs to no disk, so use the
-    // source too.
+    // btrfs and other file systems on several disks have a device number that belongs to no disk, so also use
+    // the mount's source device.
     add(facts.resolved[source], mountPoint);
   }
   for (const source of swapSources(facts.swaps)) add(facts.resolved[source], 'swap');

@@ -185,7 +185,7 @@ t.test("flashImage requires space for the machine's data", async (t) => {
   t.equal((await flash(raw, card, { roomBytes })).imageBytes, image.length);
 });
 
-/** Opens a target whose operations fail as `fail` defines. */
+/** Opens a target whose operations fail as specified by `fail`. */
 async function failing(
   card: string,
   fail: Partial<Record<'read' | 'write' | 'datasync', (call: number) => Error | null>>,
@@ -288,7 +288,7 @@ t.test('flashImage stops when aborted, and reports the state of the card', async
 });
 
 t.test(
-  'flashImage creates a new file for the image, refuses an existing one, and deletes an incomplete one',
+  'flashImage creates a new file for the image, refuses an existing file, and deletes an incomplete file',
   async (t) => {
     const { raw, card, image } = await setting(t);
     const fresh = path.join(path.dirname(card), 'fresh');

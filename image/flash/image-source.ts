@@ -1,6 +1,6 @@
 /**
- * Reads an image in pieces, from a file or standard input. Detects from the first bytes whether it is raw or
- * compressed with zstd.
+ * Reads an image in pieces, from a file or standard input. Detects from the first bytes whether the image is
+ * raw or compressed with zstd.
  */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';

@@ -45,7 +45,10 @@ function flash(...words: string[]): { status: number | null; stdout: string; std
   return spawnSync(process.execPath, [program, 'flash', ...words], { encoding: 'utf8' });
 }
 
-/** Mounts a file system. Declare the result with `using`, which unmounts it unless the test has done so. */
+/**
+ * Mounts a file system. Declare the result with `using`, which unmounts the file system at the end if it is
+ * still mounted.
+ */
 function mount(what: string, where: string, ...options: string[]): Disposable {
   mkdirSync(where, { recursive: true });
   runForeign('mount', ...options, what, where);

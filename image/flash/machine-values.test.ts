@@ -34,7 +34,7 @@ t.test('machineFields returns the fields of a valid machine.yaml', async (t) => 
 });
 
 t.test(
-  'machineFields gives a fixed address to the Wi-Fi, and an empty password means an open network',
+  'machineFields gives a fixed address to the Wi-Fi interface, and treats an empty password as an open network',
   async (t) => {
     t.same(machineFields({ wifi: 'shop', wifiPassword: '', wifiCountry: 'DE', address: '192.0.2.11/24' }), {
       network: {

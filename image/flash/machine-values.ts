@@ -1,6 +1,7 @@
 /**
- * The settings of one machine as plain texts: options of `trivet flash`, answers at its terminal, or cells of
- * a table for `trivet factory batch`. Checks them, and turns them into the fields of a `machine.yaml`. Pure.
+ * The settings of one machine as plain texts: options of `trivet flash`, answers to its questions, or cells
+ * of a table for `trivet factory batch`. This file checks the settings, and turns them into the fields of a
+ * `machine.yaml`. Pure.
  */
 import { machineSchema } from '../../runtime/config/machine/machine-schema.ts';
 import { clusterFields } from '../../runtime/config/schema.ts';
@@ -26,7 +27,8 @@ export interface ValueFault {
 }
 
 /**
- * Assigns a faulty field of `machine.yaml` to the value that it comes from. The first matching line counts.
+ * Maps a faulty field of `machine.yaml` back to the input value from which it was made. The first matching
+ * row applies.
  */
 const fields: readonly (readonly [field: RegExp, name: MachineValueName])[] = [
   [/^hostname/, 'name'],
@@ -59,7 +61,10 @@ export function findClusterFault(field: 'name' | 'secret', text: string): string
   return clusterFields.shape[field].safeParse(text).error?.issues[0]?.message ?? null;
 }
 
-/** Returns the fields of `machine.yaml`. The address is for the Wi-Fi, or for the first network card. */
+/**
+ * Returns the fields of `machine.yaml`. The address goes to the Wi-Fi interface if a Wi-Fi network is named,
+ * otherwise to the first network card.
+ */
 export function machineFields(values: MachineValues): Readonly<Record<string, unknown>> {
   const { name, address, gateway, dns, ntp, wifi, wifiPassword, wifiCountry, proxy } = values;
   const link = {

@@ -27,7 +27,10 @@ export interface Range {
 
 export interface ImageTable {
   readonly table: PartitionTable;
-  /** The length of the image. It follows from the position of the backup table, which ends with the image. */
+  /**
+   * The length of the image. It is derived from the position of the backup table, which is at the very end of
+   * the image.
+   */
   readonly imageBytes: number;
 }
 

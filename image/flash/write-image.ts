@@ -25,7 +25,7 @@ export interface WriteOptions {
   /** The ranges after the image, which are filled with zeros before the image is written. */
   readonly zeros: readonly Range[];
   readonly signal: AbortSignal;
-  /** Gets the number of bytes that are written or were found to be zero already. */
+  /** Is called with the number of bytes that have been written, or skipped because they were already zero. */
   readonly onProgress: (doneBytes: number) => void;
 }
 

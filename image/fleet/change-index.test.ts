@@ -48,19 +48,22 @@ t.test('newestVersions returns the newest version of each image that is not with
   );
 });
 
-t.test('prune keeps the five newest versions, and the newest version for all clusters', async (t) => {
-  const prune = (versions: VersionEntry[], withdraw: string[] = []): string[] =>
-    versionsOf(changeIndex(emptyIndex('stable'), versions, { ...noWishes, withdraw, prune: true }, now));
-  const all = ['1.1', '1.2', '1.3', '1.4', '1.5', '1.6', '1.10'];
-  t.same(prune(all.map((version) => entry(version))), ['1.3', '1.4', '1.5', '1.6', '1.10']);
-  t.same(
-    prune(
-      all.map((version) => entry(version)),
-      ['1.10', '1.3'],
-    ),
-    ['1.1', '1.2', '1.4', '1.5', '1.6'],
-    'withdrawn versions do not count',
-  );
-  t.same(prune(all.map((version) => entry(version, version === '1.2' ? 1 : 0.1))), all.slice(1));
-  t.same(prune([entry('1.0', 1, 'bar'), ...all.map((version) => entry(version))])[0], '1.0');
-});
+t.test(
+  'prune keeps the five newest versions, and the newest version that is released to all clusters',
+  async (t) => {
+    const prune = (versions: VersionEntry[], withdraw: string[] = []): string[] =>
+      versionsOf(changeIndex(emptyIndex('stable'), versions, { ...noWishes, withdraw, prune: true }, now));
+    const all = ['1.1', '1.2', '1.3', '1.4', '1.5', '1.6', '1.10'];
+    t.same(prune(all.map((version) => entry(version))), ['1.3', '1.4', '1.5', '1.6', '1.10']);
+    t.same(
+      prune(
+        all.map((version) => entry(version)),
+        ['1.10', '1.3'],
+      ),
+      ['1.1', '1.2', '1.4', '1.5', '1.6'],
+      'withdrawn versions do not count',
+    );
+    t.same(prune(all.map((version) => entry(version, version === '1.2' ? 1 : 0.1))), all.slice(1));
+    t.same(prune([entry('1.0', 1, 'bar'), ...all.map((version) => entry(version))])[0], '1.0');
+  },
+);

@@ -37,7 +37,7 @@ export function emptyIndex(channel: string): ChannelIndex {
 
 /**
  * Returns the next index.
- * @param entries new versions, and published ones that are named again
+ * @param entries new versions, and published versions that the user names again
  */
 export function changeIndex(
   index: ChannelIndex,
@@ -68,7 +68,7 @@ export function nextNumber(previous: number, now: Date): number {
   return Math.max(previous + 1, day * 100 + 1);
 }
 
-/** Returns the share for a new version: that of the newest published version of the same image. */
+/** Returns the share for a new version, which is the share of the image's newest published version. */
 export function shareOf({ versions }: ChannelIndex, image: Image): number {
   return newestFirst(versions.filter((one) => isSameImage(one, image)))[0]?.share ?? 1;
 }
@@ -80,8 +80,9 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
 }
 
 /**
- * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, keeps
- * older ones back to the newest that is. Otherwise, clusters outside of the shares would find no update.
+ * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, also
+ * keeps older versions, down to the newest fully released one. Without that version, clusters outside of the
+ * shares would find no update.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));

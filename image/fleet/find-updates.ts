@@ -1,6 +1,6 @@
 /**
- * Finds the update files that a user names. Also checks that machines that install one of them can get
- * further updates from this source.
+ * Finds the update files that a user names. Also checks that a machine can still get updates from this source
+ * after it has installed such a file.
  */
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';

@@ -1,5 +1,6 @@
 /**
- * Makes patches from the published versions of an image to a new one, so that machines download much less.
+ * Makes patches from the published versions of an image to a new version, so that machines download much
+ * less.
  */
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -12,7 +13,10 @@ import { isSameImage } from './change-index.ts';
 import { type CheckedUpdate, openUpdate } from './read-update.ts';
 import { patchPath } from './source-directory.ts';
 
-/** Patches are made from this many previous versions. Machines with an older one download the full update. */
+/**
+ * Patches are made from this many previous versions. Machines with an even older version download the full
+ * update.
+ */
 const maxPatches = 3;
 
 export interface PatchesOptions {

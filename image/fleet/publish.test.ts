@@ -59,18 +59,21 @@ t.test('publishUpdates can change shares, pause a channel and withdraw versions'
   t.notOk(existsSync(w.at('new')));
 });
 
-t.test('publishUpdates refuses an image whose version is published with other content', async (t) => {
-  const w = new Workshop(t);
-  await w.publish([await w.build('1.0')], {}, { channel: 'beta' });
-  const other = await w.build('1.0', { content: 'other' });
-  await t.rejects(w.publish([other]), { code: 'publish', message: /other content than kitchen 1\.0/ });
-  const [a, b] = [await w.build('1.1'), await w.build('1.1', { content: 'other' })];
-  await t.rejects(w.publish([a, b]), { message: /other content than kitchen 1\.1/ });
-  t.same(readdirSync(w.source).sort(), ['.trivet-lock', 'beta.json', 'files', 'root']);
-  t.equal(readdirSync(path.join(w.source, 'files')).length, 1, 'nothing was copied');
-  await w.publish([await w.build('1.0')]);
-  t.same(await w.versions(), ['1.0'], 'a version that one channel has can be published in another channel');
-});
+t.test(
+  'publishUpdates refuses an image if the same version is already published with different content',
+  async (t) => {
+    const w = new Workshop(t);
+    await w.publish([await w.build('1.0')], {}, { channel: 'beta' });
+    const other = await w.build('1.0', { content: 'other' });
+    await t.rejects(w.publish([other]), { code: 'publish', message: /other content than kitchen 1\.0/ });
+    const [a, b] = [await w.build('1.1'), await w.build('1.1', { content: 'other' })];
+    await t.rejects(w.publish([a, b]), { message: /other content than kitchen 1\.1/ });
+    t.same(readdirSync(w.source).sort(), ['.trivet-lock', 'beta.json', 'files', 'root']);
+    t.equal(readdirSync(path.join(w.source, 'files')).length, 1, 'nothing was copied');
+    await w.publish([await w.build('1.0')]);
+    t.same(await w.versions(), ['1.0'], 'a version that one channel has can be published in another channel');
+  },
+);
 
 t.test('prune deletes only files that no channel names', async (t) => {
   const w = new Workshop(t);

@@ -132,7 +132,8 @@ function checkChanges(
 }
 
 /**
- * Makes new indexes for the other channels if a key was replaced, because machines would refuse the old ones.
+ * Makes new indexes for the other channels if a key was replaced, because machines would refuse the old
+ * indexes.
  */
 async function renewOthers(
   { directory, channel, keys, say }: PublishOptions,

@@ -25,7 +25,7 @@ t.test('two publishers at the same time lose no version', async (t) => {
 });
 
 t.test(
-  'a publisher that is killed leaves the old or the new index, and does not block the next',
+  'a publisher that is killed leaves the old or the new index, and does not block the next publisher',
   async (t) => {
     const w = new Workshop(t);
     await w.publish([await w.build('1.0')]);

@@ -12,7 +12,7 @@ import { newestRoot, type RootDocuments } from '../signing/root-documents.ts';
 
 interface PublishedIndex {
   readonly index: ChannelIndex;
-  /** False if the index key was replaced since, so that machines refuse this index. */
+  /** False if the index key was replaced after this index was signed. Machines then refuse the index. */
   readonly isCurrent: boolean;
 }
 

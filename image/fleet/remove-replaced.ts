@@ -1,4 +1,4 @@
-/** Removes the versions from an index that machines would refuse, because their image key was replaced. */
+/** Removes versions from an index if their image key was replaced, because machines would refuse them. */
 import path from 'node:path';
 import { type ChannelIndex, indexPath, type VersionEntry } from '../../runtime/fleet/channel-index.ts';
 import { newestRoot } from '../signing/root-documents.ts';
@@ -40,7 +40,7 @@ async function judgeFile(file: string, imageKeys: readonly string[]): Promise<Fi
     await update?.close();
     return update === null ? 'refused' : 'accepted';
   } catch {
-    // The directory can also be a copy without all files.
+    // The directory may be a partial copy that lacks some files.
     return 'unreadable';
   }
 }

@@ -5,8 +5,8 @@ export const extraFormats = ['qcow2', 'vmdk', 'vhd', 'gce'] as const;
 export type ExtraFormat = (typeof extraFormats)[number];
 
 /**
- * Returns the file name's extension. For Google, it is that of an archive, because Google's importer accepts
- * only archives.
+ * Returns the file name's extension. The format `gce` gets an archive's extension, because Google's importer
+ * accepts only archives.
  */
 export function extensionOf(format: ExtraFormat): string {
   return format === 'gce' ? 'gce.tar.gz' : format;

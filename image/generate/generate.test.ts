@@ -19,7 +19,7 @@ function filesIn(directory: string): readonly string[] {
 }
 
 t.test(
-  'generate makes the same files offline as in the checkout, skips them if they are up to date, and replaces old ones',
+  "generate reproduces the checkout's files offline, does nothing if the files are up to date, and replaces outdated files",
   async (t) => {
     await provideSources(cache, { offline: false });
     const directory = t.testdir();

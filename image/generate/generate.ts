@@ -26,8 +26,8 @@ const checkout = path.resolve(import.meta.dirname, '../..');
 export const generatedDirectory = path.join(checkout, 'runtime/apiserver/schemas/generated');
 
 /**
- * The name of a file beside the generated files. It contains the cache key of the generated files. If the key
- * is outdated, so are the files.
+ * The name of the file that records the cache key of the generated files. It is in the same directory as they
+ * are. If the key is outdated, so are the files.
  */
 export const stampFile = 'stamp';
 
@@ -51,9 +51,9 @@ export async function generate({ cache, offline, directory }: GenerateOptions): 
 }
 
 /**
- * Returns a directory with files that are up to date: `generatedDirectory` or, if its files are missing or
- * outdated, one in the cache. Writes nothing beside the sources, because those of an installed npm package
- * can be read-only.
+ * Returns a directory with up-to-date generated files. This is `generatedDirectory`, or a directory in the
+ * cache if the files there are missing or outdated. Writes nothing into the source tree, because an installed
+ * npm package can be read-only.
  * @throws BuildError
  */
 export async function findGenerated(cache: Cache): Promise<string> {

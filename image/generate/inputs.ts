@@ -1,7 +1,7 @@
 /**
  * The packages from which the schemas are made, pinned by hash. Kubernetes 1.32's definitions come from
- * Debian trixie. An OpenAPI document of 1.30 provides what those packages lack. After a change here, `npm run
- * generate` fetches the new packages.
+ * Debian trixie. The parts that Debian's packages lack come from an OpenAPI document of Kubernetes 1.30.
+ * After a change here, `npm run generate` fetches the new packages.
  */
 import type { Package } from '../packages/package.ts';
 
@@ -14,7 +14,7 @@ export const inputs = {
   apimachinery: goPackage('golang-k8s-apimachinery-dev', '0.32.3-2', 520_748, {
     sha256: '7b83b05ec2fd0bf6f1db8a2b0c0dcbfbdd5ec555210ea5c4dc09575346fdf2f6',
   }),
-  /** Contains the schema of server-side apply, with which tests compare ours. */
+  /** Contains upstream's schema for server-side apply. Tests compare our schema with it. */
   clientGo: goPackage('golang-k8s-client-go-dev', '0.32.3-2', 879_020, {
     sha256: 'e011bd3035b6d4c93bff39fff54ad2842639d31c655a1393c59a8d5137fb5cb8',
   }),

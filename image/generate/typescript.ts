@@ -11,7 +11,7 @@ const words: Readonly<Record<string, string>> = {
   double: 'number',
   int32: 'number',
   uint32: 'number',
-  // An integer that a number cannot hold exactly is a bigint.
+  // The value is a bigint if a `number` cannot hold it exactly.
   int64: 'number | bigint',
   uint64: 'number | bigint',
   time: 'string',

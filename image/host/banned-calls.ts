@@ -1,6 +1,7 @@
 /**
- * Refuses clock, randomness, environment, timers, disk and network in pure code. The code in `pureFolders`
- * gets time and randomness as arguments, so that a simulation can repeat a run from its seed.
+ * Reports pure code that uses a clock, randomness, the environment, timers, the disk or the network. The code
+ * in `pureFolders` gets time and randomness as arguments, so that a simulation can repeat a run from its
+ * seed.
  */
 import type { SourceFile } from './sources.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Writes docs/commands.md from the descriptions of the commands, which also make their help. Run this program
- * after a change of a command; `command-reference.test.ts` compares the result.
+ * Writes docs/commands.md from the descriptions of the commands, which are also the source of their help
+ * texts. Run this program after you change a command. `command-reference.test.ts` checks that the file is up
+ * to date.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';

@@ -1,6 +1,7 @@
 /**
  * Checks two rules for comments: a comment begins with its subject or an action, and its lines fit the width
- * of the code. Comments that begin with "Of what is here …" or "Who asks …" must be read twice.
+ * of the code. The first rule exists because comments that begin with "Of what is here …" or "Who asks …" are
+ * hard to read.
  */
 import type { SourceFile } from './sources.ts';
 
@@ -39,7 +40,7 @@ function firstWords(lines: readonly string[], index: number): string {
   return text.split(' ').slice(0, 2).join(' ');
 }
 
-/** Ignores lines that cannot be wrapped: addresses, tables and indented examples. */
+/** Ignores lines that cannot be wrapped: URLs, tables and indented examples. */
 function isTooLong(line: string): boolean {
   const [, text] = /^\s*(?:\/\*\*?|\/\/|\*) (\S.*)$/.exec(line) ?? [];
   return line.length > maxColumns && text !== undefined && !/^\||https?:\/\/\S{60}/.test(text);

@@ -63,7 +63,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // The builder and the cluster read manifests with the same code.
   'runtime/manifests/parse': ['runtime/config'],
-  // The sources of manifests can be tar archives, and are reached through the API server's proxy.
+  // The sources of manifests can be tar archives. Downloads use the API server's code for HTTP proxies.
   'runtime/manifests/fetch': [
     'runtime/manifests/parse',
     'runtime/config',
@@ -236,7 +236,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'runtime/missing-reader.ts': [],
   'runtime/testing': [],
 
-  // Updates and vouchers are written here and read by the runtime, so both sides share the formats.
+  // The builder writes updates and vouchers, and the runtime reads them, so both sides share the formats.
   image: [
     'image/formats',
     'image/native',

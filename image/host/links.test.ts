@@ -24,7 +24,7 @@ t.test('checkLinks names missing files and headings', async (t) => {
   ]);
 });
 
-t.test('checkLinks knows the links to repeated headings', async (t) => {
+t.test('checkLinks understands the numbered anchors of repeated headings', async (t) => {
   const text = '# A\n## Limits\n## Limits\n[first](#limits) [second](#limits-1) [third](#limits-2)\n';
   t.same(
     checkLinks([{ path: 'a.md', text }], () => true),

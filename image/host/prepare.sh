@@ -18,8 +18,8 @@ PATH=$PATH:/usr/sbin:/sbin
 
 say() { echo "prepare: $*"; }
 
-# This copy of the lock file is written after npm has finished. If it is the same, the packages are up to
-# date.
+# This copy of the lock file is written after npm has finished. If the copy equals the lock file, the packages
+# are up to date.
 lock=npm-shrinkwrap.json
 installed=node_modules/.installed-package-lock.json
 

@@ -1,11 +1,11 @@
 /**
  * Provides Debian's etcd, etcdctl and kubectl. Tests and benchmarks compare Trivet with these programs, or
- * send requests with them. The builder fetches them from the Debian release from which images are made, and
- * caches them. This needs no root, and works on every release of Debian.
+ * send requests with them. The builder fetches them from the same Debian release that images use, and caches
+ * them. This needs no root, and works on every release of Debian.
  *
- * Also provides containerd and its runtimes, as a root directory with their libraries. The other programs get
- * a start script that chooses their loader (see `startScript`). This does not work for containerd and its
- * runtimes, because they start themselves again by their own path.
+ * Also provides containerd and its runtimes, as a root directory with their libraries. etcd, etcdctl and
+ * kubectl get a start script that chooses their loader (see `startScript`). Such a script does not work for
+ * containerd and its runtimes, because they start themselves again by their own path.
  *
  *   node image/host/reference-tools.ts     makes out/reference-tools/{etcd,etcdctl,kubectl,containers/},
  *                                          and prints their paths

@@ -5,7 +5,7 @@ import { referencePages } from './references.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
 
-t.test('the generated pages in docs/ fit the schemas', async (t) => {
+t.test('the generated pages in docs/ match the schemas', async (t) => {
   for (const [file, page] of Object.entries(referencePages)) {
     const isCurrent = readFileSync(path.join(checkout, file), 'utf8') === page();
     t.ok(isCurrent, `${file} is up to date. If it is not, run: node image/host/references.ts`);

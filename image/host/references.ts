@@ -1,6 +1,6 @@
 /**
  * Writes the pages of `docs/` that list all fields of recipes and of a machine's configuration. The tables
- * come from the schemas, whose descriptions editors show too.
+ * come from the descriptions in the schemas. Editors show the same descriptions.
  *
  *   node image/host/references.ts
  */
@@ -87,7 +87,7 @@ function fieldsOf(schema: z.ZodType): Readonly<Record<string, Field>> {
   return properties ?? {};
 }
 
-/** Returns the field without those below it, so that it becomes one row. */
+/** Returns the field without its nested fields, so that it becomes one row. */
 function withoutFields({ properties: _, items, ...field }: Field): Field {
   return items === undefined ? field : { ...field, items: { type: 'object' } };
 }

@@ -32,7 +32,7 @@ ok 1 - a.test.ts # time=1500ms
 not ok 2 - b.test.ts # time=7ms
 `;
 
-t.test('TapProgress counts assertions, but no skipped tests and no tests with subtests', async (t) => {
+t.test('TapProgress counts assertions, and leaves out skipped tests and tests with subtests', async (t) => {
   const { passed, failed } = read(twoFiles);
   t.strictSame({ passed, failed }, { passed: 2, failed: 1 });
 });

@@ -70,8 +70,8 @@ export class TapProgress {
     this.#counted.length = depth + 1;
     this.#failedAt.length = depth + 1;
     const skipped = /# (skip|todo)\b/i.test(description);
-    // A point that contains other points counts only if it failed although all of these passed, for example
-    // after a timeout.
+    // A point with children is normally not counted. The exception is a point that failed although all its
+    // children passed, for example after a timeout.
     const isAssertion = children === 0 || (failed && failedChildren === 0);
     if (isAssertion && !skipped) {
       if (failed) this.#failed += 1;

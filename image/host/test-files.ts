@@ -7,8 +7,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { TapProgress } from './tap-progress.ts';
 
 /**
- * The time limit of a test file. It ends only files that hang, because the tests have their own, shorter
- * limits.
+ * The time limit of a test file. The tests have their own, shorter limits, so only a file that hangs reaches
+ * this one.
  */
 const limitMilliseconds = 3_000_000;
 /**
@@ -33,7 +33,7 @@ interface FileResult {
 /**
  * Runs the files of all lanes, and passes their results to `run.progress` in the order in which the files
  * end. Each lane runs one file at a time. A lane that has no files left takes over files of the longest lane.
- * Rejects after SIGTERM or SIGINT, when the running files have ended.
+ * After SIGTERM or SIGINT, waits for the running files to end, and then rejects.
  */
 export async function runTestFiles(lanes: readonly (readonly string[])[], run: TestRun): Promise<void> {
   const children = new Set<ChildProcess>();

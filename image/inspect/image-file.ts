@@ -16,10 +16,7 @@ export interface ImageFile {
   readonly rawFile: string;
   readonly sizeBytes: number;
   readonly directory: string;
-  /**
-   * The image's name without `.raw` or `.raw.zst`. The names of the files that belong to the image begin with
-   * it.
-   */
+  /** The image's name without `.raw` or `.raw.zst`. All files that belong to the image have this prefix. */
   readonly baseName: string;
 }
 

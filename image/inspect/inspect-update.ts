@@ -1,4 +1,7 @@
-/** Reads what an update file or a patch says about itself. Devices check the content when they install it. */
+/**
+ * Reads the metadata of an update file or a patch. The content is checked later, by the device that installs
+ * the file.
+ */
 import { stat } from 'node:fs/promises';
 import path from 'node:path';
 import {

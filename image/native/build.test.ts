@@ -31,7 +31,7 @@ t.test('pause ends with exit code 0 on SIGTERM and SIGINT', async (t) => {
   const programs = await buildForHost();
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
     const pause = spawn(programs.pause);
-    // pause ignores SIGCHLD, bit 16, after it has blocked the other signals.
+    // pause first blocks the other signals, and then ignores SIGCHLD (bit 16 of the mask).
     const status = `/proc/${pause.pid}/status`;
     await until('pause waits for signals', () => /SigIgn:\s0+10000$/m.test(readFileSync(status, 'utf8')), 10);
     pause.kill(signal);
@@ -39,27 +39,34 @@ t.test('pause ends with exit code 0 on SIGTERM and SIGINT', async (t) => {
   }
 });
 
-t.test('pause removes ended children, as the first process of a pod', { skip: cannotCreate }, async (t) => {
-  const programs = await buildForHost();
-  await using machine = await Namespaces.create();
-  // The subshell ends and leaves `sleep` as an orphan. `exec` turns the outer shell into pause.
-  const script = `(sleep 0.5 & echo started); exec ${programs.pause}`;
-  const unshare = machine.start(['unshare', '--pid', '--fork', '--kill-child', 'sh', '-c', script]);
-  const ended = once(unshare, 'exit');
-  await once(unshare.stdout ?? unshare, 'data');
-  const [pause = 0] = childrenOf(unshare.pid);
-  await until('pause has adopted the orphan', () => childrenOf(pause).length === 1, 10);
-  await until('the kernel has removed the orphan', () => childrenOf(pause).length === 0, 10);
-  process.kill(pause, 'SIGTERM');
-  t.same(await ended, [0, null]);
-});
+t.test(
+  'pause reaps exited children when it is the first process of a pod',
+  { skip: cannotCreate },
+  async (t) => {
+    const programs = await buildForHost();
+    await using machine = await Namespaces.create();
+    // The subshell ends and leaves `sleep` as an orphan. `exec` turns the outer shell into pause.
+    const script = `(sleep 0.5 & echo started); exec ${programs.pause}`;
+    const unshare = machine.start(['unshare', '--pid', '--fork', '--kill-child', 'sh', '-c', script]);
+    const ended = once(unshare, 'exit');
+    await once(unshare.stdout ?? unshare, 'data');
+    const [pause = 0] = childrenOf(unshare.pid);
+    await until('pause has adopted the orphan', () => childrenOf(pause).length === 1, 10);
+    await until('the kernel has removed the orphan', () => childrenOf(pause).length === 0, 10);
+    process.kill(pause, 'SIGTERM');
+    t.same(await ended, [0, null]);
+  },
+);
 
 t.test('native lists its jobs if it is started under another name', async (t) => {
   const programs = await buildForHost();
   t.match(spawnSync(programs.native, { encoding: 'utf8' }), { status: 2, stderr: /trivet or loopback/ });
 });
 
-/** Reads the parent of each process, because some kernels have no list of children. */
+/**
+ * Finds the children by reading the parent id of every process, because some kernels have no list of
+ * children.
+ */
 function childrenOf(parent: number | undefined): number[] {
   const processes = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return processes.filter((pid) => parentOf(pid) === parent);

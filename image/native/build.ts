@@ -14,8 +14,8 @@ export interface NativeOptions {
 /** The paths of the programs. Both are static. */
 export interface NativePrograms {
   /**
-   * The job of this program depends on the name under which it starts. So the image needs the links `trivet`,
-   * `loopback` and `helper` to it.
+   * The job of this program depends on the name under which it starts. So the image needs links to the
+   * program, named `trivet`, `loopback` and `helper`.
    */
   readonly native: string;
   /** The first process of every pod. */
@@ -68,7 +68,7 @@ export async function buildNative({ cache, architecture }: NativeOptions): Promi
   return { native: path.join(directory, 'native'), pause: path.join(directory, 'pause') };
 }
 
-/** Names, relative to the folder, and contents. */
+/** Returns the name (relative to the folder) and the content of each source file. */
 async function readSources(folder: string): Promise<readonly (readonly [string, string])[]> {
   const directory = path.join(import.meta.dirname, folder);
   const names = (await readdir(directory, { recursive: true })).filter((name) => /\.[ch]$/.test(name)).sort();

@@ -159,8 +159,8 @@ t.test(
 
 t.test('remove and measure work on trees of any depth', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);
-  // The pod's files have names that the helper also uses: it moves very deep directories to
-  // `.removed-NUMBER`.
+  // The helper moves very deep directories to `.removed-NUMBER`. Give the pod files with such names, to
+  // provoke a collision.
   await shell('mkdir -p a/.removed-2/x && touch a/.removed-1 && head -c 1000000 /dev/zero >a/large');
   await shell(`perl -e 'chdir "a"; for (1..9000) { mkdir "d"; chdir "d" }'`);
   const { bytes = 0 } = await ask({ operation: 'measure', path: `${pods}/a` });

@@ -123,8 +123,8 @@ export async function updateLists(apt: Apt, offline: boolean): Promise<void> {
 }
 
 /**
- * Fetches the package lists. apt fails immediately when another build is fetching, so this function waits for
- * that build, for a minute at most.
+ * Fetches the package lists. If another build is fetching at the same time, apt fails immediately. So this
+ * function waits up to a minute for the other build.
  */
 async function fetchLists(apt: Apt): Promise<void> {
   const deadline = Date.now() + lockWaitMilliseconds;

@@ -1,6 +1,6 @@
 /**
  * The Debian packages from which every image is made. `root/contents.txt` lists the files that are taken from
- * them, and `root/encrypted-data/contents.txt` those for encrypted data.
+ * them, and `root/encrypted-data/contents.txt` lists the additional files for encrypted data.
  */
 import type { Architecture } from '../architecture.ts';
 import type { KernelFlavour, Target } from '../targets.ts';
@@ -39,7 +39,8 @@ export function basePackages(
 }
 
 /**
- * The `libtss2` libraries are listed because systemd loads them at run time, so no package depends on them.
+ * The `libtss2` libraries must be listed here: systemd loads them at run time, and no package declares a
+ * dependency on them.
  */
 const encryptionPackages = [
   'systemd-cryptsetup',

@@ -26,7 +26,7 @@ const alpha: Package = {
 
 /**
  * Starts a mirror on this machine that answers every request with these bytes, and returns an apt that uses
- * it.
+ * this mirror.
  */
 async function startMirror(t: Tap, bytes: Buffer): Promise<{ readonly apt: () => Promise<Apt> }> {
   const server = createServer((_, response) => response.end(bytes));

@@ -1,6 +1,6 @@
 /**
- * Reads from this machine's apt which mirror it uses, and how it reaches the mirror (such as proxies). apt
- * itself reads its configuration, so every form of source list works.
+ * Asks this machine's apt for its mirror, and for its network settings, such as proxies. apt itself reads its
+ * configuration, so every form of source list works.
  */
 import { BuildError } from '../build-error.ts';
 import { run } from '../process/run.ts';
@@ -18,8 +18,8 @@ const debianSuite =
   /^(oldoldstable|oldstable|stable|testing|unstable|sid|buster|bullseye|bookworm|trixie|forky)(-\w+)?$/;
 
 /**
- * The options for fetching that depend on this machine: on its network and its clock. Other options say what
- * to fetch, and are not copied.
+ * The download options that depend on this machine's network or clock. Other options say what to fetch, and
+ * are not copied.
  */
 const networkOption =
   /^Acquire::(http|https|ftp|tor|Retries|ForceIPv4|ForceIPv6|Check-Valid-Until|Check-Date|Max-FutureTime)/i;

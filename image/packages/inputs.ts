@@ -40,7 +40,7 @@ export interface Inputs {
   /** Paths of the unpacked packages in the cache. */
   readonly packageTree: string;
   readonly extraTree: string | null;
-  /** The packages that only container images have. Null when there are none. */
+  /** The packages that are used only in container images. Null when there are none. */
   readonly imageOnly: { readonly packages: readonly Package[]; readonly tree: string } | null;
   readonly toolTree: string;
 }
@@ -68,7 +68,8 @@ export async function provideInputs(options: InputOptions): Promise<Inputs> {
 }
 
 /**
- * All packages that have files in the appliance image, each listed once. Container images in it count too.
+ * All packages that have files in the appliance image, each listed once. This includes the packages of its
+ * container images.
  */
 export function devicePackages({ base, extra, images }: InputLock): readonly Package[] {
   const all = [...base, ...extra, ...images.flatMap(({ packages }) => packages)];

@@ -45,7 +45,7 @@ t.test('readLock says what is wrong with a file', async (t) => {
   await refusal('other', /does not have the format of this version: format: /);
 });
 
-t.test('checkLockAgainst names an npm package whose locked version the checkout lacks', async (t) => {
+t.test('checkLockAgainst reports an npm package if the checkout lacks the locked version', async (t) => {
   t.doesNotThrow(() => checkLockAgainst(lock, lock, 'l.json'));
   const changed = { ...lock, npm: [{ name: 'esbuild', version: '2.0.0', integrity: 'sha512-y' }] };
   t.throws(() => checkLockAgainst(lock, changed, 'l.json'), {

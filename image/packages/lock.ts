@@ -123,8 +123,8 @@ interface PackageEntry {
 }
 
 /**
- * The npm packages that influence the executable's bytes: those that are not only for development, and those
- * that make the executable, such as esbuild.
+ * The npm packages that influence the executable's bytes: the production dependencies, and the tools that
+ * make the executable, such as esbuild.
  */
 export async function readNpmInputs(checkout: string, architecture: Architecture): Promise<Lock['npm']> {
   const text = await readFile(path.join(checkout, lockFile), 'utf8');

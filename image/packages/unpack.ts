@@ -14,8 +14,8 @@ const extract =
   'dpkg-deb --fsys-tarfile "$1" | tar --extract --preserve-permissions --keep-directory-symlink --warning=no-timestamp --directory="$2"';
 
 /**
- * Returns the path of a tree in the cache with exactly these packages. Many builds read it, so it must not be
- * changed.
+ * Returns the path of a tree in the cache with exactly these packages. Many builds read the tree, so do not
+ * change it.
  */
 export function unpackPackages(cache: Cache, packages: readonly Package[]): Promise<string> {
   const key = cacheKey(['links', ...packages.map((item) => item.sha256)]);

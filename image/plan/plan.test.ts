@@ -113,7 +113,7 @@ t.test('planImage adds the architecture to the name if the recipe has several', 
   t.equal(
     planImage(parsed, '1').name,
     'edge-x86_64',
-    'an update for one architecture must not fit the other',
+    'an update for one architecture must not be installable on the other',
   );
   t.same(planImage(parsed, '1', 'arm64').architecture.name, 'arm64');
 });

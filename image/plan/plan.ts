@@ -93,7 +93,7 @@ export function planImage(
   const target = targetOf(recipe.target);
   const version = recipe.version ?? builderVersion;
   // A recipe for several architectures makes several images. They need different names, so that an update for
-  // one is never installed on the other.
+  // one architecture is never installed on another.
   const name = recipe.architecture.length > 1 ? `${recipe.name}-${architecture.name}` : recipe.name;
   const sizes = sizesOf(recipe, target, architecture);
   const wifi = recipe.network.wifi !== undefined;
@@ -168,7 +168,7 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
     files.push({ path: '/usr/lib/systemd/system/trivet.service.d/consoles.conf', content });
   }
   if (recipe.network.wifi !== undefined) {
-    // The networks in a machine's own file replace those of the recipe.
+    // The Wi-Fi networks in a machine's own settings replace those of the recipe.
     const content = `[Service]\nBindReadOnlyPaths=-${machinePlace.wifi}:${imagePlace.wifi}\n`;
     files.push({ path: wifiDropIn, content });
   }

@@ -1,6 +1,6 @@
 /**
- * Lets only one process at a time change a directory; others wait. It uses SQLite's file lock, which ends
- * with the process: after a power cut or a kill, nobody has to clear it.
+ * Lets only one process at a time change a directory; others wait. The lock is SQLite's file lock, which is
+ * released when the process ends: after a power cut or a kill, nobody has to clear it.
  */
 import { closeSync, openSync } from 'node:fs';
 import path from 'node:path';

@@ -1,5 +1,6 @@
 /**
- * Runs npm with the user's whole environment, because its registry, proxy and certificates can be set there.
+ * Runs npm with the user's whole environment, because environment variables can set npm's registry, proxy and
+ * certificates.
  */
 import { type RunResult, run } from './run.ts';
 

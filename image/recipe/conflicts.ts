@@ -14,7 +14,7 @@ export const recipeSchema = recipeFields.superRefine((recipe, context) => {
     context.addIssue({ code: 'custom', path: [...path], message });
 });
 
-/** The agent's defaults for what the recipe leaves out. */
+/** The agent's defaults for fields that the recipe leaves out. */
 const defaults = {
   peers: configSchema.shape.peers.parse(undefined),
   api: configSchema.shape.api.parse(undefined),

@@ -1,6 +1,6 @@
 /**
- * The schema of a container image that is part of the appliance image. It is made from Debian packages, or
- * comes from an archive that another tool has written.
+ * The schema of a container image that is part of the appliance image. Such a container image is made from
+ * Debian packages, or comes from an archive that another tool has written.
  */
 import * as z from 'zod';
 import { containerFileSchema } from './file-schema.ts';
@@ -9,7 +9,7 @@ import { packageName } from './package-name.ts';
 /** The name of the built-in image. Its program holds the namespaces of each pod. */
 export const pauseName = 'pause';
 
-/** The reference of an image that no registry has. */
+/** Returns the reference for an image that is not in any registry. */
 export function localReference(name: string): string {
   return `trivet.local/${name}:1`;
 }

@@ -43,7 +43,7 @@ t.test('parseRecipe accepts the recipes of this repository', async (t) => {
 
 const cases: readonly (readonly [what: string, change: (text: string) => string, fault: string])[] = [
   [
-    'an unknown field, and suggests the one that it resembles',
+    'an unknown field, and suggests a similar name',
     (text) => `${text}packges: []\n`,
     'r.yaml, line 7: packges: there is no such field; did you mean "packages"?',
   ],
@@ -142,7 +142,11 @@ t.test('readRecipe follows `extends`: merges maps, replaces other values, refuse
   const { recipe, written } = await readRecipe(path.join(directory, 'sites/child.yaml'));
   t.match(recipe, { name: 'child', target: 'cloud', packages: ['chrony'] });
   t.match(recipe.cluster, { name: 'lab', secret: 'fedcba9876543210' });
-  t.same(recipe.certificates, ['../ca/own.pem'], 'paths are relative to the recipe that extends');
+  t.same(
+    recipe.certificates,
+    ['../ca/own.pem'],
+    'paths are converted to be relative to the extending recipe',
+  );
   t.equal(recipe.files[0]?.source, '../x.txt');
   t.match(written.cluster, { name: 'lab', secret: 'fedcba9876543210' });
   await t.rejects(readRecipe(path.join(directory, 'sites/circle.yaml')), {

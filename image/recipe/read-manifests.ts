@@ -1,4 +1,4 @@
-/** Reads the manifests of a recipe, and makes one text of them, which the image contains. */
+/** Reads the manifests of a recipe, and combines them into one text for the image. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';

@@ -1,4 +1,4 @@
-/** Converts a recipe's relative paths, so that they are relative to the recipe that extends it. Pure. */
+/** Converts the relative paths of a base recipe, so that they are relative to the extending recipe. Pure. */
 import path from 'node:path';
 
 type Written = Readonly<Record<string, unknown>>;
@@ -25,7 +25,10 @@ export function relocate(written: Written, from: string, to: string): Written {
   return Object.fromEntries(moved);
 }
 
-/** Changes a field of the maps in a list. Other values stay as they are, because the schema refuses them. */
+/**
+ * Changes a field of the maps in a list. Values of other types stay unchanged: the schema will refuse them
+ * later.
+ */
 function changeEach(list: unknown, field: string, change: (value: unknown) => unknown): unknown {
   if (!Array.isArray(list)) return list;
   return list.map((item: unknown) => {

@@ -1,6 +1,6 @@
 /**
- * Makes a recipe independent of other files: the files that it names by path become part of it. The result is
- * kept beside the image and builds the same image anywhere.
+ * Makes a recipe self-contained, by embedding the files that it refers to. The result is kept beside the
+ * image and builds the same image anywhere.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -32,7 +32,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
     ...(certificates.length === 0 ? {} : { certificates }),
     ...(manifests === null ? {} : { manifests: [{ content: manifests }] }),
   };
-  // An archive is too large for the text. It must be beside the recipe when the image is built again.
+  // An archive is too large to embed. The archive must be beside the recipe when the image is built again.
   const portable = images.map((image) =>
     image.archive === undefined ? image : { ...image, archive: path.basename(image.archive) },
   );
@@ -42,7 +42,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   };
 }
 
-/** Reads the image's files into it, or the digest of its archive. */
+/** Embeds the files of a container image. For an image from an archive, records the archive's digest. */
 async function resolveImage(image: RecipeImage, directory: string): Promise<RecipeImage> {
   const { archive, files } = image;
   if (archive !== undefined) {

@@ -1,6 +1,6 @@
 /**
  * Warns of settings that are valid but risky or without effect. Also refuses encrypted data without an
- * operator. That can be checked only after `addOperator` has run.
+ * operator. This last check is possible only after `addOperator` has run.
  */
 import { BuildError } from '../build-error.ts';
 import type { Recipe } from './schema.ts';
@@ -27,7 +27,7 @@ export function warnAbout(recipe: Recipe): string[] {
 /**
  * Refuses a recipe with encrypted data but without an operator, because only operators can open the data if
  * the TPM is lost.
- * @throws BuildError `recipe` when there is none.
+ * @throws BuildError `recipe` if there is no operator.
  */
 export function requireOperators({ data, operators }: Pick<Recipe, 'data' | 'operators'>): void {
   if (data.encrypt === undefined || (operators ?? []).length > 0) return;

@@ -1,4 +1,4 @@
-/** Builds the root file system of one image from the base, the executable, and what the recipe adds. */
+/** Builds the root file system of one image from the base, the executable, and the recipe's additions. */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
@@ -24,13 +24,13 @@ export interface ComposeOptions {
   /** The directory with the unpacked base packages, from which libraries are taken. */
   readonly packageTree: string;
   /**
-   * The directory with the unpacked extra packages of the recipe, and their dependencies that are not base
+   * The directory with the unpacked extra packages of the recipe and their dependencies, without base
    * packages. Null when the recipe has no extra packages.
    */
   readonly extraTree: string | null;
   /** The names of the installed packages, by the trees from which they come. */
   readonly sources: readonly PackageSource[];
-  /** The container images whose descriptions the root gets. `makeRootFileSystem` adds their files. */
+  /** The container images. Only their descriptions are added here: `makeRootFileSystem` adds their files. */
   readonly images: readonly MadeImage[];
   /** The C program for the pods' network and volumes. */
   readonly native: string;

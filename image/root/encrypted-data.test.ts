@@ -1,7 +1,7 @@
 /**
- * Tests `nothing_left` in the initrd's script. If it is true, the initrd creates the data partition again, so
- * a wrong "true" would destroy all data. The script runs in this machine's shell, with files in place of
- * partitions.
+ * Tests `nothing_left` in the initrd's script. If that function returns true, the initrd creates the data
+ * partition again, so a wrong "true" would destroy all data. The script runs in this machine's shell, with
+ * files in place of partitions.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync, truncateSync, writeFileSync } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * Turns a tree and the files of container images into an erofs file system and its dm-verity hash tree.
- * mkfs.erofs reads an archive, because files in container images have owners that the builder could not give
- * to files on its own disk.
+ * mkfs.erofs gets its input as an archive. This is because files in container images have various owners,
+ * which the unprivileged builder cannot set on real files.
  */
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -42,7 +42,9 @@ export interface RootFileSystemOptions {
   /** A directory on the builder's disk. All its files belong to root in the image. */
   readonly tree: string;
   readonly archives?: readonly AddedArchive[];
-  /** Files that are not compressed, because they are compressed already. Relative to the root. */
+  /**
+   * Files that erofs stores without compression, because they are compressed already. Relative to the root.
+   */
   readonly storedFiles?: readonly string[];
   readonly outputDirectory: string;
   /**

@@ -12,7 +12,7 @@ import { placeCopy } from './place.ts';
 
 /**
  * The directories in which the loader finds libraries in the image, relative to the root. The second one has
- * systemd's private libraries. Only systemd's programs search it, because their RUNPATH names it.
+ * systemd's private libraries. Only systemd's programs search that directory, through their RUNPATH.
  */
 function libraryDirectories(architecture: Architecture): readonly string[] {
   return [

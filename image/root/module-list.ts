@@ -1,6 +1,6 @@
 /**
- * Reads from the lists beside this file which kernel modules a target needs in the root, and in each stage of
- * the initrd.
+ * Determines the kernel modules that a target needs in the root, and in each stage of the initrd. The module
+ * lists are text files beside this file.
  */
 import { readFile } from 'node:fs/promises';
 import type { Architecture } from '../architecture.ts';

@@ -33,8 +33,8 @@ export async function placeLink(tree: string, relative: string, target: string):
 
 /**
  * Copies a file or a link from another tree to `relative`. The copy gets mode 0755 if the file is executable,
- * otherwise 0644. `shared` makes a hard link instead if possible, which keeps the mode. Use it only for files
- * that are never changed.
+ * otherwise 0644. `shared` makes a hard link instead if possible, which keeps the mode. Use `shared` only for
+ * files that are never changed.
  */
 export async function placeCopy(
   tree: string,

@@ -44,7 +44,7 @@ const names: Readonly<Record<string, string>> = {
 /** The prefix of names for licences that SPDX does not have. */
 export const ownReferencePrefix = 'LicenseRef-debian-';
 
-/** @returns null when the file has free form or names no licence. */
+/** @returns null if the file is free-form text or names no licence. */
 export function licenseOfCopyright(text: string): string | null {
   if (!/^Format(-Specification)?: \S*copyright-format/m.test(text.slice(0, 500))) return null;
   const found = new Set<string>();
@@ -65,7 +65,8 @@ export function licenseOfCopyright(text: string): string | null {
 
 /**
  * Converts text such as `GPL-2+ or BSD-3-clause, and MIT`. Within a part between commas, "and" binds more
- * strongly than "or". The parts are joined from left to right, with AND if the comma is not followed by "or".
+ * strongly than "or". The parts are joined from left to right, with OR if "or" follows the comma, and
+ * otherwise with AND.
  */
 function toExpression(license: string): string {
   const [first = '', ...others] = license.split(/\s*,\s+/);

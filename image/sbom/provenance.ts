@@ -45,7 +45,10 @@ export interface ProvenanceOptions {
 }
 
 const executable = 'usr/bin/trivet';
-/** Account files of this project. The build can add accounts for extra packages. They count as generated. */
+/**
+ * Account files of this project. They count as generated, because the build can add accounts for extra
+ * packages.
+ */
 const rewritten = new Set(['etc/passwd', 'etc/group', 'etc/shadow']);
 
 /** Records all files and links of the tree, and the packed programs, sorted by path. */
@@ -121,8 +124,8 @@ async function originTable(options: ProvenanceOptions): Promise<(file: string) =
     if (recipe.has(file)) return { kind: 'recipe' };
     if (file === executable) return { kind: 'npm bundle' };
     if (own.has(file)) return { kind: rewritten.has(file) ? 'generated' : 'trivet' };
-    // Kernel modules are stored decompressed, so that the file system's own compression works better. Their
-    // packages have them with `.xz`.
+    // Kernel modules are stored decompressed, so that the file system's own compression works better. In
+    // their Debian packages, the file names end in `.xz`.
     return packages.get(file) ?? packages.get(`${file}.xz`) ?? { kind: 'generated' };
   };
 }

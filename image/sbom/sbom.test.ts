@@ -1,6 +1,6 @@
 /**
- * Tests that bills of materials follow the rules of SPDX and CycloneDX on which tools depend, and how their
- * facts are collected.
+ * Tests that bills of materials follow those SPDX and CycloneDX rules that tools rely on. Also tests how the
+ * data for the bills is collected.
  */
 import path from 'node:path';
 import t from 'tap';
@@ -112,7 +112,7 @@ t.test('makeBill identifies packages by purl, and sorts them whatever the order 
   t.equal(formatSpdx(makeBill(shuffled)), formatSpdx(makeBill(input)));
 });
 
-t.test('licenseOfCopyright returns an SPDX expression, or null for a file in free form', async (t) => {
+t.test('licenseOfCopyright returns an SPDX expression, or null for a free-form file', async (t) => {
   const head = 'Format: https://www.debian.org/doc/packaging-manuals/copyright-format/1.0/\n';
   const read = (...licenses: string[]): string | null =>
     licenseOfCopyright(head + licenses.map((one) => `\nFiles: *\nCopyright: x\nLicense: ${one}\n`).join(''));

@@ -58,7 +58,7 @@ function originator(maintainer: string): string {
   return `${isTeam ? 'Organization' : 'Person'}: ${name}${address === undefined ? '' : ` (${address})`}`;
 }
 
-/** The explanations that SPDX requires for licences that it has no name for. */
+/** Describes the licences that have no SPDX identifier, as SPDX requires. */
 function ownLicenses(components: readonly BillComponent[]): readonly Record<string, string>[] {
   const owners = new Map<string, string>();
   for (const { name, license } of components) {

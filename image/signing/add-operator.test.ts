@@ -16,7 +16,7 @@ const recipe = (more: string) =>
   );
 
 t.test(
-  'addOperator makes a key only if there is none, and the resolved recipe gives the same configuration even if the key file is missing',
+  'addOperator makes a missing key once, and a build from the resolved recipe gives the same configuration without the key file',
   async (t) => {
     const keys = path.join(t.testdir({}), 'keys');
     const printed: string[] = [];

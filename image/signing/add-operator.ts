@@ -17,8 +17,9 @@ import { withOperators } from '../recipe/resolve.ts';
 const operatorName = 'operator';
 
 /**
- * @param keyDirectory the directory with the operator's key. Null if the image is signed with the development
- *   keys: everybody has these, so the operator's key is then in the user's own configuration directory.
+ * @param keyDirectory the directory with the operator's key. Null if the image is signed with the public
+ * development keys. The operator's key must stay secret, so it is then kept in the user's own configuration
+ * directory.
  * @param say prints a sentence for the user.
  * @throws BuildError `keys` when the operator's key cannot be read or created.
  */

@@ -82,8 +82,8 @@ export function readEnrolmentFile(file: Uint8Array): X509Certificate {
 }
 
 /**
- * Returns the names of files that are unreadable, or whose signature does not match the certificate in the
- * signer's file.
+ * Returns the names of damaged files. A file is damaged if it is unreadable, or if its signature does not
+ * match the certificate in the enrolment file of the signing key.
  */
 export function damagedEnrolmentFiles(files: EnrolmentFiles): readonly EnrolmentName[] {
   return enrolmentNames.filter((name) => {

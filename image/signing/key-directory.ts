@@ -20,10 +20,7 @@ import type { SigningIdentity } from './signed-data.ts';
 import { createSourceKeys } from './source-keys.ts';
 
 const yearsValid = 30;
-/**
- * Certificates become valid a day before they are made, because a machine's clock can be behind the clock of
- * this host.
- */
+/** Certificates are backdated by one day, because a machine's clock can be behind the clock of this host. */
 const dayMilliseconds = 24 * 60 * 60 * 1000;
 
 /** @throws BuildError when the directory exists already or cannot be written. */

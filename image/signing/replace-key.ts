@@ -80,7 +80,7 @@ async function finish(directory: string): Promise<void> {
       renameSync(next, file);
       syncDirectory(directory);
     } else {
-      // The power failed before a root document named this key.
+      // No root document names this key: the power failed before the document was written.
       rmSync(next);
     }
   }

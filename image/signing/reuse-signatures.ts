@@ -1,6 +1,6 @@
 /**
- * Makes a signer that returns the signatures of a finished image. With it, anybody can build an image again
- * that somebody else has signed.
+ * Makes a signer that returns the signatures of a finished image. With this signer, anybody can rebuild a
+ * signed image without having its keys.
  */
 import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
 import { attachSignature, splitSignature } from '../formats/pe/signature.ts';

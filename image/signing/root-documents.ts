@@ -59,7 +59,8 @@ export function digestOfRoot({ signed }: SignedDocument): string {
 
 /**
  * Returns null if the directory has no root documents.
- * @throws `BuildError` `keys` if one is missing or damaged, or was not signed with the keys of the one before
+ * @throws `BuildError` `keys` if a document is missing or damaged, or was not signed with the keys of the
+ * previous document
  */
 export async function readRoots(directory: string): Promise<RootDocuments | null> {
   const count = await countRoots(directory);

@@ -48,22 +48,25 @@ t.test('developmentSource returns the same keys on every machine', async (t) => 
   t.same(images.keys, [publicKeyOf((await developmentKeys()).publicKeyPem)]);
 });
 
-t.test('readSourceKeys adds missing files once if an earlier version of Trivet made the keys', async (t) => {
-  const directory = copyKeys(t, 'root', 'root.key', 'index.key');
-  const printed: string[] = [];
-  const say = (text: string): void => void printed.push(text);
-  const both = await Promise.all([readSourceKeys(directory, say), readSourceKeys(directory, say)]);
-  t.match(printed, [
-    /^made the keys of an update source in .*: root\.key, index\.key and root\/1\.json\. Copy/,
-  ]);
-  t.same(both[0].roots, both[1].roots, 'two builds at the same time use the same keys');
-  t.same((await readSourceKeys(directory, say)).roots, both[0].roots);
-  t.equal(printed.length, 1);
-  t.equal(
-    (await readKeyDirectory(directory, now)).publicKeyPem,
-    (await readKeyDirectory(made, now)).publicKeyPem,
-  );
-});
+t.test(
+  'readSourceKeys completes a key directory from an earlier version of Trivet, exactly once',
+  async (t) => {
+    const directory = copyKeys(t, 'root', 'root.key', 'index.key');
+    const printed: string[] = [];
+    const say = (text: string): void => void printed.push(text);
+    const both = await Promise.all([readSourceKeys(directory, say), readSourceKeys(directory, say)]);
+    t.match(printed, [
+      /^made the keys of an update source in .*: root\.key, index\.key and root\/1\.json\. Copy/,
+    ]);
+    t.same(both[0].roots, both[1].roots, 'two builds at the same time use the same keys');
+    t.same((await readSourceKeys(directory, say)).roots, both[0].roots);
+    t.equal(printed.length, 1);
+    t.equal(
+      (await readKeyDirectory(directory, now)).publicKeyPem,
+      (await readKeyDirectory(made, now)).publicKeyPem,
+    );
+  },
+);
 
 t.test('readSourceKeys refuses an incomplete copy of the keys, and makes no new keys', async (t) => {
   const cases: Readonly<Record<string, [without: string[], message: RegExp]>> = {
@@ -125,7 +128,7 @@ t.test('reading the keys completes or undoes a replacement that a power cut has 
   const directory = copyKeys(t);
   await replaceKey(directory, 'image');
   const at = (name: string): string => path.join(directory, name);
-  // Restore the state of a power cut just after the new root document was written.
+  // Simulate a power cut just after the new root document was written.
   cpSync(at('image.key'), at('next-image.key'));
   cpSync(at('image-1.key'), at('image.key'));
   cpSync(path.join(made, 'image.pub'), at('image.pub'));
@@ -134,7 +137,7 @@ t.test('reading the keys completes or undoes a replacement that a power cut has 
   t.same(followRoots(directory).images.keys, [publicKeyOf(publicKeyPem)]);
   t.ok(existsSync(at('image-1.key')));
   t.notOk(existsSync(at('next-image.key')));
-  // Restore the state of a power cut just before the new root document was written.
+  // Simulate a power cut just before the new root document was written.
   cpSync(at('image-1.key'), at('next-index.key'));
   const { indexKey } = await readSourceKeys(directory, silent);
   t.equal(publicKeyOf(indexKey), await publicKeyIn(made, 'index.key'));

@@ -75,8 +75,8 @@ export async function provideRoots(directory: string, say: (text: string) => voi
 }
 
 /**
- * Refuses a directory that has `index.key` but no `root.key`. It is an incomplete copy of existing keys, and
- * machines would not accept a newly made `root/1.json`.
+ * Refuses a directory that has `index.key` but no `root.key`. Such a directory is an incomplete copy of
+ * existing keys, and machines would not accept a newly made `root/1.json`.
  */
 function requireOldDirectory(directory: string): void {
   const [hasRoot, hasIndex] = [rootKeyFile, indexKeyFile].map((name) =>
@@ -98,7 +98,7 @@ export async function createSourceKeys(directory: string): Promise<RootDocuments
   const document = signDocument(content, [root]);
   const file = path.join(directory, rootPath(1));
   mkdirSync(path.dirname(file), { recursive: true });
-  // Write the root document last. If the run is interrupted before, the next run reuses the keys that exist.
+  // Write the root document last. If this run is interrupted earlier, the next run reuses the existing keys.
   writeFileDurably(file, formatSigned(document), 0o644);
   return [{ document, content }];
 }

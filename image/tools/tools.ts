@@ -57,7 +57,7 @@ export function runTool(tools: Tools, name: ToolName, toolArguments: readonly st
     [
       '--library-path',
       `${libraries}:${libraries}/systemd`,
-      // Some tools are one program that behaves according to the name by which it is called.
+      // Some tools are multi-call programs, whose behaviour depends on the name by which they are called.
       '--argv0',
       name,
       path.join(tools.tree, programs[name]),

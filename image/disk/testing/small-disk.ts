@@ -40,8 +40,8 @@ export function noise(size: number, seed: string): Buffer {
 }
 
 /**
- * Makes a small disk in the same way as a build: with a FAT boot partition, and a root file system that
- * contains zeros and ends with them.
+ * Makes a small disk in the same way as a build: with a FAT boot partition, and a root file system that has
+ * zeros in the middle and at the end.
  */
 export async function smallDisk(directory: string): Promise<{ raw: string; map: string }> {
   const at = (name: string): string => path.join(directory, name);

@@ -1,4 +1,4 @@
-/** Reads an update source like a machine whose image has the first root document. */
+/** Reads an update source in the same way as a machine does, starting from the first root document. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type ChannelIndex, indexPath, readIndex } from '../../../runtime/fleet/channel-index.ts';

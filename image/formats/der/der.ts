@@ -21,7 +21,7 @@ export interface DerElement {
   readonly whole: Uint8Array;
 }
 
-/** Encodes one element. Several contents are joined. */
+/** Encodes one element. The `contents` are concatenated. */
 export function encodeDer(elementTag: number, ...contents: readonly Uint8Array[]): Uint8Array {
   const content = Buffer.concat(contents);
   return Buffer.concat([Uint8Array.of(elementTag), encodeLength(content.length), content]);

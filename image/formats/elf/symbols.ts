@@ -36,8 +36,8 @@ const tables = {
 } as const;
 
 /**
- * Every symbol of a table whose name `isWanted` accepts, in the file's order. Empty when the file has no such
- * table.
+ * Returns the symbols of a table, filtered by calling `isWanted` with each name, in the file's order. Empty
+ * when the file has no such table.
  */
 export function findSymbols(
   file: ElfFile,

@@ -32,8 +32,8 @@ export interface HeaderChange {
 
 /**
  * Writes the segments over the old segment table, sets the entry point, and removes the section table, which
- * no loader reads. The caller must make sure that the segments fit: a longer table overwrites what follows
- * it.
+ * no loader reads. The caller must make sure that the segments fit: a longer table overwrites the bytes after
+ * the old table.
  */
 export function rewriteHeaders(bytes: Uint8Array, change: HeaderChange): void {
   const header = decodeRecord(layout.fileHeader, bytes);

@@ -1,7 +1,7 @@
 /**
- * Finds the damage of a FAT32 file system that makes writing to it dangerous. If a file points to a free
- * cluster, or to a cluster of another file, then deleting it can free the content of another file. Clusters
- * that are in use but belong to no file only take space, so they are not reported.
+ * Checks a FAT32 file system for damage that would make writing dangerous. If a file points to a free
+ * cluster, or to a cluster of another file, then deleting the damaged file can free the content of another
+ * file. Clusters that are in use but belong to no file only take space, so they are not reported.
  */
 import { decodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
@@ -30,7 +30,7 @@ interface Entry {
 interface Table {
   readonly geometry: FatGeometry;
   readonly entries: DataView;
-  /** One byte for each cluster: 1 if a file that was already checked has it. */
+  /** One byte for each cluster: 1 if the cluster belongs to a file that was already checked. */
   readonly taken: Uint8Array;
 }
 
@@ -79,7 +79,7 @@ function readClusters(read: ReadBytes, geometry: FatGeometry, chain: readonly nu
   );
 }
 
-/** An unused entry should end a directory. This function still reads the entries after it, as Linux does. */
+/** An unused entry should mark the end of a directory. Like Linux, this function reads past it anyway. */
 function decodeDirectory(directory: string, bytes: Uint8Array): readonly Entry[] {
   const { attribute, nameMark } = layout;
   const entries: Entry[] = [];

@@ -4,7 +4,7 @@ import path from 'node:path';
 import t from 'tap';
 import { readGeometry, usedRanges } from './used.ts';
 
-t.test('usedRanges lists the ranges in use of a file system that mkfs.fat made', async (t) => {
+t.test('usedRanges lists the used ranges of a file system made by mkfs.fat', async (t) => {
   const file = path.join(t.testdir({ content: 'x'.repeat(5000) }), 'fat');
   writeFileSync(file, '');
   truncateSync(file, 40 * 2 ** 20);

@@ -1,6 +1,6 @@
 /**
- * Adds sections to a PE executable, and reads them. A unified kernel image is systemd's stub with added
- * sections.
+ * Reads the sections of a PE executable, and adds new sections. A unified kernel image is systemd's stub with
+ * added sections.
  */
 import { decodeRecord, encodeRecord, type Field } from '../struct.ts';
 import * as layout from './layout.ts';

@@ -57,21 +57,24 @@ t.test(
   },
 );
 
-t.test('splitSignature refuses a signature of unknown kind, or not at the end of the file', async (t) => {
-  const spoilt = (change: (view: DataView) => void): Uint8Array => {
-    const signed = attachSignature(smallExecutable(), signature);
-    change(new DataView(signed.buffer));
-    return signed;
-  };
-  for (const [change, message] of [
-    [(view: DataView) => view.setUint32(tableAt, 1016, true), /not where its header says/],
-    [(view: DataView) => view.setUint32(tableAt + 4, 4000, true), /not where its header says/],
-    [(view: DataView) => view.setUint16(1024 + 6, 1, true), /unknown kind/],
-    [(view: DataView) => view.setUint32(1024, 400, true), /unknown kind/],
-  ] as const) {
-    t.throws(() => splitSignature(spoilt(change)), message);
-  }
-});
+t.test(
+  'splitSignature refuses a signature that is of an unknown kind or is not at the end of the file',
+  async (t) => {
+    const spoilt = (change: (view: DataView) => void): Uint8Array => {
+      const signed = attachSignature(smallExecutable(), signature);
+      change(new DataView(signed.buffer));
+      return signed;
+    };
+    for (const [change, message] of [
+      [(view: DataView) => view.setUint32(tableAt, 1016, true), /not where its header says/],
+      [(view: DataView) => view.setUint32(tableAt + 4, 4000, true), /not where its header says/],
+      [(view: DataView) => view.setUint16(1024 + 6, 1, true), /unknown kind/],
+      [(view: DataView) => view.setUint32(1024, 400, true), /unknown kind/],
+    ] as const) {
+      t.throws(() => splitSignature(spoilt(change)), message);
+    }
+  },
+);
 
 t.test('attachSignature accepts an executable with added sections', async (t) => {
   const program = addSections(smallExecutable(), [{ name: '.a', data: Buffer.from('text') }]);

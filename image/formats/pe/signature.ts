@@ -43,7 +43,7 @@ function checkGaps(executable: Uint8Array): void {
   }
 }
 
-/** Returns the executable with this signature (PKCS#7, DER). It replaces an existing one. */
+/** Returns the executable with this signature (PKCS#7, DER). An existing signature is replaced. */
 export function attachSignature(executable: Uint8Array, signature: Uint8Array): Uint8Array {
   const { unsigned } = splitSignature(executable);
   const at = align(unsigned.length);

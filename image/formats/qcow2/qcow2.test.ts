@@ -38,7 +38,7 @@ t.test('encodeTables writes the bytes that qemu-img check has verified', async (
   t.equal(
     counts,
     '00010001000200010001000100010000',
-    'a cluster of the file with the data of two compressed clusters has the refcount 2',
+    'a file cluster has the refcount 2 if it holds data of two compressed clusters',
   );
   const hash = createHash('sha256');
   for (const { bytes } of [header!, l1!, l2!, refcounts!]) hash.update(bytes);

@@ -30,7 +30,9 @@ export function firstFreeByte(virtualSize: number): number {
   return layout.clusterSize + tableClusters(l1Entries(virtualSize)) * layout.clusterSize;
 }
 
-/** Whether to store the cluster compressed: only if that is smaller. */
+/**
+ * Whether the compressed form of a cluster is smaller than the original. Only then is it stored compressed.
+ */
 export function isSmaller(compressed: Uint8Array): boolean {
   return compressed.length < layout.clusterSize;
 }
@@ -139,8 +141,8 @@ function encodeL1(virtualSize: number, l2: L2): Uint8Array {
 }
 
 /**
- * Returns how many clusters the refcount table needs, and how many refcount blocks. These clusters need
- * refcounts too, so blocks are added until there are enough refcounts for the whole file.
+ * Returns the number of clusters for the refcount table, and the number of refcount blocks. These clusters
+ * need refcounts too, so blocks are added until there are enough refcounts for the whole file.
  */
 function refcountRoom(clustersBefore: number): { readonly tableClusters: number; readonly blocks: number } {
   for (let blocks = 1; ; blocks += 1) {

@@ -1,6 +1,5 @@
 /**
- * Decodes the entries of an archive. Knows the forms of long names that container tools, GNU tar and dpkg
- * write.
+ * Decodes the entries of an archive. Supports long names in the formats of container tools, GNU tar and dpkg.
  */
 import { decodeRecord } from '../struct.ts';
 import { attributePrefix, type TarEntry } from './entry.ts';
@@ -14,7 +13,7 @@ export interface StoredEntry extends Omit<TarEntry, 'kind'> {
   readonly offset: number;
 }
 
-/** Returns the bytes at a position. They are fewer than requested at the end of the archive. */
+/** Returns the bytes at a position. At the end of the archive, returns fewer bytes than requested. */
 export type ReadBytes = (offset: number, length: number) => Uint8Array;
 
 /** The archive is damaged, or has an entry of an unknown kind. */
@@ -110,7 +109,7 @@ function entryOf(
 function kindOf(type: string): StoredEntry['kind'] {
   switch (type) {
     case layout.kinds.file:
-    // Old archives have a zero byte, and "contiguous" files are ordinary ones today.
+    // Old archives mark an ordinary file with a zero byte. "Contiguous" files count as ordinary files today.
     case '\0':
     case '7':
       return 'file';

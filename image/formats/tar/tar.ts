@@ -24,7 +24,7 @@ export interface TarHeader extends TarFile {
 }
 
 /**
- * Encodes the part before the content of an archive with one file. The archive has the old GNU format, which
+ * Encodes the header for an archive that contains a single file. The archive has the old GNU format, which
  * Google's importer requires.
  */
 export function encodeHeader(file: TarFile): Uint8Array {
@@ -65,8 +65,8 @@ export function trailerBytes(sizeBytes: number): number {
 }
 
 /**
- * Encodes a number as octal digits. If it is too large for them, such as a size of 8 GiB, it is written in
- * binary, with the first bit set, as in archives of GNU tar.
+ * Encodes a number as octal digits. A number that does not fit, such as a size of 8 GiB, is written in binary
+ * with the first bit set, as GNU tar does.
  */
 function octal(value: number, width: number): Uint8Array {
   const digits = value.toString(8);

@@ -39,7 +39,10 @@ export interface GoConstant {
   /** The name of the constant's type, which is in the same package. */
   readonly type: string;
   readonly value: string;
-  /** The constant, in any package, that this one copies. `value` is then ''. */
+  /**
+   * If this constant is defined as another constant (from any package), the name of that constant. `value` is
+   * then ''.
+   */
   readonly refersTo?: string;
   readonly comment: readonly string[];
 }

@@ -127,8 +127,9 @@ function parseConstants(lines: readonly string[], before: readonly string[]): re
 }
 
 /**
- * The text of a comment as Go's parser returns it (`ast.CommentGroup.Text`). It removes the first space of
- * each line, blank lines at the start and the end, repeated blank lines, and directives such as `//nolint`.
+ * The text of a comment as Go's parser returns it (`ast.CommentGroup.Text`). The parser removes the first
+ * space of each line, blank lines at the start and the end, repeated blank lines, and directives such as
+ * `//nolint`.
  */
 function commentText(raw: readonly string[]): readonly string[] {
   const lines: string[] = [];

@@ -9,7 +9,8 @@ import type { GoPackage } from './declarations.ts';
 import { parseGoFile } from './parse.ts';
 
 /**
- * Types and constants are read only from these files. The others are only searched for the name of the group.
+ * Types and constants are read only from these files. Other files are only searched for the name of the API
+ * group.
  */
 const wantedFiles = new Set(['types.go', 'doc.go', 'group_version.go', 'watch.go', 'time_proto.go']);
 /**

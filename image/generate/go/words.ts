@@ -1,6 +1,6 @@
 /**
- * Converts Go's types to the type words of `runtime/apiserver/schemas/types-file.ts`. Aliases are resolved,
- * and names include their package.
+ * Converts Go's types to "type words": short names such as `string` or `[]int32`, which
+ * `runtime/apiserver/schemas/types-file.ts` defines. Aliases are resolved, and names include their package.
  */
 import { BuildError } from '../../build-error.ts';
 import { builtin, type GoAlias, type GoPackage, type GoStruct, type GoType } from './declarations.ts';
@@ -54,7 +54,7 @@ export function hasOwnEncoding(path: string, name: string): boolean {
   return `${path}.${name}` in knownTypes;
 }
 
-/** For `type A b.B`, returns the struct B with A's comment: A has B's fields. */
+/** For `type A b.B`, returns the struct B with the comment of A, because A has the same fields as B. */
 export function structOfAlias({ type, comment, isSameType }: GoAlias, packages: GoPackages): GoStruct | null {
   if (isSameType) return null;
   const of = type.kind === 'name' ? packages.get(type.package)?.types.get(type.name) : undefined;

@@ -1,6 +1,6 @@
 /**
- * Converts the model to OpenAPI definitions, by the rules of k8s.io/kube-openapi's generator. They include
- * defaults, which only version 3 of OpenAPI shows.
+ * Converts the model to OpenAPI definitions, by the rules of k8s.io/kube-openapi's generator. The definitions
+ * include default values, which appear only in the OpenAPI v3 documents.
  */
 import type { FieldModel, PackageModel, TypeModel } from '../model.ts';
 import type { Schema } from './document.ts';

@@ -59,9 +59,9 @@ function withoutDefault({ default: _, ...schema }: Schema): Schema {
 }
 
 /**
- * Adds to the definition of each kind of `meta/v1` the group-versions that the kind belongs to. DeleteOptions
- * and WatchEvent belong to every group-version that Kubernetes knows, and the others only to the core group.
- * The document of 1.30 lists the group-versions of each kind.
+ * For each kind of `meta/v1`, adds its group-versions to its definition. DeleteOptions and WatchEvent belong
+ * to every group-version that Kubernetes knows. The other kinds belong only to the core group. The document
+ * of 1.30 lists the group-versions of each kind.
  */
 function ownWithMeta(
   before: Swagger,

@@ -1,6 +1,6 @@
 /**
  * Compares the types read from Go sources with `generated.proto`, which defines the wire format. The numbers
- * and types of all fields must agree, so that a mistake in reading one of the two does not reach a device.
+ * and types of all fields must agree, so that an error in parsing either source does not reach a device.
  */
 import type protobuf from 'protobufjs';
 import type { FieldModel, PackageModel } from '../model.ts';

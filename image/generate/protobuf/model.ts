@@ -1,6 +1,7 @@
 /**
  * Converts our own .proto files to `PackageModel`. These files define only the wire format. The OpenAPI
- * document says which fields are required and how lists merge. Both must have the same fields.
+ * document says which fields are required and how lists merge. The .proto files and the OpenAPI document must
+ * have the same fields.
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';

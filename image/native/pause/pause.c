@@ -27,13 +27,13 @@ static long system_call(long number, long a, long b, long c, long d) {
 }
 #endif
 
-/* The signals that end this program, as a set of the kernel: bit N - 1 stands for signal N. */
+/* The signals that end this program, as a kernel signal set: bit N - 1 stands for signal N. */
 static const unsigned long endings = 1UL << (SIGTERM - 1) | 1UL << (SIGINT - 1);
 
 _Noreturn void _start(void) {
   /* The first process of a PID namespace gets only signals that it handles or blocks. */
   system_call(__NR_rt_sigprocmask, SIG_BLOCK, (long)&endings, 0, sizeof endings);
-  /* While SIGCHLD is ignored, the kernel itself removes children that have ended. */
+  /* While SIGCHLD is ignored, the kernel itself reaps children that have exited. */
   static const struct {
     void *handler;
     unsigned long flags, restorer, mask;

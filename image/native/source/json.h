@@ -12,7 +12,7 @@ struct json {
   const char *string;
   /* 0 or 1 for a boolean. For a number: its value if it is whole and from 0 to 2^53 - 1, otherwise -1. */
   long long number;
-  /* The first value in an array or object, and the next one beside this value. */
+  /* `first` is the first child of an array or object. `next` is the next sibling of this value. */
   const struct json *first, *next;
 };
 

@@ -44,7 +44,7 @@ export class Namespaces implements AsyncDisposable {
   /** The new namespaces have an empty /run and an interface lo that is switched on. */
   static async create(): Promise<Namespaces> {
     const script = 'mount -t tmpfs tmpfs /run && ip link set lo up && echo ready && exec cat';
-    // `cat` ends with this process, because its standard input is then closed.
+    // `cat` exits when the test process exits, because its standard input is then closed.
     const holder = spawn('unshare', [...(flags ?? []), 'sh', '-c', script], {
       stdio: ['pipe', 'pipe', 'inherit'],
     });

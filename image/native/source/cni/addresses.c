@@ -29,7 +29,7 @@ int lock_addresses(struct problem *problem) {
   return -1;
 }
 
-/* Reads the owner of an entry, or `-TIME`. Returns false if there is no such entry. */
+/* Reads the owner of an entry, or `-TIME` if it was released. Returns false if there is no such entry. */
 static bool read_entry(int directory, const char *name, char text[256]) {
   ssize_t length = readlinkat(directory, name, text, 255);
   if (length < 0) return false;

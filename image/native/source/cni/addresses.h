@@ -14,15 +14,15 @@
 int lock_addresses(struct problem *problem);
 
 /*
- * Returns the number of `owner`. If it has none, assigns a number that was never used, or else the one that
- * has been free for longest, so that connections to an old pod do not reach a new one. If all numbers are in
- * use, takes one from an owner for which `is_alive` returns false. Returns 0 if it fails.
+ * Returns the number assigned to `owner`. If there is none, assigns a number that was never used, or else the
+ * number that has been free for longest. This keeps connections to an old pod from reaching a new pod. If all
+ * numbers are in use, takes one from an owner for which `is_alive` returns false. Returns 0 if it fails.
  */
 unsigned take_number(int directory, const struct network *network, const char *owner,
                      bool (*is_alive)(const char *owner, void *context), void *context,
                      struct problem *problem);
 
-/* Returns the number of `owner`; 0 if it has none. */
+/* Returns the number assigned to `owner`; 0 if there is none. */
 unsigned find_number(int directory, const struct network *network, const char *owner);
 
 /* Releases all addresses of `owner`, also those outside of the current ranges. */

@@ -75,7 +75,7 @@ static int add_address(int netlink, int interface, const struct range *range, co
   const struct ifaddrmsg message = {
       .ifa_family = (unsigned char)range->family,
       .ifa_prefixlen = (unsigned char)(range->size * 8),
-      /* Skip the search for duplicates, so that the address can be used at once. */
+      /* Skip duplicate address detection, so that the address can be used at once. */
       .ifa_flags = range->family == AF_INET6 ? IFA_F_NODAD : 0,
       .ifa_index = (unsigned)interface,
   };

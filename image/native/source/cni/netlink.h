@@ -26,7 +26,7 @@ int open_netlink(void);
 /* Begins a request with its fixed part, such as a struct ifinfomsg. */
 void begin_request(struct netlink_request *request, int type, int flags, const void *fixed, size_t size);
 void add_attribute(struct netlink_request *request, int type, const void *data, size_t size);
-/* Begins an attribute that contains others, and perhaps a fixed part. Returns the value for end_nest. */
+/* Begins a nested attribute, optionally with a fixed part. Returns the value for end_nest. */
 size_t begin_nest(struct netlink_request *request, int type, const void *fixed, size_t size);
 void end_nest(struct netlink_request *request, size_t nest);
 

@@ -82,7 +82,10 @@ static bool add(const struct call *call, struct problem *problem) {
     if (!allow_forwarding(network.ranges[index].family, problem)) return false;
   }
   if (!open_sockets(call, &node, &pod, problem)) return false;
-  /* Hold the lock until the link exists, so that an address without a link is always an abandoned one. */
+  /*
+   * Hold the lock until the link exists. Then other processes can treat an address without a link as
+   * abandoned.
+   */
   int addresses = lock_addresses(problem);
   if (addresses < 0) return false;
   unsigned number = take_number(addresses, &network, call->owner, is_connected, &node, problem);
@@ -110,7 +113,10 @@ static bool check(const struct call *call, struct problem *problem) {
   return check_link(node, pod, call, &network, number, problem);
 }
 
-/* Does not need the pod's namespace, which may be gone, nor the configured ranges, which may have changed. */
+/*
+ * Works without the pod's namespace, which may be gone, and without the configured ranges, which may have
+ * changed.
+ */
 static bool remove_link(const struct call *call, struct problem *problem) {
   int node = open_netlink();
   if (node < 0)

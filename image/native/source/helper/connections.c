@@ -1,6 +1,7 @@
 /*
- * Makes the kernel forget the UDP connections that a Service has sent to a removed endpoint. Otherwise, the
- * packets of a client that always uses the same port would still be sent to the removed endpoint.
+ * Deletes the conntrack entries of UDP connections that a Service has directed to a removed endpoint.
+ * Otherwise, the packets of a client that always uses the same port would still be sent to the removed
+ * endpoint.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -53,8 +54,8 @@ static bool holds(const struct nlattr *attribute, const void *data, size_t size)
 }
 
 /*
- * Whether a Service has sent the connection to this endpoint: it has DNAT, and its replies come from the
- * endpoint.
+ * Whether a Service has directed the connection to this endpoint. Such a connection has DNAT, and its replies
+ * come from the endpoint.
  */
 static bool leads_to(const struct nlmsghdr *entry, const struct endpoint *endpoint) {
   const char *attributes = (const char *)entry + fixed_size;

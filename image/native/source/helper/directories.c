@@ -1,6 +1,6 @@
 /*
- * Creates directories where the agent has no write permission, and removes and measures trees with other
- * users' files.
+ * Creates directories in places where the agent has no write permission. Also removes and measures trees that
+ * contain other users' files.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -68,8 +68,8 @@ bool remove_tree(const struct json *request, struct problem *problem) {
     moved = 0;
     is_done = walk(parent, place.name, &visitor, problem);
     /*
-     * Repeat if a directory was moved to the top after the top's entries were read, because it is still
-     * there.
+     * Repeat the walk if it has moved a directory to the top after reading the top's entries. Such a
+     * directory has not been removed yet.
      */
   } while (!is_done && moved > 0 && problem->code == ENOTEMPTY);
   return is_done;

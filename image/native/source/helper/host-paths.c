@@ -1,6 +1,6 @@
 /*
  * Checks the paths of hostPath volumes, which can be anywhere on the machine. The agent cannot do this,
- * because /home, /tmp and /dev in its sandbox are not those that containerd sees.
+ * because its sandbox has a different /home, /tmp and /dev than containerd.
  */
 #include <errno.h>
 #include <fcntl.h>

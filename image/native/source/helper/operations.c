@@ -56,7 +56,7 @@ static bool is_valid(const struct json *value, enum field_type type) {
     case SIZE:
       return value->type == JSON_NUMBER && value->number > 0;
     case ID:
-      /* The largest number means "unchanged" to the kernel. */
+      /* Refuse 0xffffffff, because the kernel reads it as "leave unchanged". */
       return value->type == JSON_NUMBER && value->number >= 0 && value->number < 0xffffffff;
     case MODE:
       return value->type == JSON_NUMBER && value->number >= 0 && value->number <= 07777;

@@ -27,7 +27,7 @@ bool set_owner(const struct json *request, struct problem *problem) {
   const uid_t new_user = user == NULL ? (uid_t)-1 : (uid_t)user->number;
   const gid_t new_group = group == NULL ? (gid_t)-1 : (gid_t)group->number;
   if (fchownat(file, "", new_user, new_group, AT_EMPTY_PATH) != 0) return fail_at(&place, problem);
-  /* The mode comes last, because a new owner removes the bits setuid and setgid. */
+  /* Set the mode last, because changing the owner clears the setuid and setgid bits. */
   return mode == NULL || change_mode(file, (mode_t)mode->number) == 0 || fail_at(&place, problem);
 }
 

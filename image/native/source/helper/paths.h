@@ -28,7 +28,7 @@ bool find_cgroup(const char *path, struct place *place, struct problem *problem)
  */
 int open_beneath(int directory, const char *path, int flags);
 
-/* Open the place, or its parent directory, with O_PATH. Return -1 if they fail. */
+/* These functions open the place, or its parent directory, with O_PATH. They return -1 on failure. */
 int open_place(const struct place *place, struct problem *problem);
 int open_parent(const struct place *place, struct problem *problem);
 

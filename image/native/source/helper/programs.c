@@ -1,4 +1,4 @@
-/* Runs `ip`, `nft` and `wg` with text from the agent as standard input. They have only CAP_NET_ADMIN. */
+/* Runs `ip`, `nft` and `wg` with text from the agent as standard input. They run with only CAP_NET_ADMIN. */
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -12,14 +12,19 @@
 
 #include "operations.h"
 
-/* A program that takes longer is ended. Rules for 10,000 services take 2 seconds on a fast machine. */
+/*
+ * The time limit, after which a program is killed. Rules for 10,000 services take 2 seconds on a fast
+ * machine.
+ */
 enum { max_seconds = 120 };
 /* Where `trivet install` puts programs that the distribution may lack. */
 #define INSTALLED "/usr/local/lib/trivet/engine/bin/"
 
 struct program {
   const char *name;
-  /* Debian has moved programs between the first two directories. The third is that of `trivet install`. */
+  /*
+   * The first two paths are both needed, because Debian has moved programs. `trivet install` uses the third.
+   */
   const char *paths[3];
   char *const *arguments;
 };
@@ -109,7 +114,7 @@ bool run_ip(const struct json *request, struct problem *problem) {
   return check_ip_lines(text, problem) && run(&ip, text, problem);
 }
 
-/* Replaces the settings of the tunnel between nodes. Peers that stay keep their connections. */
+/* Replaces the settings of the tunnel between nodes. Peers that are still listed keep their connections. */
 bool run_wg(const struct json *request, struct problem *problem) {
   static char *const arguments[] = {"wg", "syncconf", "wg0", "/dev/stdin", NULL};
   static const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
