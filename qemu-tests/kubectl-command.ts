@@ -28,9 +28,9 @@ export function startKubectl(
 
 /**
  * Copies the operator's key into a new directory below `directory`, for clusters that exist only during a
- * test. `trivet` stores what it learns about a cluster beside the key, under the cluster's name. Without a
- * copy, `trivet` would mistake the cluster of the next test for the cluster of this test, because both have
- * the same name.
+ * test. `trivet` stores its records of a cluster beside the key, under the cluster's name. Without a copy,
+ * `trivet` would mistake the cluster of the next test for the cluster of this test, because both have the
+ * same name.
  *
  * @returns the new directory, as a value for the option `--keys`.
  */

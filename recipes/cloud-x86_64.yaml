@@ -24,13 +24,13 @@ cluster:
   name: trivet
   # At least 16 characters. Any machine with the secret can join, so make your own (openssl rand -hex 16) and keep it secret.
   secret: change-me-before-anything-real
-  # Blank machines start a cluster only when this many have found each other. Use 1 for a single machine.
+  # New machines start a cluster only when this many have found each other. Use 1 for a single machine.
   expect: 3
   # The secret admits at most "nodes" machines, and only in the first "hours". Machines that come later need
   # "trivet nodes approve". Default: no limit.
   # enrolment: { nodes: 5, hours: 48 }     # serials: ["…"] admits only machines with these serial numbers
-  # For racks or sites that have their own images. The cluster first spreads its voters over the failure domains. Then it
-  # prefers machines with a lower weight (default: 0).
+  # Set these if each rack or site has its own image. The cluster first spreads its voters over the failure
+  # domains. Then it prefers machines with a lower weight (default: 0).
   # failureDomain: rack-1
   # weight: 10
 # Settings of the agent. docs/settings.md lists them.

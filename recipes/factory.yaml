@@ -21,7 +21,8 @@ name: factory
 architecture: [x86_64, arm64]
 target: generic
 
-# There is no "cluster" section, so that one image works for all sites. Write it into trivet.yaml, or here for a single cluster:
+# There is no "cluster" section, so that one image works for all sites. Put the section into trivet.yaml,
+# or here for a single cluster:
 # cluster:
 #   name: kitchen
 #   secret: …            # at least 16 characters: openssl rand -hex 16

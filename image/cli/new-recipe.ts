@@ -24,7 +24,7 @@ cluster:
   name: ${name}
   # Machines with this secret may join the cluster. Keep it private.
   secret: ${randomBytes(secretBytes).toString('hex')}
-  # Blank machines start the cluster when this many have found each other. Use 1 for a single machine.
+  # New machines start the cluster when this many have found each other. Use 1 for a single machine.
   expect: 3
 `;
   try {

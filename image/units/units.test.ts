@@ -1,6 +1,6 @@
 /**
- * Tests settings of the shipped units. Each of these settings was wrong in an earlier version, so that a
- * device did not work.
+ * Tests settings of the shipped units. Each of these settings was wrong in an earlier version, and kept a
+ * device from working.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';

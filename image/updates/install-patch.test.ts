@@ -128,32 +128,35 @@ t.test('installUpdate refuses a damaged or truncated patch, wherever the damage 
   await refuse('another file', { code: 'notAnUpdate' }, patch.subarray(1));
 });
 
-t.test('installUpdate refuses a patch with a forged description, which nobody has signed', async (t) => {
-  const { refuse } = stage(t);
-  const head = decodePatchHead(patch);
-  const start = patch.subarray(48, 48 + head.descriptionBytes + head.updateStartBytes);
-  const description = decodeDescription(head, start);
-  const forge = (change: (parts: PatchDescription['parts']) => PatchDescription['parts']): Buffer => {
-    const forged = { ...description, parts: change(description.parts) };
-    const updateStart = start.subarray(head.descriptionBytes);
-    return Buffer.concat([encodePatchStart(forged, updateStart), patch.subarray(48 + start.length)]);
-  };
-  await refuse(
-    'a root that needs the hash tree',
-    { code: 'damaged' },
-    forge((parts) => parts.map((part) => ({ ...part, isHashTree: true }))),
-  );
-  await refuse(
-    'a missing part',
-    { code: 'damaged' },
-    forge((parts) => parts.slice(1)),
-  );
-  await refuse(
-    'too much content',
-    { code: 'damaged' },
-    forge((parts) => parts.map((part) => ({ ...part, pieces: [...part.pieces, ...part.pieces] }))),
-  );
-});
+t.test(
+  'installUpdate refuses a patch whose description was forged (the description is not signed)',
+  async (t) => {
+    const { refuse } = stage(t);
+    const head = decodePatchHead(patch);
+    const start = patch.subarray(48, 48 + head.descriptionBytes + head.updateStartBytes);
+    const description = decodeDescription(head, start);
+    const forge = (change: (parts: PatchDescription['parts']) => PatchDescription['parts']): Buffer => {
+      const forged = { ...description, parts: change(description.parts) };
+      const updateStart = start.subarray(head.descriptionBytes);
+      return Buffer.concat([encodePatchStart(forged, updateStart), patch.subarray(48 + start.length)]);
+    };
+    await refuse(
+      'a root that needs the hash tree',
+      { code: 'damaged' },
+      forge((parts) => parts.map((part) => ({ ...part, isHashTree: true }))),
+    );
+    await refuse(
+      'a missing part',
+      { code: 'damaged' },
+      forge((parts) => parts.slice(1)),
+    );
+    await refuse(
+      'too much content',
+      { code: 'damaged' },
+      forge((parts) => parts.map((part) => ({ ...part, pieces: [...part.pieces, ...part.pieces] }))),
+    );
+  },
+);
 
 t.test('installUpdate refuses a patch for another image, or signed with another key', async (t) => {
   const { device, refuse } = stage(t);

@@ -1,7 +1,7 @@
 /**
- * One part of the old version, such as its root file system. For each piece of the new version, finds the
- * range of old bytes that is the best dictionary for zstd. That range can be at another offset than the
- * piece, because an added file moves all files behind it.
+ * Represents one part of the old version, such as its root file system. For each piece of the new version,
+ * this class finds the range of old bytes that is the best dictionary for zstd. That range can be at another
+ * offset than the piece, because adding a file shifts all later files.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -10,7 +10,10 @@ import { pieces } from '../disk/write-disk.ts';
 
 /** The file system stores files in blocks of this size, so unchanged files have the same blocks. */
 const blockBytes = 4096;
-/** The range at the expected offset is used, unless another range has over this many more equal blocks. */
+/**
+ * The range at the expected offset is preferred. Another range wins only if its count of equal blocks is
+ * higher by more than this number.
+ */
 const strayBlocks = 16;
 
 export interface OldRange {
@@ -80,7 +83,7 @@ export class OldPart implements AsyncDisposable {
     });
   }
 
-  /** Reads a range, which is moved if it would begin before the part or end after it. */
+  /** Reads a range. If the range extends beyond either end of the part, it is shifted to fit. */
   async #read(offset: number, length: number): Promise<OldRange> {
     const start = Math.floor(Math.max(0, Math.min(offset, this.#sizeBytes - length)));
     const { buffer, bytesRead } = await this.#file.read(Buffer.alloc(length), 0, length, start);

@@ -64,7 +64,7 @@ t.test('writePatch stores only differences, and writes the same bytes again', as
 });
 
 t.test(
-  'writePatch stores a hash tree that cannot be computed, and parts that the old version lacks',
+  'writePatch includes the hash tree if machines cannot compute it, and includes parts that the old version lacks',
   async (t) => {
     const old = makeContent('1.0');
     const made = makeContent('2.0');

@@ -1,5 +1,5 @@
 /**
- * Writes a patch: a small file with which machines that run one version install a newer one.
+ * Writes a patch: a small file that updates machines from one particular version to a newer version.
  * `runtime/updates/patch-format.ts` defines the format. The same updates give the same bytes.
  */
 import { createHash } from 'node:crypto';
@@ -131,7 +131,8 @@ async function* oldContent(from: UpdateFile, part: UpdatePart): AsyncGenerator<U
 }
 
 /**
- * Whether a machine can compute the hash tree from the root file system, so that the patch need not have it.
+ * Whether a machine can compute the hash tree from the root file system, so that the patch can leave the tree
+ * out.
  */
 async function isTreeComputable(update: UpdateFile): Promise<boolean> {
   const { manifest } = update;

@@ -125,8 +125,8 @@ async function checkPrograms(options: ContentOptions, boot: BootPartition): Prom
 }
 
 /**
- * Returns null for a damaged certificate in the image, so that the check fails. A damaged certificate that
- * the user names is the user's mistake, and stops the command.
+ * Returns null if a certificate in the image is damaged, so that the check fails. If the damaged certificate
+ * is one that the user has named, this is a usage error, and the command stops.
  */
 async function attemptKey<Key>(work: () => Promise<Key>): Promise<Key | null> {
   try {

@@ -1,7 +1,7 @@
 /**
  * Builds an image again from the recipe and the lock file beside it. The private keys are not needed, because
- * the new image gets the signatures of the old one, which have been checked before. If the result has the
- * same bytes, the image was made from exactly these sources.
+ * the new image reuses the old image's signatures. These signatures have already been checked. If the result
+ * has the same bytes, the image was made from exactly these sources.
  */
 import { access, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -27,7 +27,8 @@ const sources = [
   'LICENSE',
 ];
 /**
- * A small change in the agent, as a developer would make it between two builds: another text for a message.
+ * A small change in the agent, such as a developer would make between two builds: the text of a message
+ * changes.
  */
 const change = {
   file: 'runtime/agent/core/core.ts',

@@ -19,8 +19,8 @@ export interface MachineView {
 const pauseMilliseconds = 500;
 
 /**
- * An answer is too old after `staleMilliseconds`, or after `margin` times the duration of its request if that
- * is longer.
+ * An answer is too old after `staleMilliseconds`, or after `margin` times the duration of its request,
+ * whichever is longer.
  */
 const staleMilliseconds = 20_000;
 const margin = 4;

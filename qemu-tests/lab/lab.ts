@@ -1,7 +1,7 @@
 /**
  * Several machines of one image on a private switch. All their files are in one directory. A temporary
- * directory is removed when the lab closes. The machines' processes end with this process at the latest, even
- * if the lab is never closed.
+ * directory is removed when the lab closes. Even if the lab is never closed, the machines' processes end when
+ * this process ends.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,11 +29,11 @@ export interface AddMachineOptions {
   /** Raw disks that are attached in addition to the machine's own. */
   readonly extraDiskFiles?: readonly string[];
   /**
-   * The machine's disk starts as a copy of this file: the disk of another machine that has the same image and
-   * is off.
+   * The machine's disk starts as a copy of this file. The file is the disk of another machine, which must
+   * have the same image and be switched off.
    */
   readonly copyOfDisk?: string;
-  /** The machine continues from this memory, which was saved together with `copyOfDisk`. */
+  /** The machine resumes from this memory snapshot, which was saved together with `copyOfDisk`. */
   readonly savedMemory?: string;
   /**
    * The machine is connected to a network of its own instead of the switch, and this port of the host's

@@ -54,7 +54,7 @@ export class LiveView {
     this.#shown = lines;
   }
 
-  /** Writes a message that stays, below the lines that were shown last. */
+  /** Writes a message below the lines that were shown last. Redrawing does not overwrite the message. */
   say(text: string): void {
     this.#output.write(`${text}\n`);
     if (this.#output.isTTY) this.#shown = [];

@@ -1,5 +1,5 @@
 /**
- * Searches the data partition of a machine that is off: for files, and for remaining bytes of deleted ones.
+ * Searches the data partition of a machine that is off: for files, and for leftover bytes of deleted files.
  */
 import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, readSync, rmSync } from 'node:fs';
@@ -54,7 +54,7 @@ function findBytes(
   const longest = Math.max(...Object.values(wanted).map(({ length }) => length));
   const found = new Set<string>();
   const handle = openSync(file, 'r');
-  // Each chunk begins with the end of the one before, so that a sequence across both is found.
+  // Consecutive chunks overlap, so that a sequence that crosses a chunk boundary is found too.
   const buffer = Buffer.alloc(chunkBytes + longest);
   try {
     for (let at = from; at < to; at += chunkBytes) {

@@ -1,6 +1,6 @@
 /**
- * Makes a disk with an update, like one that a person plugs into a device. It has one partition, with the
- * type and the name by which devices find updates.
+ * Makes a disk with an update, like one that a person plugs into a device. The disk has one partition, with
+ * the type and the name by which devices find updates.
  */
 import { type FileHandle, open } from 'node:fs/promises';
 import { backupSectors, encodeTable } from '../../image/formats/gpt/gpt.ts';

@@ -24,8 +24,8 @@ export class WaitError extends Error {
 }
 
 /**
- * Calls `look` until it returns something other than null. An error of `look` counts as null. Rejects with
- * `WaitError` after the time limit. If the last call failed, the message contains its error.
+ * Calls `look` until it returns something other than null. If `look` throws, this counts as null. Rejects
+ * with `WaitError` after the time limit. If the last call failed, the message contains its error.
  */
 export async function waitUntil<Result>(
   options: WaitOptions,

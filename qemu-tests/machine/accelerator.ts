@@ -1,7 +1,7 @@
 /**
  * Finds out whether KVM works here. It is not enough that /dev/kvm opens, because under some hypervisors a
- * machine dies in its first instructions. So a test machine must run the same UEFI firmware as our machines
- * until the firmware has finished. Running a BIOS would not be a sufficient test.
+ * machine dies in its first instructions. So the check starts a probe machine with the same UEFI firmware as
+ * our machines, and requires the firmware to run to its end. Running a BIOS would not be a sufficient test.
  */
 import { spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';

@@ -1,7 +1,7 @@
 /**
  * Connects clients with the agent in a machine. The machine's console is a single stream without connections.
- * The relay's socket lets several clients send requests at the same time, and stays while the machine is
- * switched off and on. Every client gets the answers to all clients, and recognises its own answers by the
+ * The relay's socket lets several clients send requests at the same time, and stays open while the machine is
+ * switched off and on. Every answer is sent to all clients. Each client recognises its own answers by the
  * request's id.
  */
 import { rmSync } from 'node:fs';
@@ -13,7 +13,7 @@ import { MachineError } from './machine-error.ts';
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
 const longestSocketPathBytes = 107;
 
-/** The relay closes the connection of a client that has more unread bytes than this. */
+/** If more bytes than this are waiting to be read by a client, the relay closes that client's connection. */
 const fullQueueBytes = 32 * 1024 * 1024;
 
 export class AdminRelay {

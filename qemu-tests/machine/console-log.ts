@@ -67,7 +67,7 @@ export class ConsoleLog {
     return this.#lines.slice(-count).join('\n');
   }
 
-  /** Closes the file only once, because the descriptor may belong to another file later. */
+  /** Closes the file. Further calls do nothing, because the descriptor may belong to another file by then. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

@@ -1,5 +1,6 @@
 /**
- * Opens an image to boot: the disk, and the files for direct kernel boot that `build.json` beside it names.
+ * Opens an image to boot: the disk, and the files for direct kernel boot. The `build.json` beside the disk
+ * names these files.
  */
 import { closeSync, existsSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import path from 'node:path';

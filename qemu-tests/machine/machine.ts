@@ -43,8 +43,8 @@ export interface MachineOptions {
    */
   readonly copyOfDisk?: string;
   /**
-   * The file with the memory of another machine, which `save` has written. The first power-on continues from
-   * this memory. This needs the disk that was saved together with the memory, and the same devices.
+   * The file in which `save` has stored the memory of another machine. The first power-on resumes from this
+   * memory. This needs the disk that was saved together with the memory, and the same devices.
    */
   readonly savedMemory?: string;
   /** QEMU loads the kernel itself, without firmware and boot loader. */
@@ -57,8 +57,8 @@ export interface MachineOptions {
   /** The firmware's variables at its first start. Default: empty variables. */
   readonly firmwareVariablesFile?: string;
   /**
-   * The machine is switched off instead of restarted, so that its disk can be read. `untilRestart` waits for
-   * this.
+   * When the guest reboots, the machine is switched off instead, so that its disk can be read. `untilRestart`
+   * waits for this.
    */
   readonly endsAtRestart?: boolean;
   /** Raw disks that are attached in addition to its own. */
@@ -126,7 +126,9 @@ export class Machine {
   #savedMemory: string | null;
   #command = '';
   #running: Running | null = null;
-  /** The reason why the process is expected to end. An end without a reason is a crash. */
+  /**
+   * The reason why the process is expected to end. If the process ends while this is null, it has crashed.
+   */
   #expectedEnd: string | null = null;
 
   private constructor(options: MachineOptions) {
@@ -199,7 +201,7 @@ export class Machine {
   }
 
   /**
-   * Resolves when QEMU has started the machine. The machine has not finished booting then. A machine with
+   * Resolves when QEMU has started the machine. Does not wait for the boot to finish. A machine with
    * `savedMemory` is paused until `resume` is called. Rejects with `MachineError`.
    */
   async powerOn(options: PowerOnOptions = {}): Promise<void> {

@@ -1,6 +1,7 @@
 /**
- * Measures time for limits on the work of child processes, mainly virtual machines. Time in which they waited
- * for a processor does not count. So a limit allows them the same work on an idle and on an overloaded host.
+ * A clock for time limits on child processes, mainly virtual machines. It does not count time in which these
+ * processes waited for a processor. So they can do the same amount of work within a limit, whether the host
+ * is idle or overloaded.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 
@@ -16,8 +17,8 @@ export class OwnTime {
   #waited = readWaitingTimes();
 
   /**
-   * Returns the seconds that count since this object was created. Call this every few seconds, because the
-   * waiting time of a program that has ended can no longer be read.
+   * Returns the seconds since this object was created, without the time spent waiting for a processor. Call
+   * this every few seconds, because the waiting time of a program that has ended can no longer be read.
    */
   seconds(): number {
     const now = performance.now();
@@ -30,10 +31,7 @@ export class OwnTime {
   }
 }
 
-/**
- * Returns how much of the passed time counts: the time in which programs waited for a processor is
- * subtracted.
- */
+/** Returns the elapsed time minus the time in which programs waited for a processor. */
 export function countedTime(passed: number, waited: number): number {
   return Math.max(leastShare * passed, passed - waited);
 }

@@ -60,14 +60,11 @@ const bootLimitSeconds = 600;
 const shortestLoadMilliseconds = 500;
 const longestLoadMilliseconds = 3_500;
 /**
- * The share of cuts that can be anywhere in the write log, even while the machine starts. The other cuts are
- * under load.
+ * The share of cuts that can happen anywhere in the write log, even while the machine starts. The other cuts
+ * are under load.
  */
 const anywhereProbability = 0.25;
-/**
- * If a cut would come just after a flush, this is the probability that it comes just before the flush
- * instead.
- */
+/** The probability with which a cut directly after a flush is moved to directly before that flush. */
 const beforeFlushProbability = 0.7;
 
 export class Chain {

@@ -1,10 +1,11 @@
 /**
- * Computes what a disk may contain after a power cut. All flushed writes are there. The disk may have stored
- * none of the other writes, all, only the first ones, any selection, or only some sectors of each. `cutAfter`
- * is pure.
+ * Computes what a disk may contain after a power cut. All flushed writes are there. For the unflushed writes,
+ * there are five cases: the disk has stored none, all, only the first ones, a random selection, or only some
+ * sectors of each write. `cutAfter` is pure.
  *
- * In this model, a flush protects all writes that began before it. A real disk may lose those that were still
- * in progress. This difference matters only to programs that flush before their writes have ended.
+ * In this model, a flush protects all writes that began before it. A real disk may lose writes that were
+ * still in progress at the flush. This difference matters only to programs that flush before their writes
+ * have ended.
  */
 import { closeSync, openSync, readSync, writeSync } from 'node:fs';
 import { pick, type Random } from '../../runtime/raft/testing/seeded-random.ts';

@@ -18,9 +18,13 @@ t.test('batchesOf groups the sectors between flushes', async (t) => {
   t.same(texts, [['7@1024', '8@1536', '3@4096'], ['7@8192']]);
 });
 
-t.test('selectionsOf lists all selections of few sectors, and the simple ones of many', async (t) => {
-  const list = (letters: string): string[] =>
-    selectionsOf([...letters], seededRandom(1)).map((selection) => selection.join(''));
-  t.same(list('abc').sort(), ['', 'a', 'ab', 'abc', 'ac', 'b', 'bc', 'c']);
-  for (const selection of ['abcd', 'abcdefghi', 'e', 'abcdfghi']) t.ok(list('abcdefghi').includes(selection));
-});
+t.test(
+  'selectionsOf lists all subsets of a small batch, and only the simple subsets of a large batch',
+  async (t) => {
+    const list = (letters: string): string[] =>
+      selectionsOf([...letters], seededRandom(1)).map((selection) => selection.join(''));
+    t.same(list('abc').sort(), ['', 'a', 'ab', 'abc', 'ac', 'b', 'bc', 'c']);
+    for (const selection of ['abcd', 'abcdefghi', 'e', 'abcdfghi'])
+      t.ok(list('abcdefghi').includes(selection));
+  },
+);

@@ -1,5 +1,5 @@
 /**
- * Lists what a disk may contain after a power cut at every sector of a short series of writes.
+ * For a short series of writes, lists the possible disk contents after a power cut at each of the sectors.
  * `disk-after-cut.ts` chooses one random cut instead. Pure.
  */
 import type { Random } from '../../runtime/raft/testing/seeded-random.ts';

@@ -3,7 +3,7 @@ import { compare, nothingExpected, Record } from './expectation.ts';
 import { counterOf, textOf } from './values.ts';
 
 /**
- * The length of the log of disk writes serves as the time. At 10, the node answered with a=1. At 20, a=5 was
+ * Times are given as lengths of the disk's write log. At 10, the node answered with a=1. At 20, a=5 was
  * tried, and at 30 it was acknowledged. At 35, a=6 was tried, and at 50, b=7; neither was acknowledged.
  */
 function exampleRecord(): Record {

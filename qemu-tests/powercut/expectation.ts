@@ -1,8 +1,8 @@
 /**
- * Computes which values each key may have after a power cut, from the writes to the datastore that were
- * acknowledged before the cut and those that were only tried. Times (`at`) are lengths of the disk's write
- * log (`write-log.ts`). An answer that came when the log had a certain length depends only on entries within
- * that length. So an acknowledged write must survive every cut at or after this length.
+ * Computes which values each key may have after a power cut. The inputs are the writes to the datastore
+ * before the cut, both acknowledged and unacknowledged. Times (`at`) are lengths of the disk's write log
+ * (`write-log.ts`). If a write was acknowledged when the log had length N, the acknowledgement depended only
+ * on the log up to N. So the write must survive every cut at or after N.
  */
 
 /**

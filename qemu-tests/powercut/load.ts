@@ -31,7 +31,7 @@ export class Load {
   #isStopped = false;
   #lastCounter: Counter;
 
-  /** Counters start after `lastCounter`, so that each write to a disk has its own value. */
+  /** Counters start after `lastCounter`, so that every value written to this disk is unique. */
   constructor(socket: string, random: Random, lastCounter: Counter, events: LoadEvents) {
     this.#lastCounter = lastCounter;
     this.#done = Promise.all(
@@ -64,7 +64,8 @@ export class Load {
         ]);
         if (!this.#isStopped) events.onAcknowledged(key, counter);
       } catch (error) {
-        // The power can be cut at any moment. A write without an acknowledgement may be stored or not.
+        // The power can be cut at any moment. A write without an acknowledgement may or may not have been
+        // stored.
         if (!(error instanceof AdminError)) throw error;
       }
     }

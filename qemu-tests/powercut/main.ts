@@ -63,7 +63,8 @@ async function main(): Promise<void> {
     rmSync(directory, { recursive: true, force: true });
     return;
   }
-  // Keep the disks: the seed does not fix the exact moment of a cut, so it cannot repeat the failure.
+  // Keep the disks. The seed does not determine the exact moment of a cut, so it is not enough to reproduce
+  // the failure.
   say(`seed ${seed}; files kept in ${directory}`);
   process.exitCode = 1;
 }

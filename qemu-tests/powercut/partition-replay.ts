@@ -41,7 +41,7 @@ export class PartitionReplay {
     return this.#batches;
   }
 
-  /** Stores the first batches for good, and removes them from `batches`. */
+  /** Applies the first `count` batches permanently, and removes them from `batches`. */
   skip(count: number): void {
     for (const piece of this.#batches.slice(0, count).flat())
       this.dataOf(piece).copy(this.#before, this.offsetOf(piece));
@@ -49,7 +49,7 @@ export class PartitionReplay {
     writeFileSync(this.file, this.#before);
   }
 
-  /** Changes `file` so that it has these sectors of `batches`, and no others. */
+  /** Changes `file` so that exactly these pieces of `batches` are applied to it. */
   store(pieces: readonly Piece[]): void {
     const descriptor = openSync(this.file, 'r+');
     try {

@@ -12,8 +12,9 @@ import { breakInit, corruptRoot, fillBootPartition, leaveOneTry } from './sabota
 import { imageOf, makeMachine, type Subject, secondVersion } from './subject.ts';
 
 /**
- * Long enough for three tries of the new version, each until the watchdog or the health check ends it, and
- * for a start of the old version. The machine may be emulated without KVM, and shares the host with others.
+ * The time limit of a cell. It covers three tries of the new version and one start of the old version. Each
+ * try lasts until the watchdog or the health check ends it. The machine may be emulated without KVM, and
+ * shares the host with others.
  */
 const cellLimitSeconds = 1800;
 const maxTries = 3;
@@ -35,7 +36,7 @@ export interface CellOptions {
   readonly lastTry?: boolean;
   /** More options of the machine. */
   readonly machine?: Partial<MachineOptions>;
-  /** Called when the machine runs the version that it keeps. */
+  /** Called once the machine runs its final version. */
   readonly check?: (machine: Machine) => Promise<void>;
 }
 

@@ -82,7 +82,7 @@ export const failures: readonly Failure[] = [
   { name: 'agent-crashes', title: 'agent crashes', change: agentRuns('/usr/bin/busybox false') },
 ];
 
-/** Failures from outside, during the installation or the trial boot of a version without a fault. */
+/** External failures that hit an intact version during its installation or trial boot. */
 export const installFailures = [
   { name: 'esp-full', title: 'boot partition full' },
   { name: 'power-cut', title: 'power cut during the installation' },

@@ -36,8 +36,8 @@ interface Recording {
 }
 
 /**
- * Cuts the power several times, and counts after how many cuts the first and the second version started.
- * Rejects at the first disk that does not start as expected. That disk is kept.
+ * Cuts the power several times, and counts how often each of the two versions started afterwards. Rejects at
+ * the first disk that does not start as expected. That disk is kept.
  * @param installed the disk of a device that has installed the new version and is about to try it.
  */
 export async function runPowerCuts(

@@ -21,7 +21,8 @@ import type { Subject } from './subject.ts';
 
 const initScript = path.resolve(import.meta.dirname, '../../image/root/initrd/init');
 /**
- * Shortens the watchdog's timeout in the init script of the broken version, which only makes the test faster.
+ * Shortens the watchdog's timeout in the init script of the broken version. The only purpose is a faster
+ * test.
  */
 const watchdogSeconds = { replace: /\b90\b/g, by: '30' };
 

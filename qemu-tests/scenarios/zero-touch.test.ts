@@ -1,5 +1,5 @@
 /**
- * Tests machines to which nobody can log in, and which start from SD cards that a factory has written. The
+ * Tests machines that start from SD cards written in a factory. Nobody can log in to these machines. The
  * tests cover strangers on the link, the loss of the leader, new addresses, wrong clocks, and copied and
  * stolen disks. An operator on the host sends requests through a router. The machines boot without firmware,
  * which is faster.
@@ -247,7 +247,7 @@ await t.test(
 );
 
 await t.test(
-  'the disk of the machine that started the cluster shows no secret, and the cluster refuses a copy of this disk and names both machines',
+  'the disk of the founding machine contains no secret; the cluster refuses a copy of this disk, and reports both machines',
   longStory,
   async (t) => {
     const founder = machines.find(({ console }) =>
@@ -289,8 +289,8 @@ await t.test(
 );
 
 /**
- * Searches the disk of a stopped machine for secrets that must not be there. The CA's certificate must be
- * found, which shows that the search works.
+ * Searches the disk of a stopped machine for secrets that must not be there. As proof that the search works,
+ * it must find the CA's certificate.
  */
 function lookForSecrets(machine: Machine): string[] {
   return withDataPartition(machine.diskFile, (partition) => {

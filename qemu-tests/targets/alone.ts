@@ -1,6 +1,6 @@
 /**
- * Starts one machine without others. Waits until its agent answers and reports that the running slot is good.
- * A slot is the place of one version on the disk.
+ * Starts a single machine. Waits until its agent answers and reports that the running slot is good. A slot is
+ * the place of one version on the disk.
  */
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
 import { askStatus } from '../lab/observe.ts';
@@ -10,7 +10,7 @@ import type { RecipeImage } from '../recipe-images.ts';
 
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
 const healthyLimitSeconds = 900;
-/** The time between two checks. It is short compared with the time that is measured. */
+/** The time between two checks. It is short compared with the boot time that is measured. */
 const pauseMilliseconds = 200;
 const memoryMebibytes = 512;
 

@@ -64,7 +64,7 @@ interface Start {
   readonly run: () => Promise<{ readonly seconds: number; readonly remark: string }>;
 }
 
-/** Returns the tests for an image. Each one starts the image in another way. */
+/** Returns the tests for an image. Each test starts the image in a different way. */
 function startsOf(subject: RecipeImage, directory: string): readonly Start[] {
   const plain = (seconds: number) => ({ seconds, remark: '' });
   const chain = subject.image.bootChain === 'u-boot' ? 'u-boot on QEMU’s virt' : 'firmware, systemd-boot';

@@ -6,7 +6,7 @@ export interface Outcome {
   readonly way: string;
   /** The seconds from power-on until the condition was reached; null if it was not reached. */
   readonly seconds: number | null;
-  /** How far the machine came, or why it failed. The table shows only the first line. */
+  /** How far the machine got, or why it failed. The table shows only the first line. */
   readonly remark: string;
 }
 

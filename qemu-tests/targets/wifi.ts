@@ -30,7 +30,7 @@ name: raspberry-pi-4-wifi
 packages: [hostapd]
 console: [tty0, "ttyAMA0,115200"]
 kernel:
-  # The firmware of a real radio encrypts and decrypts. The emulated radio needs the kernel's modules for it.
+  # The firmware of a real radio encrypts and decrypts. The emulated radio needs kernel modules for that.
   modules: [mac80211_hwsim, ccm, cmac, ctr, gcm, aes_generic]
   commandLine: "systemd.journald.forward_to_console=1"
 files:

@@ -31,8 +31,8 @@ export class AdminError extends Error {
 const usualLimitMilliseconds = 60_000;
 
 /**
- * Whether an error is an `AdminError`. It compares the name, because a connection to a remote node comes from
- * another bundle of the executable, which has its own copy of the class.
+ * Whether an error is an `AdminError`. This compares the name instead of using `instanceof`. The code for
+ * remote connections is in another bundle of the executable, which has its own copy of the class.
  */
 export function isAdminError(error: unknown): error is AdminError {
   return error instanceof Error && error.name === 'AdminError';
@@ -115,8 +115,8 @@ export class AdminClient {
 }
 
 /**
- * Where an agent answers: the path of its socket or of the host's end of a machine's console, or a function
- * that connects to a remote node.
+ * How to reach an agent. A string is the path of the agent's socket, or of the host's end of a machine's
+ * console. A function connects to a remote node.
  */
 export type AgentAddress = string | (() => Promise<AdminClient>);
 

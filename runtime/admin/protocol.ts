@@ -1,7 +1,7 @@
 /**
  * The local administration protocol: one JSON object per line, over the unix socket and over a hypervisor's
  * console device. A console has no connections and may carry noise. Therefore every answer names its request,
- * and lines that are not JSON or name no known request are skipped.
+ * and a line is skipped unless it is JSON and names a known request.
  */
 
 export interface AdminRequest {
@@ -17,8 +17,8 @@ export type AdminAnswer =
   | { readonly id: string; readonly event: unknown };
 
 /**
- * For each remote operator, the agent opens a connection to its own socket. The first line of that connection
- * has this method. It names the operator, and gets no answer.
+ * For each remote operator, the agent opens a connection to its own socket. The first request on that
+ * connection uses this method. That request names the operator, and gets no answer.
  */
 export const operatorMethod = 'operator';
 
@@ -64,11 +64,11 @@ export interface ClusterStatus {
   readonly time?: number | null;
   /** Features that the cluster uses because every member's version knows them. Older versions omit it. */
   readonly features?: readonly string[];
-  /** Problems that a person should know and act on, in full sentences. */
+  /** Problems that a person should know about and act on, in full sentences. */
   readonly warnings: readonly string[];
   /**
-   * The system on the node that answers; null if that is not a Trivet image. The status does not contain the
-   * systems of the other nodes.
+   * The system status of the answering node; null if that node does not run a Trivet image. The other nodes'
+   * systems are not included.
    */
   readonly system?: SystemStatus | null;
 }
@@ -130,7 +130,10 @@ export interface RolloutAnswer {
   readonly problems: readonly string[];
   readonly machines: readonly {
     readonly name: string;
-    /** Null if the machine does not run an image of Trivet, or runs a version without these updates. */
+    /**
+     * Null if the machine does not run an image of Trivet, or runs a version that does not support
+     * cluster-wide updates.
+     */
     readonly version: string | null;
     readonly state: string;
   }[];
@@ -165,7 +168,10 @@ export interface SettingsAnswer {
   readonly settings: readonly {
     readonly key: string;
     readonly value: unknown;
-    /** When a new value takes effect. Null if the leader, which answers, does not know the setting. */
+    /**
+     * When a new value takes effect. Null if the leader does not know the setting. (The answer comes from the
+     * leader.)
+     */
     readonly takes: 'now' | 'nextStart' | null;
   }[];
 }
@@ -173,8 +179,8 @@ export interface SettingsAnswer {
 /** The answer to `nodes.enrolment`. */
 export interface EnrolmentAnswer {
   /**
-   * Why the enrolment secret admits no more machines, as a sentence without its full stop. Null while it
-   * admits them.
+   * Why the enrolment secret admits no more machines, as a sentence without its full stop. Null while
+   * enrolment is open.
    */
   readonly closed: string | null;
   /** Whether a machine needs a voucher in addition to the secret. */
@@ -214,7 +220,7 @@ export interface VouchersAnswer {
   readonly claimed: string | null;
   /**
    * Keys of the batches whose vouchers admit machines. If the list is empty, the enrolment secret alone
-   * admits them.
+   * admits machines.
    */
   readonly keys: readonly { readonly key: string; readonly fingerprint: string }[];
   /** All vouchers of claimed batches, and any other voucher that was used or refused. */
@@ -248,8 +254,8 @@ export interface ApiKeysAnswer {
 }
 
 /**
- * A node's description of itself for an operator (`hello`). From it the operator decides whether the node
- * belongs to a known cluster.
+ * A node's description of itself for an operator (`hello`). The operator's client uses it to decide whether
+ * the node belongs to a known cluster.
  */
 export interface OperatorHello {
   readonly clusterName: string;
@@ -265,7 +271,7 @@ export interface OperatorHello {
 /** The certificate that an operator gets for a key (`certificate`). */
 export interface OperatorCertificate {
   readonly clusterName: string;
-  /** The operator's name, which the configuration gives to this key. */
+  /** The name under which the configuration lists this operator's key. */
   readonly operator: string;
   /**
    * The certificate in PEM, followed by cross-certificates. With these, clients that know only an earlier CA
@@ -284,10 +290,7 @@ export interface NodeStatus {
   readonly hosts?: readonly string[];
   readonly role: NodeRole;
   readonly online: boolean;
-  /**
-   * Why the node cannot store data as it should, in full sentences. Null if all is well. Older versions omit
-   * it.
-   */
+  /** The node's problem with storing data, in full sentences. Null if all is well. Older versions omit it. */
   readonly problem?: string | null;
   /** False if the node answers but cannot store data. Such a node does not count for high availability. */
   readonly stores?: boolean;

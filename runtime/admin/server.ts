@@ -40,8 +40,8 @@ export interface AdminServer {
 }
 
 /**
- * Listens on `socketPath` with mode 0600. Replaces a socket file left by an agent that no longer runs.
- * Rejects if another agent answers there.
+ * Listens on `socketPath` with mode 0600. Replaces a stale socket file from an earlier agent. Rejects if
+ * another agent answers there.
  */
 export async function serveAdminSocket(socketPath: string, handler: AdminHandler): Promise<AdminServer> {
   mkdirSync(path.dirname(socketPath), { recursive: true });
@@ -103,7 +103,8 @@ function answerer(handler: AdminHandler, write: (line: string) => void, signal: 
     const request = parseRequest(line);
     if (!request) return;
     const { id, method, params } = request;
-    // Only the first such line counts: the agent writes it, and the operator's own lines follow.
+    // Only the first `operator` line counts, because the agent itself writes that line. All later lines come
+    // from the operator.
     if (method === operatorMethod && operator === null) {
       operator = String(params.name);
       return;

@@ -182,7 +182,8 @@ class Running {
       change();
       this.#loaded = loadConfig(this.#places);
     } finally {
-      // Begin again even after an error, because an agent without work is useless.
+      // Begin again even after an error, because otherwise the agent would neither run a node nor wait for a
+      // cluster.
       await this.#begin().catch(this.#ended.reject);
     }
   }
@@ -211,8 +212,8 @@ function callOf(method: string): AdminCall {
 }
 
 /**
- * Saves the texts of the configuration's sources. A later start uses them if a source is missing or invalid
- * then. If a text is null, its saved file is deleted.
+ * Saves the texts of the configuration's sources. If a source is missing or invalid at a later start, the
+ * agent uses the saved text. If a text is null, its saved file is deleted.
  */
 function keepConfiguration({ toKeep }: LoadedConfig, log: Log): void {
   try {

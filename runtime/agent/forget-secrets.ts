@@ -1,8 +1,8 @@
 /**
- * Removes the enrolment secret or token from the configuration of a machine that has become a member. It is
- * removed from the saved copies and from the file on the boot partition. It cannot be removed from the
- * configuration that was built into the image, or from the data that a cloud or hypervisor gives to the
- * machine.
+ * Removes the enrolment secret or token from the configuration of a machine that has become a member. The
+ * secret is removed from the saved copies of the configuration, and from the file on the boot partition. It
+ * cannot be removed from the configuration that was built into the image, or from the data that a cloud or
+ * hypervisor gives to the machine.
  */
 import { closeSync, existsSync, linkSync, openSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
@@ -28,8 +28,8 @@ export function forgetSecrets(loaded: Home, bootPartition: string | null, log: L
 }
 
 /**
- * Removes a member's secret from the saved copies, but not from the boot partition. Call it before the copies
- * are written again, because new files would leave the old bytes on the disk.
+ * Removes a member's secret from the saved copies, but not from the boot partition. Call this before the
+ * copies are written again, because replacing a file would leave its old bytes on the disk.
  */
 export function forgetKeptSecrets({ home, keptFiles }: Home, log: Log): void {
   if (!existsSync(memberFile(home))) return;
@@ -44,8 +44,9 @@ export function forgetKeptSecrets({ home, keptFiles }: Home, log: Log): void {
 
 /**
  * Replaces the file with one without secrets, and then wipes the old file. A power cut at any moment leaves a
- * complete file, and perhaps the old one beside it, which the next call overwrites. If the secrets cannot be
- * removed from the text, the whole file is wiped instead, and a power cut may leave zeros in it.
+ * complete file. The old file may remain beside it, and the next call then overwrites the old file. If the
+ * secrets cannot be removed from the text, the whole file is wiped instead, and a power cut may leave zeros
+ * in it.
  */
 function forgetInCopy(file: string): void {
   const old = `${file}.old`;
@@ -86,7 +87,7 @@ export function unableMessage(file: string): string {
  * saved from this file.
  *
  * Returns 'nothing' if there is no file or no secret in it, and 'unable' if a person must remove the secret.
- * Throws errors of reading and writing.
+ * Throws if reading or writing fails.
  */
 export function forgetIn(file: string): 'nothing' | 'taken' | 'unable' {
   if (!existsSync(file)) return 'nothing';

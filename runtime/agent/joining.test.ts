@@ -16,7 +16,7 @@ const bootFile = (home: string): string => path.join(home, 'trivet.yaml');
 
 /**
  * Creates a `Joining` with a simulated cluster and core.
- * @param steps the core's answers about the formation, one after the other
+ * @param steps the core's successive answers about the progress of joining
  * @param meanwhile called while the node stops
  */
 function desk(t: Test, steps: readonly Formation[], meanwhile: (home: string) => void = () => {}) {

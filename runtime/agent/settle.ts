@@ -1,7 +1,7 @@
 /**
  * Frees the memory that the agent needed only for its start. V8 collects garbage only when a program
- * allocates memory, which an idle node hardly does. Without this, source texts and compiled code would stay
- * in memory for days.
+ * allocates memory, which an idle node hardly does. Without a forced collection, source texts and compiled
+ * code would stay in memory for days.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 

@@ -42,12 +42,12 @@ function makeConfigDisk(): string {
 const [forwardedPort] = (await freePorts(1)) as [number];
 
 await t.test(
-  'the machine merges the configuration of its image, boot partition, disk and firmware: each overrides the previous ones',
+  'the machine merges the configuration of its image, boot partition, disk and firmware, and later sources override earlier ones',
   async (t) => {
     const card = withBootFiles(image, lab.directory, {
       'trivet.yaml': 'cluster: { name: from-boot, failureDomain: boot, weight: 3 }\n',
-      // The address lacks the length of its network. So the machine uses the settings of the image, and gets
-      // an address by DHCP.
+      // The address lacks its prefix length. So the machine uses the settings of the image, and gets an
+      // address by DHCP.
       'machine.yaml': 'network: { interfaces: [{ name: eth0, dhcp: false, addresses: [192.0.2.11] }] }\n',
     });
     const credential = Buffer.from('cluster: { failureDomain: firmware }\n').toString('base64');

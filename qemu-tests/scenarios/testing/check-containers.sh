@@ -31,12 +31,12 @@ check 'pod links' ip link add check0 type veth peer name check1
 check 'WireGuard' ip link add check2 type wireguard
 check 'wg' wg show check2
 check 'rules' nft -f /usr/lib/trivet/check-containers.nft
-# containers.test.ts sets these by machine.yaml.
+# containers.test.ts sets these values in machine.yaml.
 report 'host name' "$(cat /proc/sys/kernel/hostname)"
 report 'name servers' "$(busybox awk '$1 == "nameserver" { print $2 }' /run/systemd/resolve/resolv.conf)"
 report 'proxy of containerd' "$(busybox xargs -0 -n 1 </proc/$(busybox pidof containerd)/environ | busybox grep '^HTTPS_PROXY=')"
 report 'ip_forward' "$(cat /proc/sys/net/ipv4/ip_forward)"
-# Wait for networkd, which would give a pod's link an address if it managed the link.
+# Give networkd time to act. If it wrongly managed a pod's link, it would now give the link an address.
 busybox sleep 5
 report 'addresses of pod links' "$(ip -4 -o address show dev check0 | busybox wc -l)"
 ip link delete check0

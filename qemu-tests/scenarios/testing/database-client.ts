@@ -1,5 +1,5 @@
 /**
- * Writes entries to the database of `site-objects.yaml` without a pause, and remembers which of them the
+ * Continuously writes entries to the database of `site-objects.yaml`, and remembers which of them the
  * database has acknowledged. It connects through `kubectl port-forward`, as a person would.
  */
 import net from 'node:net';

@@ -25,9 +25,9 @@ export async function addStockDebian(lab: Lab, files: readonly string[]): Promis
     cpSync(guest(unit), path.join(units, unit));
     mkdirSync(path.join(units, 'multi-user.target.wants'), { recursive: true });
     symlinkSync(`../${unit}`, path.join(units, 'multi-user.target.wants', unit));
-    // systemd would start a login on the console of the test.
+    // Otherwise systemd would start a getty on the console that the test uses.
     symlinkSync('/dev/null', path.join(units, 'serial-getty@hvc0.service'));
-    // The scripts of Debian's packages, which are not run here, create this link.
+    // The maintainer scripts of Debian's packages would create this link, but they are not run here.
     rmSync(path.join(root, 'var/run'), { recursive: true, force: true });
     symlinkSync('/run', path.join(root, 'var/run'));
     // Debian's installer writes this file, and containerd copies it into each pod.
@@ -40,8 +40,8 @@ export async function addStockDebian(lab: Lab, files: readonly string[]): Promis
 }
 
 /**
- * Waits until the machine has finished its start, and unpacks its files. Until then, cloud-init writes files,
- * which would disturb the inventory.
+ * Waits until the machine has finished its start, and unpacks its files. During the boot, cloud-init still
+ * writes files, which would distort the result of `takeInventory`.
  */
 export async function waitForShell(machine: Machine): Promise<void> {
   const what = 'the stock system has finished its start';
@@ -67,14 +67,14 @@ export async function runIn(machine: Machine, command: string): Promise<string> 
 
 const inventoryFile = '/root/inventory';
 
-/** Notes everything that an installation could leave behind or change. */
+/** Records a list of everything that an installation could leave behind or change. */
 export async function takeInventory(machine: Machine): Promise<void> {
   await runIn(machine, `bash /usr/lib/inventory.sh > ${inventoryFile}`);
 }
 
 /**
- * Returns what differs from the noted inventory: `>` is new, `<` is missing. The machine itself compares,
- * because an inventory has a megabyte, which is too much for the console.
+ * Returns the differences from the recorded inventory: `>` is new, `<` is missing. The comparison runs inside
+ * the machine, because an inventory (a megabyte) is too large for the console.
  */
 export async function compareInventory(machine: Machine): Promise<string> {
   return await runIn(machine, `bash /usr/lib/inventory.sh | diff ${inventoryFile} - | grep '^[<>]' || true`);

@@ -7,7 +7,7 @@ import type { Test } from 'tap';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 
 export interface UpdateSource {
-  /** The port of the host's loopback. The lab's gateway leads the machines to it. */
+  /** The port of the host's loopback. The lab's gateway forwards the machines' requests to this port. */
   readonly port: number;
   /** The bytes that machines have downloaded, by the path of the file. */
   readonly downloadedBytes: ReadonlyMap<string, number>;

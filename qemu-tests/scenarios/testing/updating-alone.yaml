@@ -1,4 +1,5 @@
-# The image for one-machine/self-update.long.test.ts. The router of the lab leads to the update source on the host.
+# The image for one-machine/self-update.long.test.ts. The lab's router forwards requests to the update source
+# on the host.
 extends: alone.yaml
 name: updating-alone
 update: { source: "http://10.77.0.2/", healthSeconds: 60 }

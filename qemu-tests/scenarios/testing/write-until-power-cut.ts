@@ -5,7 +5,7 @@ import type { Machine } from '../../machine/machine.ts';
 /**
  * Writes on all machines at the same time, and cuts the power of all machines after this many acknowledged
  * writes.
- * @returns the keys of the acknowledged writes. A write without an answer may be stored or not.
+ * @returns the keys of the acknowledged writes. A write without an answer may or may not have been stored.
  */
 export async function writeUntilPowerCut(
   machines: readonly Machine[],

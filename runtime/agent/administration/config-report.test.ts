@@ -24,30 +24,33 @@ function valueIn(report: ReturnType<typeof reportConfig>, key: string) {
   return [found?.value, found?.origin?.source ?? 'default'];
 }
 
-t.test('reportConfig reports a replaced secret as a change, but no added or removed secret', async (t) => {
-  const { places, setCloud } = makeMember(t);
-  const [withSecret, withoutSecret] = [
-    'cluster: { name: edge, secret: 0123456789abcdef }',
-    'cluster: { name: edge }',
-  ];
-  for (const [before, after] of [
-    [withSecret, withoutSecret],
-    [withoutSecret, withSecret],
-  ] as const) {
-    setCloud(before);
+t.test(
+  'reportConfig reports a replaced secret as a change, but ignores an added or removed secret',
+  async (t) => {
+    const { places, setCloud } = makeMember(t);
+    const [withSecret, withoutSecret] = [
+      'cluster: { name: edge, secret: 0123456789abcdef }',
+      'cluster: { name: edge }',
+    ];
+    for (const [before, after] of [
+      [withSecret, withoutSecret],
+      [withoutSecret, withSecret],
+    ] as const) {
+      setCloud(before);
+      const inForce = loadConfig(places);
+      setCloud(after);
+      t.equal(reportConfig(inForce, places).changed, false, after);
+    }
+    setCloud(withoutSecret);
     const inForce = loadConfig(places);
-    setCloud(after);
-    t.equal(reportConfig(inForce, places).changed, false, after);
-  }
-  setCloud(withoutSecret);
-  const inForce = loadConfig(places);
-  setCloud('cluster: { name: edge, secret: 0123456789abcdef, weight: 1 }');
-  t.equal(reportConfig(inForce, places).changed, true);
-  setCloud(withSecret);
-  const other = loadConfig(places);
-  setCloud('cluster: { name: edge, secret: fedcba9876543210 }');
-  t.equal(reportConfig(other, places).changed, true, 'a different secret is a change');
-});
+    setCloud('cluster: { name: edge, secret: 0123456789abcdef, weight: 1 }');
+    t.equal(reportConfig(inForce, places).changed, true);
+    setCloud(withSecret);
+    const other = loadConfig(places);
+    setCloud('cluster: { name: edge, secret: fedcba9876543210 }');
+    t.equal(reportConfig(other, places).changed, true, 'a different secret is a change');
+  },
+);
 
 t.test(
   'reportConfig shows only settings in force: some take effect immediately, others at the next start',

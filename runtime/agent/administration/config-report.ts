@@ -12,8 +12,8 @@ import { joinFile, memberFile, settingsFile } from '../../config/member-file.ts'
 
 /**
  * Whether two configurations are the same. If one of them has neither a secret nor a token, these two fields
- * are not compared. Trivet removes them from a member's files, but cannot remove them from the data of the
- * member's cloud.
+ * are not compared. The reason is that Trivet removes secret and token from a member's files, but cannot
+ * remove them from the cloud's user data.
  */
 function isSame(now: OpenConfig, inForce: OpenConfig): boolean {
   if (isDeepStrictEqual(now, inForce)) return true;
@@ -89,9 +89,9 @@ export class ConfigReporter {
   }
 
   /**
-   * The warnings for `status`. Some clients request it several times a second, and parsing the sources would
-   * take most of the time. So the sources are parsed again only if their files or the configuration in force
-   * have changed, or after `lookMilliseconds`.
+   * The warnings for `status`. Some clients request the status several times a second, and parsing the
+   * sources would take most of the time. So the sources are parsed again only if their files or the
+   * configuration in force have changed, or after `lookMilliseconds`.
    */
   warnings(): readonly string[] {
     const inForce = this.#inForce();

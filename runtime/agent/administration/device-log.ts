@@ -40,8 +40,8 @@ export interface DeviceLogOptions {
   /** Default: `journalctl`. */
   readonly read?: ReadJournal;
   /**
-   * Whether this machine has a journal and Trivet's units. Default: looks for the image of an appliance, or
-   * for an installation.
+   * Whether this machine has a journal and Trivet's units. Default: true if the machine runs an appliance
+   * image, or has a Trivet installation.
    */
   readonly isDevice?: boolean;
   /** The ID of the machine's current boot. Default: read from the kernel. */
@@ -63,7 +63,8 @@ export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | nul
   if (!(options.isDevice ?? existsSync(devicePaths.imageFacts))) return null;
   const saved = openSavedLog(options);
   return saveRegularly({
-    // Do not log a warning here. Each warning makes the log be saved again, so a lasting error would repeat.
+    // Do not log a warning here. Each warning triggers another save, so a persistent error would cause an
+    // endless loop.
     save: () => saved.save().catch((error) => log.debug(`the log could not be saved: ${messageOf(error)}`)),
     nowMs: () => performance.now(),
     after: (milliseconds, run) => {

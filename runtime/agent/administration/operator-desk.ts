@@ -1,6 +1,6 @@
 /**
  * Answers remote requests of an operator whose key is verified. There are only three requests: the
- * node's identity, its status, and a certificate. All others use the administration protocol
+ * node's identity, its status, and a certificate. All other requests use the administration protocol
  * (`operator-relay.ts`).
  */
 import type { TLSSocket } from 'node:tls';
@@ -20,8 +20,8 @@ export interface OperatorDesk {
 }
 
 /**
- * A connection without a request for this time is closed. Programs that wait for a status send requests more
- * often.
+ * A connection is closed if it sends no request for this long. Programs that wait for a status send requests
+ * more often.
  */
 const idleMilliseconds = 60_000;
 

@@ -25,8 +25,8 @@ export function planReset(status: ClusterStatus, hasSecret: boolean): ResetAnswe
 }
 
 /**
- * Says what happens to the cluster while this machine is off. Null if the cluster keeps its quorum, has none
- * now, or has only this voter.
+ * Says what happens to the cluster while this machine is off. Null in three cases: the cluster keeps its
+ * quorum, it has already lost its quorum, or this machine is its only voter.
  */
 export function explainQuorumLoss({ nodes, self, leader }: ClusterStatus): string | null {
   const voters = nodes.filter((node) => node.role === 'voter');

@@ -194,8 +194,8 @@ function signingKeys(keys: () => ApiKeys) {
 const rememberedMilliseconds = 5_000;
 
 /**
- * The identity that a connection's certificate has proved. Later requests on the connection need no new check
- * if they have no other credential.
+ * The identity that a connection's certificate has proved. Later requests on the connection reuse this
+ * identity, unless they carry another credential.
  */
 interface Remembered {
   readonly identity: Identity;
@@ -237,7 +237,7 @@ async function identify(
   const nodeId = nodeIdOfClient(certificates[0], credentials());
   const node = nodeId === null ? null : await nodeName(nodeId);
   if (node !== null) {
-    // If headers name a user, the member has authenticated the user and passes the request on
+    // If headers name a user, the calling member has authenticated that user and is forwarding the request
     // (forwarding.ts). Otherwise, the member itself is the user.
     const user = readProxyHeaders(headers, usualProxyHeaders) ?? nodeUser(node);
     return { kind: 'user', user, audiences: [] };

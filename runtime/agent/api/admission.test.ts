@@ -70,111 +70,122 @@ const named = (kind: string, name: string, more: object = {}, apiVersion = 'v1')
 const pod = (name: string, requests: object = {}) =>
   named('Pod', name, { spec: { containers: [{ name: 'c', image: 'i', resources: { requests } }] } });
 
-t.test('admission fills in pods, and refuses them in a missing namespace or above the quota', async (t) => {
-  const { send, faults } = await open(t);
-  const inNamespace = '/api/v1/namespaces/shop';
-  t.match(await send('POST', `${inNamespace}/pods`, pod('p')), {
-    code: 404,
-    object: {
-      message: 'namespaces "shop" not found',
-      reason: 'NotFound',
-      details: { name: 'shop', kind: 'namespaces' },
-    },
-  });
-  t.match(await send('POST', '/api/v1/namespaces', named('Namespace', 'shop')), { code: 201 });
-  t.match(await send('POST', `${inNamespace}/serviceaccounts`, named('ServiceAccount', 'default')), {
-    code: 201,
-  });
-  const limits = [{ type: 'Container', defaultRequest: { cpu: '100m' } }];
-  t.match(await send('POST', `${inNamespace}/limitranges`, named('LimitRange', 'l', { spec: { limits } })), {
-    code: 201,
-  });
-  const hard = { pods: '1', 'requests.cpu': '1' };
-  t.match(
-    await send('POST', `${inNamespace}/resourcequotas`, named('ResourceQuota', 'q', { spec: { hard } })),
-    { code: 201 },
-  );
-  const counted = named('ResourceQuota', 'q', {
-    spec: { hard },
-    status: { hard, used: { pods: '0', 'requests.cpu': '0' } },
-  });
-  t.match(await send('PUT', `${inNamespace}/resourcequotas/q/status`, counted), { code: 200 });
-  // The policies see the new quota a little later, so try until the pod is refused.
-  let made = await send('POST', `${inNamespace}/pods?dryRun=All`, pod('p', { cpu: '2' }));
-  for (let tries = 0; made.code === 201 && tries < 1_000; tries += 1) {
-    made = await send('POST', `${inNamespace}/pods?dryRun=All`, pod('p', { cpu: '2' }));
-  }
-  t.match(made, {
-    code: 403,
-    object: {
-      message:
-        'pods "p" is forbidden: exceeded quota: q, requested: requests.cpu=2, used: requests.cpu=0, limited: requests.cpu=1',
-    },
-  });
-  t.match(await send('POST', `${inNamespace}/pods`, pod('p')), {
-    code: 201,
-    object: {
-      metadata: {
-        annotations: { 'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c' },
+t.test(
+  'admission sets defaults in pods, and refuses pods that are in a missing namespace or exceed the quota',
+  async (t) => {
+    const { send, faults } = await open(t);
+    const inNamespace = '/api/v1/namespaces/shop';
+    t.match(await send('POST', `${inNamespace}/pods`, pod('p')), {
+      code: 404,
+      object: {
+        message: 'namespaces "shop" not found',
+        reason: 'NotFound',
+        details: { name: 'shop', kind: 'namespaces' },
       },
-      spec: {
-        serviceAccountName: 'default',
-        priority: 0,
-        preemptionPolicy: 'PreemptLowerPriority',
-        containers: [{ resources: { requests: { cpu: '100m' } } }],
-        volumes: [
-          {
-            name: /^kube-api-access-/,
-            projected: { sources: [{ serviceAccountToken: { path: 'token' } }, {}, {}] },
+    });
+    t.match(await send('POST', '/api/v1/namespaces', named('Namespace', 'shop')), { code: 201 });
+    t.match(await send('POST', `${inNamespace}/serviceaccounts`, named('ServiceAccount', 'default')), {
+      code: 201,
+    });
+    const limits = [{ type: 'Container', defaultRequest: { cpu: '100m' } }];
+    t.match(
+      await send('POST', `${inNamespace}/limitranges`, named('LimitRange', 'l', { spec: { limits } })),
+      {
+        code: 201,
+      },
+    );
+    const hard = { pods: '1', 'requests.cpu': '1' };
+    t.match(
+      await send('POST', `${inNamespace}/resourcequotas`, named('ResourceQuota', 'q', { spec: { hard } })),
+      { code: 201 },
+    );
+    const counted = named('ResourceQuota', 'q', {
+      spec: { hard },
+      status: { hard, used: { pods: '0', 'requests.cpu': '0' } },
+    });
+    t.match(await send('PUT', `${inNamespace}/resourcequotas/q/status`, counted), { code: 200 });
+    // The policies see the new quota a little later, so try until the pod is refused.
+    let made = await send('POST', `${inNamespace}/pods?dryRun=All`, pod('p', { cpu: '2' }));
+    for (let tries = 0; made.code === 201 && tries < 1_000; tries += 1) {
+      made = await send('POST', `${inNamespace}/pods?dryRun=All`, pod('p', { cpu: '2' }));
+    }
+    t.match(made, {
+      code: 403,
+      object: {
+        message:
+          'pods "p" is forbidden: exceeded quota: q, requested: requests.cpu=2, used: requests.cpu=0, limited: requests.cpu=1',
+      },
+    });
+    t.match(await send('POST', `${inNamespace}/pods`, pod('p')), {
+      code: 201,
+      object: {
+        metadata: {
+          annotations: {
+            'kubernetes.io/limit-ranger': 'LimitRanger plugin set: cpu request for container c',
           },
-        ],
-        tolerations: [{ key: 'node.kubernetes.io/not-ready' }, { key: 'node.kubernetes.io/unreachable' }],
+        },
+        spec: {
+          serviceAccountName: 'default',
+          priority: 0,
+          preemptionPolicy: 'PreemptLowerPriority',
+          containers: [{ resources: { requests: { cpu: '100m' } } }],
+          volumes: [
+            {
+              name: /^kube-api-access-/,
+              projected: { sources: [{ serviceAccountToken: { path: 'token' } }, {}, {}] },
+            },
+          ],
+          tolerations: [{ key: 'node.kubernetes.io/not-ready' }, { key: 'node.kubernetes.io/unreachable' }],
+        },
       },
-    },
-  });
-  t.match(await send('POST', `${inNamespace}/pods`, pod('two')), {
-    code: 403,
-    object: { message: /exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1/ },
-  });
-  t.match(await send('GET', `${inNamespace}/resourcequotas/q`), {
-    object: { status: { used: { pods: '1', 'requests.cpu': '100m' } } },
-  });
-  t.match(await send('DELETE', '/api/v1/namespaces/default'), { code: 404 });
-  t.same(faults, []);
-});
+    });
+    t.match(await send('POST', `${inNamespace}/pods`, pod('two')), {
+      code: 403,
+      object: { message: /exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1/ },
+    });
+    t.match(await send('GET', `${inNamespace}/resourcequotas/q`), {
+      object: { status: { used: { pods: '1', 'requests.cpu': '100m' } } },
+    });
+    t.match(await send('DELETE', '/api/v1/namespaces/default'), { code: 404 });
+    t.same(faults, []);
+  },
+);
 
-t.test('a ValidatingAdmissionPolicy refuses an object, but never applies to policies', async (t) => {
-  const { send, faults } = await open(t);
-  const base = '/apis/admissionregistration.k8s.io/v1';
-  t.match(await send('POST', '/api/v1/namespaces', named('Namespace', 'd')), { code: 201 });
-  const policy = {
-    matchConstraints: {
-      resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] }],
-    },
-    validations: [{ expression: 'object.metadata.name != "no"', message: 'not that name' }],
-  };
-  const version = 'admissionregistration.k8s.io/v1';
-  const path = `${base}/validatingadmissionpolicies`;
-  t.match(await send('POST', path, named('ValidatingAdmissionPolicy', 'no', { spec: policy }, version)), {
-    code: 201,
-  });
-  const binding = { policyName: 'no', validationActions: ['Deny'] };
-  const bound = named('ValidatingAdmissionPolicyBinding', 'no', { spec: binding }, version);
-  t.match(await send('POST', `${path.replace('policies', 'policybindings')}`, bound), { code: 201 });
-  const make = () => send('POST', '/api/v1/namespaces/d/configmaps?dryRun=All', named('ConfigMap', 'no'));
-  let refused = await make();
-  for (let tries = 0; refused.code === 201 && tries < 1_000; tries += 1) refused = await make();
-  t.match(refused, {
-    code: 422,
-    object: {
-      reason: 'Invalid',
-      message: `configmaps "no" is forbidden: ValidatingAdmissionPolicy 'no' with binding 'no' denied request: not that name`,
-    },
-  });
-  t.match(await send('POST', '/api/v1/namespaces/d/configmaps', named('ConfigMap', 'yes')), { code: 201 });
-  t.match(await send('DELETE', `${path}/no`), { code: 200 });
-  t.same(faults, []);
-});
+t.test(
+  'a ValidatingAdmissionPolicy can refuse an object, but is never applied to policy objects',
+  async (t) => {
+    const { send, faults } = await open(t);
+    const base = '/apis/admissionregistration.k8s.io/v1';
+    t.match(await send('POST', '/api/v1/namespaces', named('Namespace', 'd')), { code: 201 });
+    const policy = {
+      matchConstraints: {
+        resourceRules: [{ apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: ['*'] }],
+      },
+      validations: [{ expression: 'object.metadata.name != "no"', message: 'not that name' }],
+    };
+    const version = 'admissionregistration.k8s.io/v1';
+    const path = `${base}/validatingadmissionpolicies`;
+    t.match(await send('POST', path, named('ValidatingAdmissionPolicy', 'no', { spec: policy }, version)), {
+      code: 201,
+    });
+    const binding = { policyName: 'no', validationActions: ['Deny'] };
+    const bound = named('ValidatingAdmissionPolicyBinding', 'no', { spec: binding }, version);
+    t.match(await send('POST', `${path.replace('policies', 'policybindings')}`, bound), { code: 201 });
+    const make = () => send('POST', '/api/v1/namespaces/d/configmaps?dryRun=All', named('ConfigMap', 'no'));
+    let refused = await make();
+    for (let tries = 0; refused.code === 201 && tries < 1_000; tries += 1) refused = await make();
+    t.match(refused, {
+      code: 422,
+      object: {
+        reason: 'Invalid',
+        message: `configmaps "no" is forbidden: ValidatingAdmissionPolicy 'no' with binding 'no' denied request: not that name`,
+      },
+    });
+    t.match(await send('POST', '/api/v1/namespaces/d/configmaps', named('ConfigMap', 'yes')), { code: 201 });
+    t.match(await send('DELETE', `${path}/no`), { code: 200 });
+    t.same(faults, []);
+  },
+);
 
 const deployment = named(
   'Deployment',
@@ -279,7 +290,7 @@ t.test('webhooks can change objects of subresource requests, and see CONNECT opt
       object: { kind: 'Scale', spec: { replicas: 3 } },
     },
   ]);
-  t.equal(seen.length, 5, 'webhooks get no separate request for the deletion by an eviction');
+  t.equal(seen.length, 5, 'webhooks get no separate request when an eviction deletes the pod');
   t.same(faults, []);
 });
 

@@ -82,8 +82,8 @@ function auditOf({ config, registry, log, nowMs }: ApiMiddlewareOptions, onEvent
   if (audit === undefined) return null;
   const { policy } = audit;
   const wanted = { fileBytes: audit.maxSizeBytes, maxFiles: audit.maxFiles };
-  // If the configuration names the file of the audit log, only the configured limits apply, because that file
-  // is usually on another disk.
+  // Limit the log by the size of the data disk only if it is at its default path. A configured file is
+  // usually on another disk, so only the configured limits apply to it.
   const size = audit.file === undefined ? limitAuditSize(wanted, diskBytesOf(config.dataDirectory)) : wanted;
   return openAudit({
     policy,
@@ -134,9 +134,9 @@ function followFlows(store: Store, control: FlowControl): () => void {
 const recountMs = 60_000;
 
 /**
- * Returns a function that tells how many objects the resource of a list request has, in all namespaces. It
- * returns null for other requests, and while the number is unknown. The store counts the objects at most once
- * in `recountMs` for each resource.
+ * Returns a function that takes a list request, and returns the number of objects of the listed resource in
+ * all namespaces. That function returns null for other requests, and while the number is unknown. The store
+ * counts the objects at most once in `recountMs` for each resource.
  */
 function countObjects(store: Store, kinds: Kinds): (info: RequestInfo) => number | null {
   const known = new Map<string, { count: number | null; atMs: number }>();

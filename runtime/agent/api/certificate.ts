@@ -1,8 +1,8 @@
 /**
  * The certificate of this node's Kubernetes API. The cluster's CA signs it for the node's own key. It
- * contains all names and addresses that clients may use, and is replaced when these change. Until it exists,
- * the API uses the node's member certificate, which is valid only for the names and addresses that all nodes
- * share (`api-names.ts`).
+ * contains all names and addresses that clients may use, and is replaced when these change. Until this
+ * certificate exists, the API uses the node's member certificate, which is valid only for the names and
+ * addresses that all nodes share (`api-names.ts`).
  */
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -33,7 +33,10 @@ export interface ApiCertificateOptions {
 }
 
 const lookMilliseconds = 5_000;
-/** The pause after a refusal, which means that the leader's version does not sign such certificates. */
+/**
+ * The pause after the leader has refused to sign. A refusal means that the leader's version does not support
+ * such certificates.
+ */
 const refusedMilliseconds = 60_000;
 /**
  * `CertificateSigner` requires this duration, but ignores it here: the certificate of an API server has fixed

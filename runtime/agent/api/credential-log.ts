@@ -15,7 +15,7 @@ const maxReasons = 20;
 const maxReasonCharacters = 300;
 
 /**
- * Returns a function that calls `authenticate`, and logs the reason if that refuses a credential. The reasons
+ * Returns a function that calls `authenticate`, and logs the reason if a credential is refused. The reasons
  * contain names, but no tokens or keys.
  * @param now returns monotonic milliseconds
  */

@@ -1,6 +1,6 @@
 /**
- * Asks regularly for the cluster's members. The API needs them for its Node objects, for the endpoints of the
- * `kubernetes` service, and for the time that most members' clocks show.
+ * Polls the list of the cluster's members. The API needs this list for its Node objects, for the endpoints of
+ * the `kubernetes` service, and for the time that most members' clocks show.
  */
 import { isIP } from 'node:net';
 import type { NodeStatus } from '../../admin/protocol.ts';

@@ -16,8 +16,8 @@ export interface ObservedMember {
 }
 
 /**
- * A node is under pressure if less than this is free. The limits for memory and disk are a kubelet's defaults
- * for evictions.
+ * A node is under pressure if its free resources fall below these limits. The limits for memory and disk are
+ * a kubelet's defaults for evictions.
  */
 const minFreeMemoryBytes = 100 * 1024 * 1024;
 const minFreeDiskShare = 0.1;
@@ -35,8 +35,8 @@ export interface ObservedServices {
 }
 
 /**
- * These resources are reserved for the system, so that pods cannot starve the datastore: a tenth of a
- * processor and of the disk, and this much memory.
+ * The memory that is reserved for the system, so that pods cannot starve the datastore. A tenth of a
+ * processor and a tenth of the disk are reserved too.
  */
 const reservedMemoryBytes = 200 * 1024 * 1024;
 

@@ -1,6 +1,6 @@
 /**
  * Checks the expressions of a policy against the types of the kinds that the policy is for. The types of
- * built-in kinds come from the registry, those of custom kinds from the schema in their definition.
+ * built-in kinds come from the registry. The types of custom kinds come from the schema in their definition.
  */
 import { typeOfApiType } from '../../apiserver/admission/expressions/kind-type.ts';
 import type { Type } from '../../apiserver/cel/types.ts';
@@ -20,8 +20,8 @@ import {
 } from '../../resources/admissionregistration/policy-types.ts';
 
 /**
- * The returned function rejects if reading the CustomResourceDefinition of a custom kind fails, but not if
- * the definition does not exist.
+ * The returned function rejects if the CustomResourceDefinition of a custom kind cannot be read. A definition
+ * that does not exist is not an error.
  */
 export function policyChecker(registry: Registry, kinds: Kinds): CheckPolicy {
   const all = (): readonly Resource[] => kinds.groupVersions.flatMap(({ resources }) => resources);

@@ -35,7 +35,7 @@ const sendAwayMilliseconds = 5_000;
 const closingMilliseconds = 2_000;
 /**
  * Wait at most this long until the pods have ended. This is longer than their grace period at a shutdown, and
- * shorter than systemd waits for the agent.
+ * shorter than systemd's timeout for stopping the agent.
  */
 const podsMilliseconds = 25_000;
 /** `trivet status` waits at most this long for the warnings of the API. */
@@ -246,7 +246,7 @@ export class ApiPort {
   }
 }
 
-/** Resolves with null if the result takes longer. */
+/** Resolves with null if `result` takes longer than `milliseconds`. */
 async function within<Result>(milliseconds: number, result: Promise<Result>): Promise<Result | null> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<null>((resolve) => {

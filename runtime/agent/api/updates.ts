@@ -1,4 +1,4 @@
-/** The updates of the cluster, as far as this node takes part in them (`runtime/rollout/`). */
+/** This node's part in the updates of the cluster (`runtime/rollout/`). */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
@@ -90,7 +90,10 @@ export function openUpdates(options: UpdatesOptions): Updates {
   };
 }
 
-/** Returns null if this machine runs no image of Trivet, or a damaged one, which `status` reports. */
+/**
+ * Returns null if this machine does not run a Trivet image, or if the image is damaged. `status` reports the
+ * damage.
+ */
 export function readImage(): ImageFacts | null {
   try {
     return readImageFacts();

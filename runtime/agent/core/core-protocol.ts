@@ -36,7 +36,9 @@ export type FromCore =
   | { readonly type: 'error'; readonly id: number; readonly code: string; readonly message: string }
   | { readonly type: 'event'; readonly id: number; readonly event: unknown }
   | { readonly type: 'log'; readonly line: string }
-  /** An operator asks for the status. The main thread answers, because only it knows the machine. */
+  /**
+   * An operator asks for the status. The main thread answers, because only it knows the state of the machine.
+   */
   | { readonly type: 'askStatus'; readonly id: number }
   /** The node has started: its port is open and its data is valid. */
   | { readonly type: 'ready' }

@@ -57,7 +57,7 @@ import { startWorker } from './start-worker.ts';
 const statusTextMilliseconds = 2_000;
 /** The agent stops only after this time, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
-/** After this time without a leader, the node may follow a cluster that has replaced its own cluster. */
+/** After this time without a leader, the node may leave its cluster and join that cluster's successor. */
 const withoutLeaderMilliseconds = 8_000;
 
 /** Runs the core until it is stopped. Call it once, in the core thread. */
@@ -353,7 +353,7 @@ class Core implements AdminTarget {
   }
 
   /**
-   * Returns the pre-shared key with this name, to check that a machine that enrols has the same key. Voters
+   * Returns the pre-shared key with this name, to check that an enrolling machine has the same key. Voters
    * also know the keys of the cluster's tokens. Null if the name is unknown.
    */
   #findKey(name: string): Buffer | null {
@@ -363,8 +363,8 @@ class Core implements AdminTarget {
   }
 
   /**
-   * Returns the keys with which this node and a machine that enrols recognize each other. These are the
-   * cluster's keys if this node is a member and has them, otherwise `#keys`.
+   * Returns the keys with which this node and an enrolling machine authenticate each other. A member uses the
+   * cluster's keys if it has them. Otherwise, the result is `#keys`.
    */
   #provedKeys(): SecretKeys | null {
     return this.#member?.enrolmentKeys ?? this.#keys;
@@ -398,8 +398,8 @@ class Core implements AdminTarget {
   }
 
   /**
-   * Leaves this node's own cluster for the cluster that has replaced it. The node does so only if its own
-   * cluster has no leader: otherwise both clusters exist, and a person must decide.
+   * Moves this node from its old cluster to the successor cluster. The node moves only if the old cluster has
+   * no leader. Otherwise both clusters are alive, and a person must decide.
    */
   #superseded(successor: string, charter: Charter | null): void {
     const member = this.#member;
@@ -472,7 +472,7 @@ class Core implements AdminTarget {
     params: Record<string, unknown>,
     { remoteAddress, tokenId }: { readonly remoteAddress: string; readonly tokenId: string | null },
   ): Promise<unknown> {
-    // A removed node must refuse, because the machine that asks would take this node for a member.
+    // A removed node must refuse, because the caller would otherwise mistake this node for a member.
     if (this.#member?.isRemoved) throw new RpcError('notReady', 'This node was removed from its cluster.');
     if (method === 'enrol') {
       if (!this.#member) throw new RpcError('notMember', 'This node is not a member yet.');

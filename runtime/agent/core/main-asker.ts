@@ -1,6 +1,6 @@
 /**
  * Lets the core thread ask the main thread for the status that operators get. Only the main thread knows the
- * part about the machine.
+ * machine-specific part of the status.
  */
 import { RpcError } from '../../peers/rpc.ts';
 import type { FromCore, ToCore } from './core-protocol.ts';

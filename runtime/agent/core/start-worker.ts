@@ -21,8 +21,8 @@ export function startWorker(
   const options = {
     workerData,
     transferList: [...transferList],
-    // By default, V8 uses 48 MB in each thread for young objects. The agent frees its objects soon, so less
-    // is enough.
+    // By default, V8 uses 48 MB in each thread for young objects. The agent's objects are short-lived, so
+    // less is enough.
     resourceLimits: { maxYoungGenerationSizeMb: 8 },
   };
   if (!isPackaged) return new Worker(new URL(sources[name], import.meta.url), options);

@@ -1,5 +1,5 @@
 /**
- * Reads objects for the admission plugins. Most resources are mirrored in memory from their first use on,
+ * Reads objects for the admission plugins. After their first use, most resources are mirrored in memory,
  * because the plugins read the same objects again and again.
  */
 

@@ -15,8 +15,8 @@ export function raisePriority(): void {
 }
 
 /**
- * Resets the inherited priority of a thread that the core has started, so that it does not take processor
- * time from the core.
+ * Resets the inherited priority of a thread that the core has started, so that the new thread does not take
+ * processor time from the core.
  */
 export function resetPriority(): void {
   setNiceness(ordinaryNiceness);

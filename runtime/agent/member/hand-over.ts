@@ -1,7 +1,7 @@
 /**
- * Stops a member gracefully. A leader hands over its leadership. A voter gives its role to a standby: a
- * member that copies the data without voting, and that has caught up. The time for this is limited, because a
- * node that was told to stop must stop.
+ * Stops a member gracefully. A leader hands over its leadership. A voter gives its role to a standby that has
+ * caught up. (A standby is a member that copies the data without voting.) The time for the hand-over is
+ * limited, because a node that was told to stop must stop.
  */
 import { chooseHeir } from '../../cluster/heir.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';

@@ -97,8 +97,7 @@ export class MemberDoor {
   }
 
   /**
-   * Answers each request of a removed node, or of the copy of a node, only with the reason why the node is
-   * refused.
+   * Refuses every request from a removed node or from a copy of a node, and gives the reason in the answer.
    */
   #refuse(socket: TLSSocket, why: 'removed' | 'copy'): void {
     const { clusterName } = this.#options.context;

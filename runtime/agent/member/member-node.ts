@@ -102,8 +102,8 @@ export class MemberNode {
       request: rpc.request.bind(rpc),
       explainUnavailable: (): string => {
         const { leader, reason } = node.localStatus();
-        // Use `reason` only if there is no leader. Otherwise it says why the cluster would not survive a
-        // loss.
+        // Use `reason` only if there is no leader. With a leader, `reason` explains something else: why the
+        // cluster would not survive the loss of a node.
         const text =
           'The cluster did not answer in time, because its nodes or their network are busy: try again.';
         return leader === null ? (reason ?? text) : text;
@@ -288,8 +288,8 @@ export class MemberNode {
 
   /**
    * Called if this node cannot continue. First closes the connections for consensus, so that the others elect
-   * a new leader if this node led. Then tells the leader the reason, because nobody can ask this node
-   * afterwards.
+   * a new leader if this node was the leader. Then tells the leader the reason, because nobody can ask this
+   * node afterwards.
    */
   async end(message: string): Promise<void> {
     this.#raftLinks.close();

@@ -43,7 +43,7 @@ export interface MemberNodeOptions {
   readonly onSettings: (now: LiveSettings, settings: Settings) => void;
   /** Called when the cluster's ranges of addresses are known, or have changed. */
   readonly onRanges: (ranges: ClusterRanges) => void;
-  /** The datastore for users' data; null if that is the embedded one. */
+  /** The external datastore for users' data; null if the embedded datastore is used. */
   readonly externalStore: Store | null;
   readonly onFatal: (message: string) => void;
 }

@@ -1,6 +1,7 @@
 /**
  * Answers requests from other members, from the administration protocol, and from machines that want to join.
- * Requests of the last two kinds may arrive at any member, which forwards them to the leader if necessary.
+ * Administration requests and join requests may arrive at any member. That member forwards them to the leader
+ * if necessary.
  */
 
 import type * as z from 'zod';
@@ -236,8 +237,8 @@ export class MemberRequests {
   }
 
   /**
-   * Describes the cluster to a machine that has proved that it knows the secret or a token. The caller adds
-   * the CA.
+   * Describes the cluster to a machine that has authenticated with the secret or a token. The caller adds the
+   * CA.
    */
   introduce(params: Params, tokenId: string | null): Omit<Introduction, 'caCertificate'> {
     const { clusterName, clusterId, replica, clock } = this.#context;
@@ -248,7 +249,7 @@ export class MemberRequests {
   }
 
   /**
-   * Admits a machine that has proved that it knows the secret or a token. This needs the sealing key, which
+   * Admits a machine that has authenticated with the secret or a token. This needs the sealing key, which
    * encrypts the CA's private key. Only voters have the sealing key. Other nodes forward the request to the
    * leader.
    */

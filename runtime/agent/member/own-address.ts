@@ -18,8 +18,8 @@ export class OwnAddress {
   }
 
   /**
-   * Records the local address of a peer's connection. A link-local address does not replace another one,
-   * because it works only on the same link.
+   * Records the local address of a peer's connection. A link-local address never replaces a recorded address,
+   * because link-local addresses work only on the same link.
    */
   see(localAddress: string | undefined): void {
     if (localAddress === undefined || (isLinkLocal(localAddress) && this.#seen !== null)) return;

@@ -9,9 +9,12 @@ const repeatMilliseconds = 60_000;
 const rememberMilliseconds = 10 * 60_000;
 /** Limit on the entries of each map in `RefusalLog`. Above it, the oldest entry is removed. */
 const maxAddresses = 256;
-/** Limit on the addresses that the warnings about one kind of refusal name. The others are only counted. */
+/**
+ * For each kind of refusal, the warnings name at most this many addresses. Further addresses are only
+ * counted.
+ */
 const maxNamed = 5;
-/** The end of the warning that begins with the number of other addresses. */
+/** The second half of the warning about further addresses. The first half gives their number. */
 const did = {
   wrongSecret: 'offered a wrong enrolment secret, too',
   unknownKey: "asked with a key that is no operator's, too",

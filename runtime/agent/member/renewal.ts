@@ -107,8 +107,8 @@ export function countEncrypted(dataDirectory: string): number {
 }
 
 /**
- * Writes all data of this node's log and state into one new state file. It includes entries that this node
- * does not know to be committed, because the leader may already have confirmed them to a client. They are
+ * Writes all data of this node's log and state into one new state file. The file also includes entries that
+ * may be uncommitted, because the leader may already have confirmed them to a client. These entries are
  * applied only to the copy: if the recovery fails, the node continues as a member, and its cluster may have
  * replaced these entries. The replica must be closed.
  */

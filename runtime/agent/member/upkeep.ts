@@ -24,20 +24,20 @@ export interface UpkeepParts {
   member(): MemberNode | null;
   /**
    * The enrolment keys that this machine has for a cluster with this name; null if it has none. With an
-   * enrolment secret, it can derive the keys for any name. Without one, it has keys only for the cluster that
-   * its configuration names. Those keys come from a token, or from the machine's disk.
+   * enrolment secret, it can derive the keys for any name. Without a secret, it has keys only for the cluster
+   * that its configuration names. Those keys come from a token, or from the machine's disk.
    */
   secretKeys(clusterName: string): SecretKeys | null;
   /** Closes the member, so that its files can be changed. */
   closeMember(): Promise<void>;
   /**
-   * Stops the agent after a short time, so that the answer can still be sent. The next start carries out what
-   * was prepared.
+   * Stops the agent after a short time, so that the answer can still be sent. The next start carries out the
+   * prepared change.
    */
   restart(message: string): void;
 }
 
-/** If a read takes longer than this, the cluster counts as one without a quorum. */
+/** If a read takes longer than this, the cluster is assumed to have no quorum. */
 const quorumMilliseconds = 3_000;
 
 const pieceParams = z.object({ id: z.int(), offset: z.int().min(0) });

@@ -44,7 +44,8 @@ async function checkAlive(t: Test): Promise<void> {
 }
 
 /**
- * Sends bytes. Returns the answer when the server closes the connection, or sends nothing for the given time.
+ * Sends bytes. Returns the answer once the server has closed the connection, or has been silent for the given
+ * time.
  */
 function send(socket: net.Socket, bytes: Uint8Array, patienceMilliseconds = 300): Promise<string> {
   return new Promise((resolve) => {

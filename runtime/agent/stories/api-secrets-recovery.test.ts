@@ -56,51 +56,56 @@ function readSecret({ kubectl }: Operator, node: TestNode) {
   return kubectl(node, ['get', 'secret', 'door', '-o', 'jsonpath={.data.password}']);
 }
 
-t.test('a backup hides Secrets, and a machine with the same enrolment secret restores them', async (t) => {
-  const { before, after, more } = operatorsOf(t as Test);
-  const [source] = (await makeNodes(t as Test, { size: 1, expect: 1, api: true, more })) as [TestNode];
-  source.start();
-  await makeSecret(before, source);
-  t.match(await readSecret(before, source), { code: 0, out: inBase64 });
-  const token = await until('the default service account exists', async () => {
-    const said = await before.kubectl(source, ['create', 'token', 'default']);
-    return said.code === 0 ? said.out.trim() : null;
-  });
-  const file = path.join(source.directory, 'backup');
-  const made = await trivet(source, 'backup', file);
-  t.match(made, { code: 0, stdout: /complete and verified/ });
-  t.notMatch(made.stdout, /warning/);
-  t.match(JSON.parse((await trivet(source, 'restore', file, '--check', '--json')).stdout), { secrets: true });
-  const bytes = readFileSync(file);
-  for (const text of [password, inBase64])
-    t.notOk(bytes.includes(text), 'the Secret is not readable in the backup');
-  t.ok(bytes.includes('"name":"sign"'), 'other objects are readable in the backup');
-  await source.stop('SIGKILL');
+t.test(
+  'a backup contains Secrets only encrypted, and a machine with the same enrolment secret restores them',
+  async (t) => {
+    const { before, after, more } = operatorsOf(t as Test);
+    const [source] = (await makeNodes(t as Test, { size: 1, expect: 1, api: true, more })) as [TestNode];
+    source.start();
+    await makeSecret(before, source);
+    t.match(await readSecret(before, source), { code: 0, out: inBase64 });
+    const token = await until('the default service account exists', async () => {
+      const said = await before.kubectl(source, ['create', 'token', 'default']);
+      return said.code === 0 ? said.out.trim() : null;
+    });
+    const file = path.join(source.directory, 'backup');
+    const made = await trivet(source, 'backup', file);
+    t.match(made, { code: 0, stdout: /complete and verified/ });
+    t.notMatch(made.stdout, /warning/);
+    t.match(JSON.parse((await trivet(source, 'restore', file, '--check', '--json')).stdout), {
+      secrets: true,
+    });
+    const bytes = readFileSync(file);
+    for (const text of [password, inBase64])
+      t.notOk(bytes.includes(text), 'the Secret is not readable in the backup');
+    t.ok(bytes.includes('"name":"sign"'), 'other objects are readable in the backup');
+    await source.stop('SIGKILL');
 
-  const [first] = (await makeNodes(t as Test, { size: 1, api: true, more })) as [TestNode];
-  first.start();
-  await until('the new agent answers', async () => (await first.status()).self.state === 'blank');
-  t.match(await trivet(first, 'restore', file, '--confirm', 'test'), { code: 0 });
-  await until('the agent has stopped', async () => !first.running);
-  first.start();
-  await until('the Secret can be read', async () => (await readSecret(after, first)).out === inBase64);
-  const asAccount = await after.kubectl(
-    first,
-    ['create', '-o', 'jsonpath={.status.user.username}', '-f', '-'],
-    { input: tokenReview(token) },
-  );
-  t.match(
-    asAccount,
-    { code: 0, out: 'system:serviceaccount:default:default' },
-    'tokens of accounts are still valid',
-  );
-  await first.stop('SIGKILL');
-  first.start();
-  await until(
-    'the Secret can be read after a restart',
-    async () => (await readSecret(after, first)).out === inBase64,
-  );
-});
+    const [first] = (await makeNodes(t as Test, { size: 1, api: true, more })) as [TestNode];
+    first.start();
+    await until('the new agent answers', async () => (await first.status()).self.state === 'blank');
+    t.match(await trivet(first, 'restore', file, '--confirm', 'test'), { code: 0 });
+    await until('the agent has stopped', async () => !first.running);
+    first.start();
+    await until('the Secret can be read', async () => (await readSecret(after, first)).out === inBase64);
+    const asAccount = await after.kubectl(
+      first,
+      ['create', '-o', 'jsonpath={.status.user.username}', '-f', '-'],
+      { input: tokenReview(token) },
+    );
+    t.match(
+      asAccount,
+      { code: 0, out: 'system:serviceaccount:default:default' },
+      'tokens of accounts are still valid',
+    );
+    await first.stop('SIGKILL');
+    first.start();
+    await until(
+      'the Secret can be read after a restart',
+      async () => (await readSecret(after, first)).out === inBase64,
+    );
+  },
+);
 
 function tokenReview(token: string): string {
   return JSON.stringify({

@@ -66,7 +66,7 @@ t.test('an agent refuses a data directory with an unknown format', async (t) => 
 });
 
 t.test(
-  'the only member reports a damaged key or member.json, or a missing certificate, and changes nothing',
+  'the sole member of a cluster reports a damaged key or member.json, or a missing certificate, and changes nothing',
   async (t) => {
     const [node] = (await makeNodes(t, { size: 1, expect: 1 })) as [TestNode];
     await startSingle(node);

@@ -20,8 +20,9 @@ fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587d, struct.pack('I', 2))
 const secret = 'a secret for tests, long enough';
 
 /**
- * The replaced node must continue to report for this time, although its disk does not answer. The time
- * includes a write: ten seconds after the node has lost its vote, it deletes the key that only voters have.
+ * The replaced node must continue to report for this long, although its disk does not answer. This period
+ * includes a disk write: ten seconds after the node has lost its vote, it deletes the key that only voters
+ * have.
  */
 const watchSeconds = 15;
 

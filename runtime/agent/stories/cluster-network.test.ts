@@ -1,4 +1,4 @@
-/** Runs agents, and tests from which ranges their cluster gives addresses to pods and Services. */
+/** Runs agents, and tests the address ranges that their cluster uses for pods and Services. */
 import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';

@@ -1,6 +1,6 @@
 # Lists everything on this machine that an installation can leave behind, one item a line.
 {
-	# The machine itself changes its logs, and mounts its boot partition only while somebody reads it.
+	# Skip the logs, which change anyway, and the boot partition, which is mounted only while somebody reads it.
 	find / -xdev \( -path /proc -o -path /sys -o -path /efi -o -path /tmp -o -path /var/log/journal -o -path /root \) -prune \
 		-o -printf 'file %M %p %l\n'
 	find /run /dev/shm /tmp -xdev -printf 'file %p\n' | grep -v -e '/run/systemd' -e '/run/udev' -e '/run/log'

@@ -1,6 +1,6 @@
 /**
- * Kubernetes' conformance tests of kubectl that need no running pod, and of the published schemas of custom
- * resources (test/e2e/kubectl, crd_publish_openapi.go).
+ * Kubernetes' conformance tests of kubectl (only those that need no running pod), and of the published
+ * schemas of custom resources (test/e2e/kubectl, crd_publish_openapi.go).
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import http from 'node:http';

@@ -1,6 +1,6 @@
 /**
- * Kubernetes' conformance tests of the API machinery (test/e2e/apimachinery): discovery, lists in parts,
- * tables, validation of fields, definitions, watches and namespaces.
+ * Kubernetes' conformance tests of the API machinery (test/e2e/apimachinery): discovery, paginated lists,
+ * tables, field validation, CustomResourceDefinitions, watches and namespaces.
  */
 import t, { type Test } from 'tap';
 import { realClock } from '../../../datastore/clock.ts';

@@ -1,6 +1,6 @@
 /**
- * Kubernetes' conformance tests of resource quotas, limit ranges, and the classes of service that pods get
- * from their requests and limits.
+ * Kubernetes' conformance tests of resource quotas, limit ranges, and the QoS classes that pods get from
+ * their requests and limits.
  */
 import t, { type Test } from 'tap';
 import { until } from '../../../testing/until.ts';

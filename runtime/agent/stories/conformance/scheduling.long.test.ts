@@ -43,7 +43,9 @@ async function makePod(namespace: string, body: Json): Promise<Json> {
   return object;
 }
 
-/** Resolves with the message of the event and the condition when the scheduler has found no node. */
+/**
+ * Waits until the scheduler reports that no node fits. Returns the message of its event and its condition.
+ */
 function unschedulable(namespace: string, name: string): Promise<string> {
   return until(`${name} fits nowhere`, async () => {
     const { items } = (await ask('GET', `${core}/namespaces/${namespace}/events`)).object;

@@ -4,7 +4,7 @@
  * container decides what the pod does:
  * - `['exit', CODE]`: it ends with this exit code
  * - `['fail-once']`: the first pod of its job fails, and the others succeed
- * - `['run-once']`: the first pod of its job with its index runs, and later ones succeed
+ * - `['run-once']`: for each index of a job, the first pod keeps running, and later pods succeed
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
@@ -99,7 +99,7 @@ async function run(
     for (const { metadata, spec, status } of items) {
       if (!names.includes(spec.nodeName)) continue;
       const path = `${core}/namespaces/${metadata.namespace}/pods/${metadata.name}`;
-      // Each write names the UID, because another pod may have the same name by now.
+      // Each write includes the UID, because a new pod may have taken the same name by now.
       const { uid } = metadata;
       const report = (next: Json) => patch(`${path}/status`, { metadata: { uid }, status: next }, strategic);
       const [container] = spec.containers;

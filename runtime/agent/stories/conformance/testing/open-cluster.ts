@@ -113,8 +113,8 @@ function request(
   const given = {
     accept: 'application/json',
     'content-type': 'application/json',
-    // By itself, Node.js sends no Content-Length with a DELETE request. The server would then take the body
-    // for another request.
+    // By itself, Node.js sends no Content-Length with a DELETE request. The server would then mistake the
+    // body for another request.
     'content-length': Buffer.byteLength(sent),
     ...headers,
   };

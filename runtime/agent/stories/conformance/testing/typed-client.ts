@@ -1,4 +1,7 @@
-/** Requests for the objects of one kind in one namespace. A request that the server refuses rejects. */
+/**
+ * Requests for the objects of one kind in one namespace. If the server refuses a request, the promise
+ * rejects.
+ */
 import { until } from '../../../../testing/until.ts';
 import { strategic } from './objects.ts';
 import type { Cluster, Event, Json, Reply, Watched } from './open-cluster.ts';
@@ -35,7 +38,10 @@ export interface TypedClient {
 
 export interface Followed {
   readonly events: readonly Event[];
-  /** Waits for a matching event after the one that the last call returned. Returns the event's object. */
+  /**
+   * Waits for the next matching event, starting after the event that the previous call returned. Returns the
+   * event's object.
+   */
   readonly next: (type: string, holds?: (object: Json) => unknown) => Promise<Json>;
 }
 
@@ -100,7 +106,7 @@ function selecting(path: string, selector: string): string {
   return `${path}?labelSelector=${encodeURIComponent(selector)}`;
 }
 
-/** After the time limit, the error shows the condition's source and the last status. */
+/** If the time limit expires, the error shows the source code of the condition and the last status. */
 function poll(
   what: string,
   read: () => Promise<Json>,

@@ -50,7 +50,7 @@ export function untilReady(pods: TypedClient, count: number): Promise<readonly J
   return pods.untilList((all) => all.length === count && all.every(isReady));
 }
 
-/** Checks a condition every second for this time. Returns false as soon as it does not hold. */
+/** Checks a condition once a second, for `seconds`. Returns false as soon as the condition does not hold. */
 export async function holdsFor(seconds: number, holds: () => Promise<boolean>): Promise<boolean> {
   for (let passed = 0; passed < seconds; passed += 1) {
     if (!(await holds())) return false;

@@ -1,4 +1,4 @@
-/** Tests the controllers of workloads with bad input and failures. These are no conformance tests. */
+/** Tests the controllers of workloads with bad input and failures. These are not conformance tests. */
 import t from 'tap';
 import { missingImage } from '../testing/fake-nodes.ts';
 import { labels, pod } from '../testing/objects.ts';
@@ -36,7 +36,7 @@ async function createRefused(api: Clients, reason: RegExp): Promise<void> {
   await api.deployments.until('web', (one) => reason.test(conditionOf(one, 'ReplicaFailure').message));
 }
 
-await test('workloads explain that a quota refuses their pods, and continue without the quota', async (_, api) => {
+await test('workloads explain that a quota refuses their pods, and continue once the quota is removed', async (_, api) => {
   await api.quotas.create({ metadata: { name: 'none' }, spec: { hard: { pods: '0' } } });
   await api.quotas.until('none', ({ status }) => status.used.pods === '0');
   await createRefused(api, /exceeded quota: none/);
@@ -45,7 +45,7 @@ await test('workloads explain that a quota refuses their pods, and continue with
   await api.deployments.until('web', (one) => !conditionOf(one, 'ReplicaFailure'));
 });
 
-await test('workloads explain that a webhook refuses their pods, and continue without it', async (_, api) => {
+await test('workloads explain that a webhook refuses their pods, and continue once the webhook is removed', async (_, api) => {
   const hooks = typedClient(cluster, '', 'admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration');
   const webhook = {
     name: 'missing.example.com',
@@ -76,7 +76,7 @@ await test('workloads with the same selector leave each other’s pods alone', a
   );
 });
 
-await test('an update that never becomes ready keeps the old pods, and ends in a condition', async (t, {
+await test('an update that never becomes ready keeps the old pods, and reports the failure in a condition', async (t, {
   deployments,
   pods,
 }) => {
@@ -91,7 +91,7 @@ await test('an update that never becomes ready keeps the old pods, and ends in a
   t.same((await pods.list()).filter(isReady).map(imageOf), ['first', 'first']);
 });
 
-await test('no pod stays if its owner is deleted while it creates pods', async (t, {
+await test('no pod is left behind if a workload is deleted while its pods are being created', async (t, {
   deployments,
   jobs,
   pods,
@@ -109,7 +109,11 @@ await test('no pod stays if its owner is deleted while it creates pods', async (
   t.ok(await holdsFor(3, async () => (await pods.list()).length === 0));
 });
 
-await test('a budget asks a custom owner of its pods for the scale', async (t, { of, budgets, pods }) => {
+await test('a disruption budget reads the scale of the custom resource that owns its pods', async (t, {
+  of,
+  budgets,
+  pods,
+}) => {
   const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
   const subresources = { scale: { specReplicasPath: '.spec.size', statusReplicasPath: '.status.size' } };
   const definitions = typedClient(cluster, '', 'apiextensions.k8s.io/v1', 'CustomResourceDefinition');
