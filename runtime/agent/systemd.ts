@@ -1,4 +1,6 @@
-/** Reports the agent's state to systemd: that it is ready, a line of status, and that it is alive. */
+/**
+ * Reports the agent's state to systemd: readiness, a status line, and watchdog notifications (signs of life).
+ */
 import { spawn } from 'node:child_process';
 import notify from 'systemd-notify';
 

@@ -1,6 +1,6 @@
 /**
- * The peer port of a machine that does not know its cluster yet. It admits only operators, who can then make
- * the machine join a cluster.
+ * The peer port of a machine that does not know its cluster yet. The port accepts connections only from
+ * operators, who can then make the machine join a cluster.
  */
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import type { ClusterStatus } from '../admin/protocol.ts';
@@ -25,8 +25,8 @@ export interface WaitingKey {
 }
 
 /**
- * Makes a key that is never stored. The machine's own identity is created later, when it joins a cluster, so
- * that copies of a waiting machine's disk are different machines.
+ * Makes a key that is never stored. The machine's own identity is created later, when it joins a cluster. So
+ * machines that boot from copies of a waiting machine's disk get different identities.
  */
 export function makeWaitingKey(): WaitingKey {
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
@@ -41,7 +41,7 @@ export interface WaitingPort {
   close(): void;
 }
 
-/** Returns null if the port cannot be opened: the machine then waits without it. */
+/** Returns null if the port cannot be opened: the machine then waits for its cluster without a peer port. */
 export async function openWaitingPort(
   config: OpenConfig,
   { privateKey, fingerprint }: WaitingKey,

@@ -10,7 +10,7 @@ t.test('minLimit depends on the load time, and is never below systemd’s limit'
 });
 
 t.test(
-  'mayReportAlive ends the reports early, so that systemd restarts a hung agent at the limit',
+  'mayReportAlive stops the watchdog notifications early, so that systemd restarts a hung agent at the limit',
   async (t) => {
     const mayAt = (silentMilliseconds: number, limitMilliseconds: number): boolean =>
       mayReportAlive({ silentMilliseconds, watchdogMilliseconds, limitMilliseconds });
@@ -18,7 +18,7 @@ t.test(
     t.notOk(mayAt(180_001, 240_000));
     t.notOk(
       mayAt(1, watchdogMilliseconds),
-      'if the limit equals that of systemd, a silent agent is never reported as alive',
+      'if the limit equals systemd’s timeout, a silent agent is never reported as alive',
     );
   },
 );

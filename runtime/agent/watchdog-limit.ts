@@ -1,8 +1,8 @@
-/** Decides how long an agent that does not answer counts as busy. After that time it counts as hung. Pure. */
+/** Decides how long an agent may be silent before it counts as hung instead of busy. Pure. */
 
 /**
- * We assume that no single piece of work takes longer than this many times the load time of the main thread.
- * The load time is the first measurement that shows how fast the machine is.
+ * We assume that a single task takes at most this multiple of the load time (the time in which the main
+ * thread loads its code). The load time is the first available measure of the machine's speed.
  */
 const loadFactor = 20;
 
@@ -24,7 +24,8 @@ export interface Silence {
 
 /**
  * Whether another thread may still send a sign of life for an agent that does not answer. After each sign,
- * systemd waits for another `watchdogMilliseconds`, and this time must be over when the limit is reached.
+ * systemd waits another `watchdogMilliseconds`. So the last sign must be sent at least that long before the
+ * limit.
  */
 export function mayReportAlive({
   silentMilliseconds,

@@ -1,8 +1,8 @@
 /**
  * Sends signs of life to systemd, even while the agent's other threads are too busy. On a slow machine,
- * loading alone may block them for minutes. This thread exists only on such machines (`watchdog.ts`). If no
- * `WatchdogMessage` arrives for `limitMilliseconds`, systemd restarts the agent. The thread stops sending
- * before this limit, because systemd waits for some time after the last sign of life.
+ * just loading the code may block those threads for minutes. This thread exists only on such machines
+ * (`watchdog.ts`). If no `WatchdogMessage` arrives for `limitMilliseconds`, systemd restarts the agent. The
+ * thread stops sending before this limit, because systemd waits for some time after the last sign of life.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { connectServiceManager } from './systemd.ts';

@@ -1,7 +1,7 @@
 /**
  * Sends a sign of life to systemd after each answer of the core thread, because a hung core means a hung
  * agent. On a slow machine the answer may take longer than systemd waits. On such a machine, a separate
- * thread sends further signs, as long as the measured answer times allow.
+ * thread sends more signs of life, up to a time limit that depends on the measured answer times.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Log } from '../logging/log.ts';
@@ -23,8 +23,8 @@ export class Watchdog {
   #isAsking = false;
 
   /**
-   * Create the watchdog before the agent does anything else, because the constructor takes the time since the
-   * process began as the load time.
+   * Create the watchdog before the agent does anything else, because the constructor measures the load time
+   * as the time since the process started.
    */
   constructor(systemd: ServiceManager, log: Log) {
     this.#systemd = systemd;
@@ -66,8 +66,8 @@ export class Watchdog {
   }
 
   /**
-   * Sets how long the agent may be silent. The thread exists only if this is longer than systemd waits,
-   * because the thread costs ten megabytes.
+   * Sets how long the agent may be silent. The watchdog thread costs ten megabytes, so it runs only if this
+   * limit is longer than systemd's timeout.
    */
   #allow(limitMilliseconds: number): void {
     const message: WatchdogMessage = { limitMilliseconds };

@@ -1,6 +1,6 @@
 /**
- * The work of an agent: it runs a node of a cluster, waits until it knows its cluster, or pauses while its
- * configuration changes.
+ * The three modes of an agent: running a cluster node, waiting to learn which cluster to join, and pausing
+ * while its configuration changes.
  */
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
@@ -30,12 +30,12 @@ export interface Work {
 
 export interface Logging {
   readonly log: Log;
-  /** Writes a line of the log that another thread has formatted. */
+  /** Writes a log line that another thread has already formatted. */
   readonly writeLine: (line: string) => void;
 }
 
 export interface NodeEvents {
-  /** Returns the status as the administration socket does, for an operator. */
+  /** Returns the status for an operator, in the same form as the administration socket. */
   readonly askStatus: () => Promise<unknown>;
   /** Called when the node cannot continue. */
   readonly fail: (error: unknown) => void;
@@ -94,7 +94,10 @@ export async function startNode(
   };
 }
 
-/** Without a leader, the API cannot answer, so it is not asked. */
+/**
+ * Adds the API's warnings to the status. Skips them if there is no leader, because the API cannot answer
+ * then.
+ */
 async function withWarnings(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
   if (status.leader === null) return status;
   return { ...status, warnings: [...status.warnings, ...(await api.warnings())] };

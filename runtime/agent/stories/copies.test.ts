@@ -1,5 +1,5 @@
 /**
- * Runs agents as processes, one of them with a copy of another agent's data, as if a machine's memory card
+ * Runs agents as processes. One agent has a copy of another agent's data, as if a machine's memory card
  * had been copied.
  */
 import { cpSync } from 'node:fs';

@@ -1,6 +1,4 @@
-/**
- * Reads objects of the Kubernetes API with etcdctl, and writes objects with etcdctl that kubectl must see.
- */
+/** Reads and writes objects of the Kubernetes API with etcdctl. kubectl must see what etcdctl has written. */
 import t from 'tap';
 import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
@@ -22,7 +20,7 @@ async function say(words: string, input = ''): Promise<string> {
   return out;
 }
 
-/** Runs etcdctl with the second node. kubectl uses the other two. */
+/** Runs etcdctl against the second node. kubectl uses the other two nodes. */
 async function store(...words: string[]): Promise<string> {
   return (await etcdctl(`unix:${second.etcdSocket}`, words)).stdout;
 }

@@ -1,6 +1,6 @@
 /**
- * Runs agents as processes, some of them on a small disk. Tests what still works when the disk is full, and
- * that another node becomes a voter in place of a node with a full disk.
+ * Runs agents as processes, some of them on a small disk. Tests which operations still work when the disk is
+ * full. Also tests that a voter with a full disk is replaced.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -15,7 +15,7 @@ import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-c
 t.setTimeout(300_000);
 
 /**
- * Fills the disk until only this many bytes are free. On a real machine, logs can do this.
+ * Fills the disk until only this many bytes are free. On a real machine, logs can fill the disk.
  * Returns a function that frees the space again.
  */
 function fill(directory: string, leftBytes: number): () => void {
@@ -118,7 +118,7 @@ t.test('on a full disk, large writes fail; deletions, small writes, settings and
   t.match(
     await spare.request('kv.del', { key: 'key-2' }),
     { deleted: 1 },
-    'the leader also deletes a key that another node asks it to delete',
+    'the leader also accepts a deletion that comes from another node',
   );
   await node.put('key-1', 'an existing key is changed');
   t.ok(await hasWholeBackup(node));

@@ -33,8 +33,8 @@ async function createToken(node: TestNode, more: object = {}): Promise<string> {
 }
 
 /**
- * Starts two clusters of one node each, and machines whose configuration names neither a cluster nor
- * addresses.
+ * Starts two clusters of one node each. Also starts machines with no cluster and no addresses in their
+ * configuration.
  */
 async function stage(t: Test, blanks: number) {
   const nodes = await makeNodes(t, {
@@ -172,7 +172,7 @@ t.test('a machine whose configuration names a cluster does not join another one'
   );
 });
 
-t.test('after a power cut, a machine continues to join its cluster by itself', async (t) => {
+t.test('after a power cut, a machine resumes its attempt to join by itself', async (t) => {
   const { member, machines } = await stage(t, 1);
   const [machine] = machines as [TestNode];
   const client = await connectAdmin(machine.socket);
@@ -194,7 +194,7 @@ t.test('after a power cut, a machine continues to join its cluster by itself', a
   await until('the cluster knows the machine', async () => (await member.status()).nodes.length === 2);
 });
 
-t.test('a machine continues to join after a timeout, and accepts another "trivet join"', async (t) => {
+t.test('a machine keeps trying to join after a timeout, and accepts another "trivet join"', async (t) => {
   const { member, other, machines } = await stage(t, 1);
   const [machine] = machines as [TestNode];
   const token = await createToken(member);

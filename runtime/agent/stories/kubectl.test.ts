@@ -1,6 +1,6 @@
 /**
- * Plays each kubectl transcript with one node: half of them with the leader, half with a follower. To play
- * all of them with both takes twice as many processes, so only `npm run test:long` does it.
+ * Plays half of the kubectl transcripts against the leader, and the other half against a follower. Only
+ * `npm run test:long` plays every transcript against both nodes, because that takes twice as many processes.
  */
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';

@@ -92,7 +92,7 @@ type Kubectl = (words: readonly string[], input?: string) => Promise<Output>;
 
 /**
  * Checks that the cluster issues a certificate for a person's key when an operator approves the request. The
- * person does not become an administrator, and a certificate that could sign others is refused.
+ * person does not become an administrator. A request for a CA certificate is refused.
  */
 async function testCertificateRequests(t: Test, kubectl: Kubectl): Promise<void> {
   const certificateOf = (name: string) =>
@@ -122,7 +122,7 @@ async function testCertificateRequests(t: Test, kubectl: Kubectl): Promise<void>
   t.match(await kubectl(['create', '-f', '-'], JSON.stringify(eve)), { code: 0 });
   t.match(await kubectl(['certificate', 'approve', 'eve']), { code: 0 });
   const failed = '{.status.conditions[?(@.type=="Failed")].message}';
-  await until('the request for a certificate that could sign others has failed', async () =>
+  await until('the request for a CA certificate has failed', async () =>
     (await kubectl(['get', 'csr', 'eve', '-o', `jsonpath=${failed}`])).out.includes('cert sign'),
   );
 }

@@ -1,4 +1,7 @@
-/** Follows a Git branch in a cluster that has a member of the first release, and loses its leader. */
+/**
+ * Tests that a cluster keeps following a Git branch after it loses its leader. One member runs the first
+ * release.
+ */
 import t from 'tap';
 import { mapOf, openSourceServer } from '../../manifests/fetch/testing/source-server.ts';
 import { until } from '../../testing/until.ts';
@@ -7,7 +10,7 @@ import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-c
 
 t.setTimeout(600_000);
 
-t.test('the next leader refuses an old commit, beside a member of the first release', async (t) => {
+t.test('the next leader refuses an old commit, while one member runs the first release', async (t) => {
   const program = unpackReleasedProgram(t, firstRelease, t.testdir());
   if (program === null) return;
   const { makeKey, makeRepository } = await openSourceServer(t);
@@ -44,5 +47,7 @@ t.test('the next leader refuses an old commit, beside a member of the first rele
 
   await released.stop('SIGTERM');
   released.start();
-  t.ok(await until('the released member starts again with the setting', () => has('third')));
+  t.ok(
+    await until('the member that runs the first release starts again with the setting', () => has('third')),
+  );
 });

@@ -10,7 +10,7 @@ import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 t.setTimeout(200_000);
 
 t.test(
-  'an agent applies the source in its configuration, and then the one of trivet config set',
+  'an agent applies the source in its configuration, and then the source from "trivet config set"',
   async (t) => {
     const { publish, makeKey, makeRepository } = await openSourceServer(t);
     const sources = [{ name: 'shop', ...publish('shop', { 'a.yaml': mapOf('from-archive') }) }];

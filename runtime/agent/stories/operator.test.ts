@@ -89,7 +89,7 @@ t.test('an operator sees a waiting machine, then the cluster, and gets a kubecon
   t.match(waited.err, /first use: the cluster test is known from now on by its CA, SHA256:[0-9a-f]{64}/);
   const status = JSON.parse(waited.out) as ClusterStatus;
   t.match(status, { highAvailability: true, clusterName: 'test', self: { id: self.id, state: 'member' } });
-  t.ok('system' in status, 'the status contains the part about the machine');
+  t.ok('system' in status, 'the status contains the section "system"');
   t.same(knownIn(home), ['test.json']);
   await until('the fourth node is a member', async () => (await first.status()).nodes.length === 4);
 
@@ -100,8 +100,8 @@ t.test('an operator sees a waiting machine, then the cluster, and gets a kubecon
     t.notMatch(made.err, 'first use', 'the cluster’s CA proves the identity of another node');
     t.match(made.err, /It contains 4 nodes, each as a context/);
   }
-  // These agents have no journal, so the command only says where the log is. `qemu-tests/scenarios/` tests it
-  // with a journal.
+  // These agents have no journal, so the command only says where the log is. `qemu-tests/scenarios/` tests
+  // the command with a journal.
   t.match(await trivet(home, 'logs', '--server', second.address), {
     code: 1,
     err: /This agent does not run in an image of Trivet, so its log is where it was started/,
@@ -144,7 +144,7 @@ function checkKubeconfig(t: Test, text: string, directory: string): void {
   t.match(spawnSync('openssl', words, { encoding: 'utf8' }), { status: 0, stdout: /client\.pem: OK/ });
   const certificate = new X509Certificate(readFileSync(at('client.pem')));
   t.equal(certificate.subject, 'CN=ada\nO=system:masters');
-  t.notMatch(certificate.subjectAltName, /node/, 'the certificate proves no node’s identity');
+  t.notMatch(certificate.subjectAltName, /node/, 'the certificate does not identify a node');
 }
 
 t.test('an agent refuses, counts and throttles clients with unknown keys, but not operators', async (t) => {
@@ -174,7 +174,7 @@ t.test('an agent refuses, counts and throttles clients with unknown keys, but no
   const explained = knocks.filter((received) => received > 0).length;
   t.ok(
     explained >= 25 && explained < 60,
-    `${explained} of 80 refused clients got the reason, the others no answer`,
+    `${explained} of 80 refused clients got the reason, and the others got no answer`,
   );
   t.equal(await knock(node!, null, Buffer.from('x')), 0, 'a client without a key gets no answer');
   t.match(

@@ -71,8 +71,8 @@ t.test('a survivor without a quorum becomes a new cluster on request, and the ot
   await a.put('after', 'recovery');
   t.ok(readdirSync(a.dataDirectory).includes('replaced-1'), 'the recovered node keeps its old data');
 
-  // Start the old members one after the other. Together they would be a majority of the old cluster and would
-  // continue it.
+  // Start the old members one after the other. Together they would form a quorum and keep the old cluster
+  // running.
   for (const old of [b, c]) {
     old.start();
     await until('the agent of the old member stops', async () => !old.running);

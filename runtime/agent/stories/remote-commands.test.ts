@@ -108,7 +108,7 @@ t.test('an operator watches keys, and gives a colleague access that can be revok
   );
   t.match(await make('--user', 'grace', '--role', 'edit', '--out', 'h'), { code: 0 });
   await until('the new kubeconfig works', () => grace('h', 'create', 'configmap', 'x'));
-  t.notOk(await grace('g', 'get', 'configmaps', '-A'), 'the old kubeconfig stays without rights');
+  t.notOk(await grace('g', 'get', 'configmaps', '-A'), 'the old kubeconfig still has no rights');
   t.match(await make('--merge'), { code: 0, err: /\.kube\/config is valid/ });
   t.match(readFileSync(path.join(home, '.kube/config'), 'utf8'), 'current-context: test');
   rmSync(path.join(home, 'g'));

@@ -77,7 +77,7 @@ t.test(
         async () => (await gone.status()).self.state === 'removed',
       );
       // Try to join like somebody who has the removed node's disk: with the node's key and the enrolment
-      // secret, but without the files of its membership.
+      // secret, but without the node's membership files.
       await gone.stop('SIGKILL');
       for (const name of ['member.json', 'log', 'state.db', 'removed.json'])
         rmSync(path.join(gone.dataDirectory, name), { recursive: true, force: true });

@@ -26,7 +26,7 @@ async function find(nodes: readonly TestNode[], id: string): Promise<TestNode> {
   throw new Error(`no running node has the id ${id}`);
 }
 
-/** Starts the nodes. Waits for three voters and this many standbys that have caught up. */
+/** Starts the nodes. Waits until there are three voters, and the given number of standbys have caught up. */
 async function start(nodes: readonly TestNode[], standbys: number): Promise<ClusterStatus> {
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes);
@@ -37,7 +37,7 @@ async function start(nodes: readonly TestNode[], standbys: number): Promise<Clus
   });
 }
 
-/** Waits until three voters are online without the given node. Returns how many milliseconds it took. */
+/** Waits until three voters other than `lostId` are online. Returns how many milliseconds it took. */
 async function untilReplaced(witness: TestNode, lostId: string): Promise<number> {
   const startedAt = performance.now();
   await until('another node has replaced the voter', async () => {
@@ -58,8 +58,8 @@ t.test('only voters have the key that decrypts the CA’s key', async (t) => {
   for (const node of nodes) {
     const { id } = await node.info();
     if (withRole(status, 'voter').some((voter) => voter.id === id)) continue;
-    // A node may have received the key shortly before another node was chosen as a voter instead. The node
-    // then deletes the key.
+    // A candidate for voter may have received the key just before another node was chosen instead. Wait until
+    // the candidate has deleted the key.
     await until('a node that is not a voter has no key', async () => !holds(node));
   }
 });

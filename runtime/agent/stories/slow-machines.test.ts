@@ -1,6 +1,6 @@
 /**
- * Tests that machines with a small share of a processor form a cluster. A time limit must not end work that
- * is only slow.
+ * Tests that machines with a small share of a processor form a cluster. A timeout must not abort work that is
+ * slow but makes progress.
  */
 import t from 'tap';
 import { until } from '../../testing/until.ts';

@@ -17,7 +17,7 @@ const { keepEntries, compactEvery, keepRevisions, historySeconds } = configSchem
 
 interface Simulation {
   readonly days: number;
-  /** Writes what a cluster writes in the minute with this number. */
+  /** Makes the writes that a cluster would make in the given minute of the simulation. */
   readonly minute: (store: SoloStore['store'], minute: number) => Promise<unknown>;
 }
 

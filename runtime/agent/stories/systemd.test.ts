@@ -23,7 +23,7 @@ function environmentOf(record: string): Record<string, string> {
   };
 }
 
-t.test('the agent tells systemd that it is ready, its status, and that it is alive', async (t) => {
+t.test('the agent sends systemd its readiness, its status and watchdog notifications', async (t) => {
   const record = path.join(t.testdir({}), 'record');
   const [node] = (await makeNodes(t, { size: 1, expect: 1, environment: environmentOf(record) })) as [
     TestNode,
@@ -42,7 +42,7 @@ t.test('the agent tells systemd that it is ready, its status, and that it is ali
 });
 
 t.test(
-  'on a slow machine, signs of life go on for some time after the core thread hangs, and then end',
+  'on a slow machine, watchdog notifications continue for a while after the core thread hangs, and then stop',
   async (t) => {
     const directory = t.testdir({});
     const [record, hang] = [path.join(directory, 'record'), path.join(directory, 'hang')];

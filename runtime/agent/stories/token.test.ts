@@ -20,8 +20,8 @@ async function createToken(node: TestNode, more: object = {}): Promise<string> {
 }
 
 /**
- * Starts a cluster of three nodes with a shared secret. Also creates other nodes: the test puts their tokens
- * into `given` before it starts them.
+ * Starts a cluster of three nodes with a shared secret. Also creates more nodes, without starting them. The
+ * test must first put their tokens into `given`.
  */
 async function startCluster(t: Test, others: number) {
   const given: (string | undefined)[] = [];
@@ -130,7 +130,7 @@ t.test(
     await until('the first machine reports that its token has expired', async () =>
       /This token has expired/.test(await reason(strangers[0]!)),
     );
-    await until('the third machine reports that its token is of another cluster', async () =>
+    await until('the third machine reports that its token belongs to another cluster', async () =>
       /The cluster that answers did not make this token/.test(await reason(strangers[2]!)),
     );
     t.equal((await strangers[1]!.status()).self.state, 'blank');

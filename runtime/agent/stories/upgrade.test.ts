@@ -18,7 +18,7 @@ t.setTimeout(600_000);
 const text = new TextEncoder();
 const prefix = 'written/';
 
-/** Starts to write one key after the other, and to watch the keys. `stop` ends both. */
+/** Starts one client that writes keys one at a time, and one that watches them. `stop` ends both clients. */
 function startClients(store: Store) {
   const acknowledged = new Set<string>();
   const seen: string[] = [];
@@ -73,7 +73,7 @@ function startClients(store: Store) {
   };
 }
 
-/** Returns each member's checksum of the same revision. */
+/** Returns each member's checksum of its data, all taken at the same revision. */
 async function hashesOf(nodes: readonly TestNode[]): Promise<readonly string[]> {
   const endpointOf = (node: TestNode): string => `unix:${node.etcdSocket}`;
   const first = await etcdctl(endpointOf(nodes[0] as TestNode), ['get', 'x', '-w', 'json']);

@@ -1,6 +1,6 @@
 /**
- * Runs agents as processes. Some have the configuration of a memory card from a factory's batch. The voucher
- * on a card allows its machine to join the cluster.
+ * Runs agents as processes. Some are configured as if they had booted from a memory card that a factory wrote
+ * as part of a batch. The voucher on a card allows its machine to join the cluster.
  */
 import { generateKeyPairSync } from 'node:crypto';
 import t, { type Test } from 'tap';
@@ -30,7 +30,7 @@ class Batch {
     return issueVoucher(this.#key, fields).secretText;
   }
 
-  /** Returns the configuration's `cluster` section on a card with this voucher. */
+  /** Returns the `cluster` section that a card with this voucher would have. */
   card(voucher: string | undefined): Record<string, unknown> {
     return { name: 'test', secret, expect: 3, voucher, enrolment: { vouchers: [this.key] } };
   }
@@ -70,8 +70,8 @@ function idOf(voucher: string): string {
 }
 
 /**
- * Starts three machines with cards of one batch, which form a cluster. Also creates nodes with the `cluster`
- * sections that `others` returns, but does not start them.
+ * Starts three machines with cards from one batch, and lets them form a cluster. Also creates nodes with the
+ * `cluster` sections that `others` returns, but does not start them.
  */
 async function startCards(
   t: Test,
@@ -85,54 +85,57 @@ async function startCards(
   return { batch, own, cards: nodes.slice(0, 3), others: nodes.slice(3), first: nodes[0]! };
 }
 
-t.test('cards of a batch form a cluster, which refuses copied, missing and foreign vouchers', async (t) => {
-  const foreign = new Batch();
-  const { batch, own, cards, others, first } = await startCards(t, (mine, used) => [
-    mine.card(used[1]),
-    foreign.card(foreign.voucher()),
-    { name: 'test', secret, expect: 3 },
-    mine.card(undefined),
-    { ...mine.card(foreign.voucher()) },
-    mine.card(mine.voucher('device', 'another')),
-  ]);
-  // Start the other machines at the same time, to check that they do not disturb the formation of the
-  // cluster.
-  for (const node of others.slice(1)) node.start();
-  await untilHighlyAvailable(cards);
-  const ids = await Promise.all(cards.map(async (node) => (await node.info()).id));
-  const used = await until('all three vouchers are used', async () => {
-    const now = await list(cards[1]!);
-    return now.vouchers.length === 3 ? now : null;
-  });
-  t.same(used.vouchers.map(({ id }) => id).sort(), own.map(idOf).sort());
-  t.same(used.vouchers.map(({ usedBy }) => usedBy).sort(), [...ids].sort());
-  t.same(
-    used.keys.map(({ key }) => key),
-    [batch.key],
-  );
-  others[0]!.start();
-  const expected = [
-    new RegExp(`voucher ${idOf(own[1]!)} of this machine was used by .* \\(node ${ids[1]}\\)`),
-    /The cluster [0-9a-f]{16} at .* is ignored: it was begun by a machine of another batch/,
-    /admits only machines with a voucher .*, and this machine has none/,
-    /admits only machines with a voucher .*, and this machine has none/,
-    /is of another batch \(key [0-9a-f]{32}\)/,
-    /is for the cluster "another", and this cluster is "test"/,
-  ];
-  for (const [i, text] of expected.entries())
-    await until(`machine ${i} reports ${text}`, async () => text.test(await reasonOf(others[i]!)));
-  for (const node of others) t.equal((await node.status()).self.state, 'blank');
-  t.equal((await first.status()).nodes.length, 3);
-  t.notMatch(
-    others[0]!.output,
-    own[1]!.split('.').at(-1)!,
-    'the log does not contain the private key of the voucher',
-  );
-  // An operator can admit a machine without a valid voucher.
-  const late = await others[3]!.info();
-  await first.request('nodes.enrolment', { action: 'approve', node: late.id });
-  await until('the machine is a member', async () => (await others[3]!.status()).self.state === 'member');
-});
+t.test(
+  'machines with cards of one batch form a cluster that refuses copied, missing and foreign vouchers',
+  async (t) => {
+    const foreign = new Batch();
+    const { batch, own, cards, others, first } = await startCards(t, (mine, used) => [
+      mine.card(used[1]),
+      foreign.card(foreign.voucher()),
+      { name: 'test', secret, expect: 3 },
+      mine.card(undefined),
+      { ...mine.card(foreign.voucher()) },
+      mine.card(mine.voucher('device', 'another')),
+    ]);
+    // Start the other machines at the same time, to check that they do not disturb the formation of the
+    // cluster.
+    for (const node of others.slice(1)) node.start();
+    await untilHighlyAvailable(cards);
+    const ids = await Promise.all(cards.map(async (node) => (await node.info()).id));
+    const used = await until('all three vouchers are used', async () => {
+      const now = await list(cards[1]!);
+      return now.vouchers.length === 3 ? now : null;
+    });
+    t.same(used.vouchers.map(({ id }) => id).sort(), own.map(idOf).sort());
+    t.same(used.vouchers.map(({ usedBy }) => usedBy).sort(), [...ids].sort());
+    t.same(
+      used.keys.map(({ key }) => key),
+      [batch.key],
+    );
+    others[0]!.start();
+    const expected = [
+      new RegExp(`voucher ${idOf(own[1]!)} of this machine was used by .* \\(node ${ids[1]}\\)`),
+      /The cluster [0-9a-f]{16} at .* is ignored: it was begun by a machine of another batch/,
+      /admits only machines with a voucher .*, and this machine has none/,
+      /admits only machines with a voucher .*, and this machine has none/,
+      /is of another batch \(key [0-9a-f]{32}\)/,
+      /is for the cluster "another", and this cluster is "test"/,
+    ];
+    for (const [i, text] of expected.entries())
+      await until(`machine ${i} reports ${text}`, async () => text.test(await reasonOf(others[i]!)));
+    for (const node of others) t.equal((await node.status()).self.state, 'blank');
+    t.equal((await first.status()).nodes.length, 3);
+    t.notMatch(
+      others[0]!.output,
+      own[1]!.split('.').at(-1)!,
+      'the log does not contain the private key of the voucher',
+    );
+    // An operator can admit a machine without a valid voucher.
+    const late = await others[3]!.info();
+    await first.request('nodes.enrolment', { action: 'approve', node: late.id });
+    await until('the machine is a member', async () => (await others[3]!.status()).self.state === 'member');
+  },
+);
 
 t.test('machines with cards of a batch do not join the cluster of a machine without a card', async (t) => {
   const batch = new Batch();
@@ -156,50 +159,53 @@ t.test('machines with cards of a batch do not join the cluster of a machine with
   t.equal((await nodes[0]!.status()).nodes.length, 1);
 });
 
-t.test('a voucher admits only one of a hundred machines, and a copied proof admits none', async (t) => {
-  const { batch, cards, first } = await startCards(t, () => []);
-  await untilHighlyAvailable(cards);
-  await until('all three vouchers are used', async () => (await list(first)).vouchers.length === 3);
-  const voucher = parseVoucher(batch.voucher())!;
-  const endpoints = cards.map((node) => parseEndpoint(node.address, 0)!);
-  const keys = deriveSecretKeys('test', secret);
-  const links = Array.from({ length: 100 }, () => new EnrolmentLinks(keys));
-  t.teardown(() => {
-    for (const link of links) link.close();
-  });
-  const outcomes = await Promise.allSettled(
-    links.map((link, i) => {
+t.test(
+  'of a hundred machines with the same voucher, only one joins, and a copied proof is refused',
+  async (t) => {
+    const { batch, cards, first } = await startCards(t, () => []);
+    await untilHighlyAvailable(cards);
+    await until('all three vouchers are used', async () => (await list(first)).vouchers.length === 3);
+    const voucher = parseVoucher(batch.voucher())!;
+    const endpoints = cards.map((node) => parseEndpoint(node.address, 0)!);
+    const keys = deriveSecretKeys('test', secret);
+    const links = Array.from({ length: 100 }, () => new EnrolmentLinks(keys));
+    t.teardown(() => {
+      for (const link of links) link.close();
+    });
+    const outcomes = await Promise.allSettled(
+      links.map((link, i) => {
+        const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+        const pem = publicKey.export({ format: 'pem', type: 'spki' }).toString();
+        const proof = proveVoucher(voucher, 'test', pem);
+        return link.enrol(endpoints[i % 3]!, {
+          name: `m${i}`,
+          publicKey: pem,
+          address: ':1',
+          version: '1',
+          proof,
+        });
+      }),
+    );
+    t.equal(outcomes.filter(({ status }) => status === 'fulfilled').length, 1);
+    const refusals = outcomes.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []));
+    t.same(
+      refusals.filter((text) => !/was used by .*node [0-9a-f]{16}/.test(text)),
+      [],
+    );
+    t.equal((await first.status()).nodes.length, 4);
+    // A machine cannot join with the proof that another machine has sent.
+    const [thief, victim] = [0, 1].map(() => {
       const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-      const pem = publicKey.export({ format: 'pem', type: 'spki' }).toString();
-      const proof = proveVoucher(voucher, 'test', pem);
-      return link.enrol(endpoints[i % 3]!, {
-        name: `m${i}`,
-        publicKey: pem,
-        address: ':1',
-        version: '1',
-        proof,
-      });
-    }),
-  );
-  t.equal(outcomes.filter(({ status }) => status === 'fulfilled').length, 1);
-  const refusals = outcomes.flatMap((one) => (one.status === 'rejected' ? [String(one.reason)] : []));
-  t.same(
-    refusals.filter((text) => !/was used by .*node [0-9a-f]{16}/.test(text)),
-    [],
-  );
-  t.equal((await first.status()).nodes.length, 4);
-  // A machine cannot join with the proof that another machine has sent.
-  const [thief, victim] = [0, 1].map(() => {
-    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-    return publicKey.export({ format: 'pem', type: 'spki' }).toString();
-  }) as [string, string];
-  const proof = proveVoucher(parseVoucher(batch.voucher())!, 'test', victim);
-  const stolen = { name: 'thief', publicKey: thief, address: ':1', version: '1', proof };
-  await t.rejects(
-    links[0]!.enrol(endpoints[0]!, stolen),
-    /the voucher that this machine shows is not its own/,
-  );
-});
+      return publicKey.export({ format: 'pem', type: 'spki' }).toString();
+    }) as [string, string];
+    const proof = proveVoucher(parseVoucher(batch.voucher())!, 'test', victim);
+    const stolen = { name: 'thief', publicKey: thief, address: ':1', version: '1', proof };
+    await t.rejects(
+      links[0]!.enrol(endpoints[0]!, stolen),
+      /the voucher that this machine shows is not its own/,
+    );
+  },
+);
 
 t.test('vouchers can be refused and allowed, and removing a machine affects no other voucher', async (t) => {
   const batch = new Batch();
@@ -241,53 +247,57 @@ t.test('vouchers can be refused and allowed, and removing a machine affects no o
   );
 });
 
-t.test('a cluster can adopt a batch, whose cards still work after the CA is replaced', async (t) => {
-  const batch = new Batch();
-  const [first, second] = [batch.voucher(), batch.voucher()];
-  const nodes = await makeNodes(t, {
-    size: 6,
-    clusterOf: (i) => [undefined, undefined, undefined, batch.card(first), undefined, batch.card(second)][i],
-  });
-  for (const node of nodes.slice(0, 3)) node.start();
-  await untilHighlyAvailable(nodes);
-  const [member, , , card, stranger, later] = nodes as [
-    TestNode,
-    TestNode,
-    TestNode,
-    TestNode,
-    TestNode,
-    TestNode,
-  ];
-  card.start();
-  await until('the machine with the card does not trust the cluster yet', async () =>
-    /is ignored/.test(await reasonOf(card)),
-  );
-  const claim = batch.claim([first, second]);
-  await t.rejects(
-    vouchers(member, { action: 'claim', claim: claim.replace(/"id/, '"ie') }),
-    /The batch is not taken over: /,
-  );
-  const taken = await until('the cluster has adopted the batch', () =>
-    vouchers(nodes[1]!, { action: 'claim', claim }),
-  );
-  t.match(taken, { claimed: '0a1b2c3d', vouchers: [{ state: 'never seen' }, { state: 'never seen' }] });
-  await until(
-    'the machine with the card is a member',
-    async () => (await card.status()).self.state === 'member',
-  );
-  t.match((await list(card)).vouchers.map(({ state }) => state).sort(), ['never seen', 'used']);
-  stranger.start();
-  await until('the secret alone is not enough any more', async () =>
-    /admits only machines with a voucher/.test(await reasonOf(stranger)),
-  );
-  await member.request('ca', { action: 'rotate' });
-  await until('the old CA is no longer trusted', async () => {
-    const { waitingFor } = (await member.request('ca', { action: 'status' })) as { waitingFor: unknown };
-    return waitingFor === null;
-  });
-  later.start();
-  await until(
-    'a machine with another card accepts the chain of CAs',
-    async () => (await later.status()).self.state === 'member',
-  );
-});
+t.test(
+  'a cluster can adopt a batch of cards, and the cards still work after the CA is replaced',
+  async (t) => {
+    const batch = new Batch();
+    const [first, second] = [batch.voucher(), batch.voucher()];
+    const nodes = await makeNodes(t, {
+      size: 6,
+      clusterOf: (i) =>
+        [undefined, undefined, undefined, batch.card(first), undefined, batch.card(second)][i],
+    });
+    for (const node of nodes.slice(0, 3)) node.start();
+    await untilHighlyAvailable(nodes);
+    const [member, , , card, stranger, later] = nodes as [
+      TestNode,
+      TestNode,
+      TestNode,
+      TestNode,
+      TestNode,
+      TestNode,
+    ];
+    card.start();
+    await until('the machine with the card does not trust the cluster yet', async () =>
+      /is ignored/.test(await reasonOf(card)),
+    );
+    const claim = batch.claim([first, second]);
+    await t.rejects(
+      vouchers(member, { action: 'claim', claim: claim.replace(/"id/, '"ie') }),
+      /The batch is not taken over: /,
+    );
+    const taken = await until('the cluster has adopted the batch', () =>
+      vouchers(nodes[1]!, { action: 'claim', claim }),
+    );
+    t.match(taken, { claimed: '0a1b2c3d', vouchers: [{ state: 'never seen' }, { state: 'never seen' }] });
+    await until(
+      'the machine with the card is a member',
+      async () => (await card.status()).self.state === 'member',
+    );
+    t.match((await list(card)).vouchers.map(({ state }) => state).sort(), ['never seen', 'used']);
+    stranger.start();
+    await until('the secret alone is not enough any more', async () =>
+      /admits only machines with a voucher/.test(await reasonOf(stranger)),
+    );
+    await member.request('ca', { action: 'rotate' });
+    await until('the old CA is no longer trusted', async () => {
+      const { waitingFor } = (await member.request('ca', { action: 'status' })) as { waitingFor: unknown };
+      return waitingFor === null;
+    });
+    later.start();
+    await until(
+      'a machine with another card accepts the chain of CAs',
+      async () => (await later.status()).self.state === 'member',
+    );
+  },
+);

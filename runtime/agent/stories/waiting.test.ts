@@ -86,7 +86,7 @@ t.test('an agent without a cluster waits, answers, and says what to do', async (
   const status = await waitForStatus(story, agent, () => true);
   t.equal(status.self.state, 'waiting');
   t.match(status.reason, /belongs to no cluster yet: trivet\.yaml on the boot partition/);
-  t.equal(status.system, null, 'the status has no part about the image, because no image runs here');
+  t.equal(status.system, null, 'the section "system" is null, because the agent does not run from an image');
   t.match(agent.said(), /belongs to no cluster yet/);
   t.match(await story.ask('node.info'), { uptimeSeconds: Number });
   t.same(await story.ask('ping'), {});
@@ -106,40 +106,46 @@ t.test('a waiting agent names a file that it found but cannot use', async (t) =>
   t.equal(await agent.stop(), 0);
 });
 
-t.test('an agent keeps the last valid version of an invalid file, but not of a removed file', async (t) => {
-  const story = stage(t);
-  writeFileSync(story.overFile, 'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\n');
-  const first = story.start();
-  const status = await waitForStatus(story, first, ({ leader }) => leader !== null);
-  t.match(status, { clusterName: 'edge', self: { state: 'member' }, warnings: [] });
-  t.equal(await first.stop(), 0);
-  writeFileSync(
-    story.overFile,
-    'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\nnode:\n  name: "x y"\n',
-  );
-  const second = story.start();
-  const kept = await waitForStatus(story, second, ({ leader }) => leader !== null);
-  t.match(kept, { clusterName: 'edge', clusterId: status.clusterId });
-  t.match(kept.warnings, [/cannot be used, .*trivet\.yaml, line 3: node\.name: must be/]);
-  t.match(second.said(), /line 3: node\.name/);
-  t.equal(await second.stop(), 0);
-  rmSync(story.overFile);
-  const third = story.start();
-  const away = await waitForStatus(story, third, () => true);
-  t.match(
-    away,
-    { self: { state: 'waiting' }, warnings: [] },
-    'the agent ignores its copy of the file, because the file was removed on purpose',
-  );
-  t.equal(await third.stop(), 0);
-});
+t.test(
+  'an agent uses its last valid copy if a configuration file is invalid, but not if it is removed',
+  async (t) => {
+    const story = stage(t);
+    writeFileSync(story.overFile, 'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\n');
+    const first = story.start();
+    const status = await waitForStatus(story, first, ({ leader }) => leader !== null);
+    t.match(status, { clusterName: 'edge', self: { state: 'member' }, warnings: [] });
+    t.equal(await first.stop(), 0);
+    writeFileSync(
+      story.overFile,
+      'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\nnode:\n  name: "x y"\n',
+    );
+    const second = story.start();
+    const kept = await waitForStatus(story, second, ({ leader }) => leader !== null);
+    t.match(kept, { clusterName: 'edge', clusterId: status.clusterId });
+    t.match(kept.warnings, [/cannot be used, .*trivet\.yaml, line 3: node\.name: must be/]);
+    t.match(second.said(), /line 3: node\.name/);
+    t.equal(await second.stop(), 0);
+    rmSync(story.overFile);
+    const third = story.start();
+    const away = await waitForStatus(story, third, () => true);
+    t.match(
+      away,
+      { self: { state: 'waiting' }, warnings: [] },
+      'the agent ignores its copy of the file, because the file was removed on purpose',
+    );
+    t.equal(await third.stop(), 0);
+  },
+);
 
-t.test('an agent that cannot store a copy of its configuration reports this, and works', async (t) => {
-  const story = stage(t);
-  writeFileSync(story.overFile, 'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\n');
-  mkdirSync(path.join(story.directory, 'data/trivet.yaml'), { recursive: true });
-  const agent = story.start();
-  await waitForStatus(story, agent, ({ leader }) => leader !== null);
-  t.match(agent.said(), /could not be kept for the next start: EISDIR/);
-  t.equal(await agent.stop(), 0);
-});
+t.test(
+  'an agent that cannot store a copy of its configuration reports this, and keeps working',
+  async (t) => {
+    const story = stage(t);
+    writeFileSync(story.overFile, 'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\n');
+    mkdirSync(path.join(story.directory, 'data/trivet.yaml'), { recursive: true });
+    const agent = story.start();
+    await waitForStatus(story, agent, ({ leader }) => leader !== null);
+    t.match(agent.said(), /could not be kept for the next start: EISDIR/);
+    t.equal(await agent.stop(), 0);
+  },
+);

@@ -1,6 +1,6 @@
 /**
- * Runs three agents as processes, one of them with a clock that is wrong by decades. The API uses the time of
- * the majority.
+ * Runs three agents as processes. One agent's clock is wrong by decades. The API uses the time on which the
+ * majority of nodes agree.
  */
 import t from 'tap';
 import { until } from '../../testing/until.ts';

@@ -1,4 +1,4 @@
-/** Reads from the store the objects to which tokens are bound. */
+/** Looks up in the store the objects that service account tokens are bound to. */
 import type { BoundObjects } from '../authentication/bound-objects.ts';
 import type { Kinds } from '../handlers/kinds.ts';
 import { placeOf } from '../handlers/served-kind.ts';

@@ -18,7 +18,7 @@ export interface DefaultsStore {
 }
 
 /**
- * The number of attempts to write an object that other servers write at the same time. After that, the last
+ * How often a write is attempted if it conflicts with writes of other servers. If all attempts fail, the last
  * error is thrown.
  */
 const maxAttempts = 4;

@@ -40,8 +40,8 @@ export interface AdmissionOptions {
   /** Returns a random suffix of five characters for a generated name. */
   readonly makeSuffix: () => string;
   /**
-   * Waits before the next attempt to read a service account, which may be created a moment after its
-   * namespace.
+   * Waits before the next attempt to read a service account. The account may be created a moment later than
+   * its namespace.
    */
   readonly wait: () => Promise<void>;
   /** Additional plugins. They run before the webhooks and policies. */

@@ -46,9 +46,7 @@ export function withSpec(object: ApiObject, spec: object): ApiObject {
   return { ...object, spec: { ...(object.spec as object), ...spec } };
 }
 
-/**
- * The error for a refused request. An object whose name is not generated yet is named by its `generateName`.
- */
+/** The error for a refused request. If the object has no name yet, the message uses its `generateName`. */
 export function refuse({ resource, name, object }: Asked, why: string): ApiError {
   const { name: own = '', generateName = '' } = (object?.metadata ?? {}) as Record<string, string>;
   return forbidden(resource, [name, own, generateName].find((text) => text !== '') ?? 'Unknown', why);

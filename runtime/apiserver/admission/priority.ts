@@ -30,7 +30,7 @@ export function priority(reads: Reads): Plugin {
   };
 }
 
-/** An update without a priority keeps the one that the server filled in. */
+/** If an update omits the priority, the pod keeps the priority that the server filled in earlier. */
 function keptPriority(asked: Asked): object {
   const { spec } = objectOf<Pod>(asked);
   const old = oldOf<Pod>(asked).spec;

@@ -92,7 +92,7 @@ const podResources: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * If a quota bounds requests or limits of CPU or memory, every container must specify them. Returns the
+ * If a quota covers CPU or memory requests or limits, every container must specify those values. Returns the
  * missing requests and limits, or null if there are none.
  */
 function missingOf({ of, object }: Charge, bound: readonly string[]): string | null {

@@ -26,7 +26,7 @@ export type ReadResource = keyof typeof readResources;
 
 export interface Reads {
   /**
-   * Reads the object from the store if this node does not have it in its cache.
+   * Returns the object from this node's cache. On a cache miss, reads it from the store.
    * @param namespace '' for a cluster-scoped object
    */
   readonly get: (resource: ReadResource, namespace: string, name: string) => Promise<ApiObject | null>;

@@ -65,8 +65,8 @@ function charged(asked: Asked, charge: Charge, quota: ApiObject): ApiObject {
 }
 
 /**
- * Handles the requests of each namespace one by one. Otherwise this node's own writes to a quota would
- * conflict.
+ * Handles the requests of each namespace one by one. Otherwise this node's writes to a quota would conflict
+ * with each other.
  */
 function turns() {
   const last = new Map<string, Promise<void>>();

@@ -1,6 +1,6 @@
 /**
- * Makes every pod except mirror pods run as a service account, and mounts the account's token unless this is
- * turned off. (plugin/pkg/admission/serviceaccount)
+ * Assigns a service account to every pod except mirror pods. Mounts the account's token unless automounting
+ * is turned off. (plugin/pkg/admission/serviceaccount)
  */
 import type {
   Container,
@@ -64,7 +64,7 @@ async function checkAccount(options: ServiceAccountOptions, asked: Asked, pod: P
   return checkSecrets(pod, await find(options, asked, name));
 }
 
-/** The fields of a pod's spec that its service account sets. Pure. */
+/** Returns the fields of a pod's spec that come from the service account. Pure. */
 function actAs(
   { spec }: Pod,
   account: ServiceAccount,

@@ -106,7 +106,7 @@ async function open(t: Test, { identity, insecure = false, authority }: Opening 
 }
 
 t.test(
-  'a request for an extension server is forwarded with the user, but without identity headers of the client',
+  'a request for an extension server is forwarded with the user, but without identity headers that the client sent',
   async (t) => {
     const { ask, extension, available } = await open(t);
     await available('True');
@@ -236,7 +236,7 @@ t.test(
 );
 
 t.test(
-  'an upgrade request that is forbidden, unsupported or failing gets an ordinary response',
+  'an upgrade request gets an ordinary HTTP response if it is forbidden, is unsupported or fails',
   async (t) => {
     const { open: start, extension, available, ask } = await open(t);
     await available('True');

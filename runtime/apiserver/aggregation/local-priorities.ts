@@ -43,7 +43,8 @@ const versions: Readonly<Record<string, number>> = {
 const usualVersion = 15;
 
 /**
- * Returns null for a group that is not in the table: apiregistration.k8s.io, or a group of custom resources.
+ * Returns null if the group is not in the table. That is the case for apiregistration.k8s.io and for groups
+ * of custom resources.
  */
 export function localPriority(group: string, version: string): ApiPriority | null {
   const ofGroup = groups[group];

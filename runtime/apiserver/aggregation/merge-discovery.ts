@@ -65,9 +65,9 @@ interface Versions<Version> {
 }
 
 /**
- * Merges the versions of each group. If both lists have a version, the one in `remotes` is used. Only
- * versions of custom resources can be in both lists, because `openAggregation` leaves out remote versions
- * that are built in.
+ * Merges the versions of each group. If both lists contain the same version, the entry in `remotes` is used.
+ * Only versions of custom resources can be in both lists, because `openAggregation` leaves out remote
+ * versions that are built in.
  */
 function mergeGroups<Version extends { readonly version: string }>(
   own: readonly Versions<Version>[],

@@ -122,7 +122,10 @@ function withNames(value: JsonValue, names: ReadonlyMap<string, string>): JsonVa
   );
 }
 
-/** Returns null if the value is not a reference: a property of an object can also have the name `$ref`. */
+/**
+ * Returns null if the value is not a reference. The key `$ref` alone is no proof, because a schema can also
+ * have a property named `$ref`.
+ */
 function nameOfReference(value: JsonValue): string | null {
   return typeof value === 'string' && value.startsWith(definitionPrefix)
     ? value.slice(definitionPrefix.length)

@@ -1,7 +1,7 @@
 /**
- * Forwards a request to an extension server and streams the response back. The user is sent in headers that
- * only this server may set: identity headers of the client are removed, because the extension server would
- * trust them. (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go)
+ * Forwards a request to an extension server and streams the response back. The user's identity is sent in
+ * headers that only this server may set. If the client has sent such headers, they are removed, because the
+ * extension server would trust them. (k8s.io/kube-aggregator/pkg/apiserver/handler_proxy.go)
  */
 import type { UserInfo } from '../authentication/user.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
@@ -11,7 +11,7 @@ import { ApiError } from '../status.ts';
 import type { RemoteService } from './remote-services.ts';
 import type { ServiceCaller } from './service-caller.ts';
 
-/** Timeout for the response headers. The body has none, because a watch does not end. */
+/** Timeout for the response headers. The body has no timeout, because a watch does not end. */
 const timeoutMilliseconds = 60_000;
 
 export interface Way {
@@ -71,8 +71,8 @@ export async function passRequest(
 }
 
 /**
- * Whether every server reads the path in the same way. Otherwise the extension server could serve another
- * path than the one that this server has authorized.
+ * Whether every server reads the path in the same way. Otherwise the extension server could serve a path that
+ * this server has not authorized.
  */
 function isClear(path: string): boolean {
   const segments = path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent);

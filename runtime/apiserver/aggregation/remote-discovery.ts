@@ -1,6 +1,6 @@
 /**
- * Reads the discovery documents of extension servers, when their APIService changes and at intervals. While a
- * server does not respond, its last known resources are listed as stale.
+ * Reads the discovery document of each extension server periodically, and whenever its APIService changes.
+ * While a server does not respond, its last known resources are listed as stale.
  * (k8s.io/kube-aggregator/pkg/apiserver/handler_discovery.go)
  */
 import { isDeepStrictEqual } from 'node:util';
@@ -23,8 +23,7 @@ export interface RemoteVersion {
   /** The URL of the group-version's OpenAPI v3 document, without the host; '' if there is none. */
   readonly openApiUrl: string;
   /**
-   * The part of the server's OpenAPI v2 document about this group-version, or null if the server returned
-   * none.
+   * This group-version's part of the server's OpenAPI v2 document. Null if the server returned no document.
    */
   readonly swagger: Swagger | null;
 }

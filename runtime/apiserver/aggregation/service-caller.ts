@@ -56,7 +56,7 @@ export interface ServiceCaller {
 
 /** An idle connection is closed after this time. */
 const idleMilliseconds = 60_000;
-/** Limit on the idle connections of a group-version to the same address. Further ones are closed. */
+/** Limit on idle connections per group-version and address. Further idle connections are closed. */
 const maxIdleConnections = 8;
 
 export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): ServiceCaller {

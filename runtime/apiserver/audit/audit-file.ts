@@ -1,13 +1,15 @@
 /**
  * Writes lines to a file in the background. Lines are dropped and counted if the disk is too slow or fails. A
- * full file is renamed. If there are then too many old files, the oldest is deleted.
+ * full file is rotated (renamed). If there are then too many old files, the oldest is deleted.
  */
 import { appendFile, mkdir, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 
 export interface AuditFileOptions {
   readonly file: string;
-  /** If a write would make the file larger than this, the file is renamed first, unless it is empty. */
+  /**
+   * Size limit of a file. The file is rotated before a write would exceed it. An empty file is never rotated.
+   */
   readonly mostBytes: number;
   /** Limit on old files that are kept besides the current one. Above it, the oldest is deleted. */
   readonly mostFiles: number;

@@ -1,5 +1,5 @@
 /**
- * Decides how much of a request is logged, by the first rule that matches the request.
+ * Decides how much of a request is logged. The first rule that matches the request applies.
  * (k8s.io/apiserver/pkg/audit/policy) Pure.
  */
 import type { UserInfo } from '../authentication/user.ts';

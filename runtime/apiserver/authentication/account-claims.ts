@@ -9,12 +9,12 @@ import type { Claims } from './jwt.ts';
 import { accountUserName } from './service-account-name.ts';
 
 /**
- * An object that a token names. The token becomes invalid when the object is deleted, unless the object is
- * the node of a pod.
+ * An object that a token refers to. Deleting the object invalidates the token. The exception is the node in a
+ * token that is bound to a pod.
  */
 export interface BoundReference {
   readonly name: string;
-  /** '' if the token has no UID for the object, which is valid only if the object is the node of a pod. */
+  /** '' if the token has no UID for the object. Only the node of a pod may lack a UID. */
   readonly uid: string;
 }
 

@@ -24,15 +24,19 @@ export interface AuthenticationRequest {
 }
 
 export type Identity =
-  /** `audiences` are the requested audiences that the token is valid for; empty for other credentials. */
+  /**
+   * `audiences`: the requested audiences for which the token is valid. Empty if the credential is no token.
+   */
   | { readonly kind: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] }
   /**
-   * A refused request gets the status 401, but not the reason. A TokenReview returns `why` in `status.error`.
+   * The client gets the status 401 and is not told the reason. A TokenReview returns `why` in `status.error`.
    */
   | { readonly kind: 'refused'; readonly why: string };
 
 export interface FrontProxyTrust extends CertificateTrust {
-  /** Common names of trusted proxies; empty to trust every certificate of the authorities. */
+  /**
+   * Common names of trusted proxies; if empty, every certificate that the authorities have signed is trusted.
+   */
   readonly allowedNames: readonly string[];
   readonly headers: FrontProxyHeaders;
 }

@@ -44,7 +44,7 @@ t.test('bootstrapTokens treats every invalid token as unknown', async (t) => {
   const cases: readonly (readonly [string, Parameters<typeof judge>])[] = [
     ['a wrong secret', [good, 'abcdef.0123456789abcdee']],
     [
-      'a stored secret that only begins with the given one',
+      'a secret that is only a prefix of the stored secret',
       [{ ...good, 'token-secret': '0123456789abcdef0' }],
     ],
     ['an ID in capital letters', [good, 'ABCDEF.0123456789abcdef']],

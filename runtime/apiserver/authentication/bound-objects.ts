@@ -18,7 +18,7 @@ export interface BoundObjects {
   readonly node: (name: string) => Promise<ApiObject | null>;
 }
 
-/** Set by the controller that cleans up legacy tokens which have not been used for a long time. */
+/** The cleanup controller sets this label on legacy tokens that have not been used for a long time. */
 const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since';
 
 /** Returns why the token is invalid, or null if it is valid. */
@@ -35,7 +35,8 @@ export async function checkBoundObjects(
     if (why !== null) return why;
   }
   if (pod !== null) return checkOne('pod', await objects.pod(namespace, pod.name), pod, nowMs);
-  // The token of a pod also names the pod's node. This node is not checked, because the pod may outlive it.
+  // The token of a pod also names the pod's node. That node is not checked, because the pod may outlive its
+  // node.
   return node === null ? null : checkOne('node', await objects.node(node.name), node, nowMs);
 }
 

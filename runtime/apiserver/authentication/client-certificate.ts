@@ -65,8 +65,8 @@ function leadsToAuthority(
   nowMs: number,
 ): boolean {
   const usable = between.filter((one) => isCurrent(one, nowMs) && isForClients(one));
-  // Visit each certificate only once. Strangers can send certificates that have all signed each other, and
-  // to try these in every order would take seconds.
+  // Visit each certificate only once. An attacker can send certificates that have all signed each other.
+  // Trying them in every order would take seconds.
   const reached = new Set([leaf]);
   for (const certificate of reached) {
     if (authorities.some((one) => isCurrent(one, nowMs) && vouchesFor(one, certificate))) return true;
@@ -89,7 +89,7 @@ function isForClients({ keyUsage }: X509Certificate): boolean {
   return usages.length === 0 || usages.includes(clientUsage) || usages.includes(anyUsage);
 }
 
-/** Reads the subject as an object, because in the text `certificate.subject` the values are escaped. */
+/** Reads the subject as an object, because the string `certificate.subject` contains escaped values. */
 function textsOf(certificate: X509Certificate, key: 'CN' | 'O'): readonly string[] {
   const subject = certificate.toLegacyObject().subject as unknown as Readonly<Record<string, unknown>>;
   const found = subject?.[key];

@@ -1,5 +1,6 @@
 /**
- * Headers with all their values, because some, such as `Impersonate-Group`, may occur several times. Pure.
+ * Represents each header as a list of values, because a header such as `Impersonate-Group` may occur several
+ * times. Pure.
  */
 
 /** The values by header name in lower case. */

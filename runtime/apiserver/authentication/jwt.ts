@@ -35,8 +35,8 @@ export function readToken(token: string): UnverifiedToken | null {
   const [head, body, signature] = parts as [string, string, string];
   const header = readObject(head);
   const claims = readObject(body);
-  // `crit` lists header fields that a reader must support. This server supports none of them, so it refuses
-  // the token.
+  // `crit` lists header extensions that a reader must support. This server supports no extensions, so it
+  // refuses the token.
   if (header === null || claims === null || Object.hasOwn(header, 'crit')) return null;
   const { alg, kid } = header;
   return {

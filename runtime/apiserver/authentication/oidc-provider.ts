@@ -24,8 +24,8 @@ export interface ProviderOptions {
 export type FetchDocument = (url: string) => Promise<unknown>;
 
 /**
- * The shortest time between two attempts to fetch the keys. It limits the requests that clients can cause
- * with unknown keys.
+ * The shortest time between two attempts to fetch the keys. Without this pause, every token with an unknown
+ * key would cause a request to the provider.
  */
 const shortestPauseMs = 10_000;
 /** Cached keys are fetched again after this time, so that a revoked key does not stay trusted. */
@@ -33,8 +33,8 @@ const longestAgeMs = 60 * 60 * 1_000;
 const largestDocumentBytes = 1024 * 1024;
 const requestTimeoutMs = 10_000;
 /**
- * Limit on the keys of a provider. Further keys are ignored. A token that names no key is checked with all of
- * them, which would take long with many keys.
+ * Limit on the keys of a provider. Further keys are ignored. The limit is needed because a token without a
+ * key ID is checked against every key.
  */
 const maxKeys = 64;
 

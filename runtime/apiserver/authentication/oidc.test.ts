@@ -73,7 +73,7 @@ t.test('oidcTokens refuses invalid tokens with a reason', async (t) => {
   for (const [why, verdict] of cases) t.match(await verdict, { kind: 'refused', why }, String(why));
 });
 
-t.test('oidcTokens fetches keys only for tokens of its issuer that have not expired', async (t) => {
+t.test('oidcTokens fetches keys only for unexpired tokens of its issuer', async (t) => {
   let asked = 0;
   const failing: ProviderKeys = async () => {
     asked += 1;

@@ -33,7 +33,7 @@ export interface OidcOptions {
 }
 
 /**
- * The provider's keys that a token may have been signed with. Rejects if they are unknown and cannot be
+ * Returns the provider's keys that may have signed a token. Rejects if the keys are not cached and cannot be
  * fetched.
  */
 export type ProviderKeys = (keyId: string, nowMs: number) => Promise<readonly KeyObject[]>;
@@ -126,8 +126,8 @@ function userOf(claims: Claims, options: OidcOptions, audiences: readonly string
 }
 
 /**
- * Without a configured prefix, the issuer is the prefix, so that the provider cannot name one of the
- * cluster's own users. Only email addresses get no prefix.
+ * The default prefix is the issuer, so that the provider cannot impersonate one of the cluster's own users.
+ * Email addresses get no default prefix.
  */
 function usernamePrefixOf({ issuer, usernameClaim = 'sub', usernamePrefix = '' }: OidcOptions): string {
   if (usernamePrefix === '-') return '';

@@ -24,7 +24,7 @@ export function readAccountUserName(userName: string): AccountName | null {
   return isName ? { namespace, name } : null;
 }
 
-/** The group of all service accounts, and the group of those in the namespace. */
+/** Returns two groups: that of all service accounts, and that of the namespace's service accounts. */
 export function accountGroups(namespace: string): readonly string[] {
   return [groups.serviceAccounts, `${groups.serviceAccounts}:${namespace}`];
 }

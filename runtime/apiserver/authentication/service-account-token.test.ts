@@ -171,7 +171,7 @@ t.test(
     t.match(
       await judge(sign({ pod: reference(pod), node: reference(node) }), [account, pod]),
       { kind: 'user' },
-      'a token of a pod stays valid without the node that it names',
+      'the token of a pod stays valid after its node is deleted',
     );
   },
 );

@@ -26,7 +26,7 @@ export interface ServiceAccountTokenOptions {
   /** Accepted issuers. There are several while the issuer is being changed. */
   readonly issuers: readonly string[];
   readonly keys: () => readonly VerificationKey[];
-  /** The audiences of tokens that name none, such as those in Secrets. */
+  /** The default audiences for tokens without an audience, such as legacy tokens from Secrets. */
   readonly ownAudiences: readonly string[];
   readonly objects: BoundObjects;
 }

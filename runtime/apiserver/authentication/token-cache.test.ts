@@ -4,7 +4,7 @@ import { cachedTokens } from './token-cache.ts';
 
 const user = { name: 'a', uid: '', groups: [], extra: {} };
 
-t.test('cachedTokens keeps accepted tokens for ten seconds, but no refusals', async (t) => {
+t.test('cachedTokens caches accepted tokens for ten seconds, and does not cache refusals', async (t) => {
   let verdict: TokenVerdict = { kind: 'user', user, audiences: ['api'] };
   let asked = 0;
   const authenticate = cachedTokens(async () => {

@@ -1,5 +1,5 @@
 /**
- * Reads the keys that sign and verify service account tokens. Several keys are valid while keys are rotated.
+ * Reads the keys that sign and verify service account tokens. During a key rotation, several keys are valid.
  * (pkg/serviceaccount/jwt.go, openidmetadata.go)
  */
 import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
@@ -40,7 +40,7 @@ export function readVerificationKeys(pems: readonly string[]): readonly Verifica
   });
 }
 
-/** The keys that a token may have been signed with: the one that the token names, or all if it names none. */
+/** Returns the key with the token's key ID, or all keys if the token has no key ID. */
 export function keysFor(keys: readonly VerificationKey[], keyId: string): readonly VerificationKey[] {
   return keyId === '' ? keys : keys.filter((key) => key.keyId === keyId);
 }

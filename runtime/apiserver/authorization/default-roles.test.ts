@@ -85,35 +85,42 @@ t.test('reconcileDefault creates missing objects, and keeps correct ones', async
   }
 });
 
-t.test('reconcileDefault adds missing rules, labels and annotations, and keeps those of users', async (t) => {
-  const endpoints = { verbs: ['list', 'watch'], apiGroups: [''], resources: ['endpoints'] };
-  const services = ['list', 'watch'].map((verb) => ({
-    apiGroups: [''],
-    resources: ['services'],
-    verbs: [verb],
-  }));
-  t.same(reconcileDefault({ ...role, rules: [endpoints, added] }, role), {
-    kind: 'update',
-    object: { ...role, rules: [endpoints, added, ...services] },
-  });
-  const more = { ...role, rules: [...listAt(role, 'rules'), added] };
-  t.same(reconcileDefault(more, role), { kind: 'none' });
-  const labels = { ...role.metadata.labels, own: 'x', 'kubernetes.io/bootstrapping': 'mine' };
-  const bare = {
-    ...role,
-    metadata: {
-      name: 'system:kube-dns',
-      uid: 'u',
-      labels: { own: 'x', 'kubernetes.io/bootstrapping': 'mine' },
-    },
-  };
-  t.match(reconcileDefault(bare, role), {
-    kind: 'update',
-    object: {
-      metadata: { uid: 'u', labels, annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'true' } },
-    },
-  });
-});
+t.test(
+  'reconcileDefault adds missing rules, labels and annotations, and keeps what users added',
+  async (t) => {
+    const endpoints = { verbs: ['list', 'watch'], apiGroups: [''], resources: ['endpoints'] };
+    const services = ['list', 'watch'].map((verb) => ({
+      apiGroups: [''],
+      resources: ['services'],
+      verbs: [verb],
+    }));
+    t.same(reconcileDefault({ ...role, rules: [endpoints, added] }, role), {
+      kind: 'update',
+      object: { ...role, rules: [endpoints, added, ...services] },
+    });
+    const more = { ...role, rules: [...listAt(role, 'rules'), added] };
+    t.same(reconcileDefault(more, role), { kind: 'none' });
+    const labels = { ...role.metadata.labels, own: 'x', 'kubernetes.io/bootstrapping': 'mine' };
+    const bare = {
+      ...role,
+      metadata: {
+        name: 'system:kube-dns',
+        uid: 'u',
+        labels: { own: 'x', 'kubernetes.io/bootstrapping': 'mine' },
+      },
+    };
+    t.match(reconcileDefault(bare, role), {
+      kind: 'update',
+      object: {
+        metadata: {
+          uid: 'u',
+          labels,
+          annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'true' },
+        },
+      },
+    });
+  },
+);
 
 t.test('reconcileDefault does not change objects with autoupdate set to false', async (t) => {
   const annotations = { 'rbac.authorization.kubernetes.io/autoupdate': 'false' };
@@ -129,22 +136,25 @@ t.test('reconcileDefault does not change objects with autoupdate set to false', 
   }
 });
 
-t.test('reconcileDefault completes aggregation rules, and removes wrong ones', async (t) => {
-  const own = { matchLabels: { own: 'true' } };
-  const expected = listAt(view, 'aggregationRule', 'clusterRoleSelectors');
-  const gathered = { ...view, aggregationRule: { clusterRoleSelectors: [own] }, rules: [added] };
-  t.same(reconcileDefault(gathered, view), {
-    kind: 'update',
-    object: { ...gathered, aggregationRule: { clusterRoleSelectors: [own, ...expected] } },
-  });
-  t.same(
-    reconcileDefault({ ...view, rules: [added] }, view),
-    { kind: 'none' },
-    'an aggregated role keeps the rules that it has collected',
-  );
-  const wrong = { ...role, aggregationRule: { clusterRoleSelectors: [own] } };
-  t.same(reconcileDefault(wrong, role), { kind: 'update', object: role });
-});
+t.test(
+  'reconcileDefault adds missing aggregation selectors, and removes unwanted aggregation rules',
+  async (t) => {
+    const own = { matchLabels: { own: 'true' } };
+    const expected = listAt(view, 'aggregationRule', 'clusterRoleSelectors');
+    const gathered = { ...view, aggregationRule: { clusterRoleSelectors: [own] }, rules: [added] };
+    t.same(reconcileDefault(gathered, view), {
+      kind: 'update',
+      object: { ...gathered, aggregationRule: { clusterRoleSelectors: [own, ...expected] } },
+    });
+    t.same(
+      reconcileDefault({ ...view, rules: [added] }, view),
+      { kind: 'none' },
+      'an aggregated role keeps the rules that it has collected',
+    );
+    const wrong = { ...role, aggregationRule: { clusterRoleSelectors: [own] } };
+    t.same(reconcileDefault(wrong, role), { kind: 'update', object: role });
+  },
+);
 
 t.test(
   'reconcileDefault adds missing subjects to a binding, and recreates a binding that refers to another role',

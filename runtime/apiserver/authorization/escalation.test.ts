@@ -86,7 +86,7 @@ t.test('checkEscalation lets only users with all rights write an aggregation rul
 });
 
 t.test(
-  'checkEscalation lets users without the rights of a role change its finalizers, but not its labels',
+  'checkEscalation lets a user who lacks a role’s rights change the role’s finalizers, but not its labels',
   async (t) => {
     const role = makeRole('d', 'r', '* * *');
     const changed = { ...role, metadata: { ...role.metadata, finalizers: ['x'], resourceVersion: '5' } };
@@ -116,7 +116,7 @@ t.test('checkEscalation requires the rights of a bound role, or the verb bind fo
   t.equal(judge([], { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' } }), null);
 });
 
-t.test('missingRules returns nothing only if every wanted right is allowed', async (t) => {
+t.test('missingRules returns an empty list only if every wanted right is allowed', async (t) => {
   const list = (...words: readonly string[]) =>
     fc.uniqueArray(fc.constantFrom(...words), { minLength: 1, maxLength: 2 }).map((one) => one.join(','));
   const ofResources = fc

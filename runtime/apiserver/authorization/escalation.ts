@@ -73,12 +73,13 @@ function checkRole(
 ): ApiError | null {
   const name = role.metadata.name ?? '';
   const resource = role.kind === 'Role' ? 'roles' : 'clusterroles';
-  // `asked.name` is the name in the request's path. A POST has none, so a rule for a named role does not
-  // allow it.
+  // `asked.name` is the name in the request's path. A POST has no name in its path, so a rule with
+  // `resourceNames` never allows a POST.
   if (isAllowed(context, 'escalate', { ...asked, resource })) return null;
   const why = missingRights(context, asked.namespace, rulesOf(role));
   if (why !== null) return forbidden({ group, resource }, name, why);
-  // An aggregated role gets the rules of all roles with matching labels, so its writer must have all rights.
+  // An aggregated role gets the rules of all roles with matching labels, so only a user with all rights may
+  // write such a role.
   const isGatherer = gathers(role) || (old !== null && gathers(old));
   if (!isGatherer || missingRights(context, '', everything) === null) return null;
   return forbidden(

@@ -72,7 +72,7 @@ function questions(user: UserInfo, wanted: UserInfo): readonly ResourceAttribute
 
 /**
  * Adds the group of authenticated or unauthenticated users. If the headers name no groups, a service account
- * also gets the groups of all service accounts and of those in its namespace.
+ * also gets `system:serviceaccounts` and `system:serviceaccounts:NAMESPACE`.
  */
 function completeGroups({ name, groups }: UserInfo): readonly string[] {
   const account = readAccountUserName(name);

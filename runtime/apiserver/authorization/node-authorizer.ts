@@ -25,8 +25,8 @@ export function nodeAuthorizer(isRelated: IsRelated, rules: readonly PolicyRule[
 }
 
 /**
- * Whether the user is a node. A SelfSubjectRulesReview also needs this, to mark the rules of a node as
- * incomplete: some rights of a node depend on its pods, so no rule can express them.
+ * Whether the user is a node. A SelfSubjectRulesReview uses this to mark a node's list of rules as
+ * incomplete. Some rights of a node depend on its pods, so no rule can express them.
  */
 export function isNode({ name, groups: ofUser }: UserInfo): boolean {
   return name.startsWith(prefix) && ofUser.includes(groups.nodes);

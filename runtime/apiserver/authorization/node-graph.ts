@@ -1,6 +1,6 @@
 /**
  * Tracks which objects a node may read: those that its pods and their volumes need. References are counted by
- * object and node, so that a lookup takes the same time however many pods there are. The caller must report
+ * object and node, so that the time of a lookup does not depend on the number of pods. The caller must report
  * every change of pods, persistent volumes and attachments. (plugin/pkg/auth/authorizer/node/graph.go) Pure
  * except for this state.
  */

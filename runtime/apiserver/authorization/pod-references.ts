@@ -1,5 +1,5 @@
 /**
- * Finds the objects that a pod or a volume refers to, and that its node must therefore read.
+ * Finds the objects that a pod or a volume refers to. The node needs to read these objects.
  * (pkg/api/v1/pod/util.go, pkg/api/v1/persistentvolume/util.go) Pure.
  */
 import type { ApiObject } from '../objects/object-bytes.ts';
@@ -66,9 +66,7 @@ export interface SecretPlace {
   readonly name: string;
 }
 
-/**
- * Paths of the fields in a persistent volume that refer to a Secret which the node needs to mount the volume.
- */
+/** Paths of Secret references in a persistent volume. The node needs these Secrets to mount the volume. */
 const persistentSecrets: readonly (readonly string[])[] = [
   ...['cephfs', 'cinder', 'flexVolume', 'rbd', 'scaleIO', 'iscsi', 'storageos'].map((kind) => [
     kind,

@@ -55,8 +55,8 @@ export function coversPath(pattern: string, path: string): boolean {
 }
 
 /**
- * `*` matches all resources and their subresources. If an entry has a star before the slash, it matches the
- * subresource after the slash, for every resource.
+ * `*` matches all resources and their subresources. An entry that consists of a star, a slash and a
+ * subresource matches that subresource of every resource.
  */
 function hasResource(resources: readonly string[], resource: string, subresource: string): boolean {
   if (resources.includes('*')) return true;

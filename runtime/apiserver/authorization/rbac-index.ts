@@ -1,6 +1,6 @@
 /**
- * Indexes roles by name, and bindings by subject, because a cluster may have ten thousand bindings, but each
- * user only a few. The caller must report every change of these objects. Pure except for the index.
+ * Indexes roles by name, and bindings by subject. A cluster may have ten thousand bindings, but only a few
+ * apply to each user. The caller must report every change of these objects. Pure except for the index.
  */
 import type { UserInfo } from '../authentication/user.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
@@ -143,7 +143,7 @@ function isUser(subject: Subject, user: UserInfo, namespace: string): boolean {
 
 /**
  * The user name of a subject. A service account without a namespace is in the namespace of the binding.
- * Returns null for a group, and for a service account if the binding has no namespace either.
+ * Returns null for a group. Also returns null if neither the service account nor the binding has a namespace.
  */
 function userNameOf(subject: Subject, bindingNamespace: string): string | null {
   if (subject.kind === 'User') return subject.name;

@@ -1,8 +1,8 @@
 /**
  * Decides how to repair a default role or binding when a server starts. Missing rules, subjects, labels and
- * annotations are added, and those of users are kept. A binding to another role is replaced. Objects that
- * users have excluded by an annotation are not changed. (k8s.io/component-helpers/auth/rbac/reconciliation)
- * Pure.
+ * annotations are added, and entries that users have added are kept. A binding that refers to the wrong role
+ * is replaced. Objects that users have excluded by an annotation are not changed.
+ * (k8s.io/component-helpers/auth/rbac/reconciliation) Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../objects/object-bytes.ts';

@@ -1,6 +1,6 @@
 /**
- * Chooses the overload for a call when the expression is compiled, by the types of the arguments. If a type
- * is dyn (known only at run time), the values decide at run time. Pure.
+ * Chooses the overload of a call at compile time, by the types of the arguments. If a type is dyn (known only
+ * at run time), the overload is chosen at run time, by the values. Pure.
  */
 import { EvaluationError, spend } from './budget.ts';
 import type { Compiled } from './compiler.ts';

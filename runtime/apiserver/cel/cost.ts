@@ -1,7 +1,7 @@
 /**
  * Estimates the highest cost of an expression from the maximum sizes of its variables, before there are any
- * values. The figures are those of cel-go and of Kubernetes' libraries, so that every rule that
- * kube-apiserver accepts is accepted here. (cel-go, checker/cost.go) Pure.
+ * values. The figures are those of cel-go and of Kubernetes' libraries, so that this server accepts every
+ * rule that kube-apiserver accepts. (cel-go, checker/cost.go) Pure.
  */
 import { callCost } from './library-costs.ts';
 import { checkedTree, type Declarations } from './rule.ts';

@@ -7,7 +7,7 @@ import { anySize, atMost, bounded, type Estimate, type Size } from './sizes.ts';
 
 export interface CallCost {
   readonly cost: number;
-  /** The size of the result if that is a string, bytes, a list or a map. */
+  /** The size of the result, if the result is a string, bytes, a list or a map. */
   readonly size?: Size;
   readonly items?: Size | null;
 }
@@ -92,7 +92,7 @@ const replaces: Costed = (target, args) => {
   const [replaced, by] = [sizeAt(args, 0), sizeAt(args, 1)];
   const { most } = target.size;
   const cost = Math.ceil(most * 2 * textFactor);
-  // An empty string occurs before and after every character.
+  // If the search string is empty, it matches before and after every character.
   if (replaced.least === 0) return { cost, size: atMost(bounded((most + 1) * by.most + most)) };
   if (by.most <= replaced.least) return { cost, size: atMost(most) };
   return { cost, size: atMost(bounded(Math.ceil(most / replaced.least) * by.most)) };

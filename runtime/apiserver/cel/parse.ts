@@ -261,8 +261,8 @@ function hasMacro(name: string, at: number, args: readonly Node[]): Node | null 
 }
 
 /**
- * The macros with a loop. `one` has the possible numbers of arguments if there is one loop variable, `two` if
- * there are two.
+ * The macros with a loop. `one` lists the allowed argument counts for the form with one loop variable. `two`
+ * lists them for the form with two loop variables.
  */
 const folds: Readonly<
   Record<

@@ -224,7 +224,11 @@ t.test('a rule lists the variables that it uses', async (t) => {
     variables: { self: string, oldSelf: string },
     results: [bool],
   });
-  t.same(named.kind === 'rule' && [...named.rule.uses], ['self'], 'a word in a string is no variable');
+  t.same(
+    named.kind === 'rule' && [...named.rule.uses],
+    ['self'],
+    'a word inside a string literal does not count as a variable',
+  );
 });
 
 t.test('escapeProperty returns a valid identifier, or null if a name cannot be escaped', async (t) => {

@@ -43,7 +43,7 @@ export function atMost(size: number): Size {
   return { least: 0, most: size };
 }
 
-/** The range that includes all sizes; null if there are none. */
+/** The range that includes all given sizes; null if the list is empty. */
 export function unionOf(sizes: readonly Size[]): Size | null {
   if (sizes.length === 0) return null;
   return {

@@ -61,7 +61,10 @@ function readPlain(at: number, match: Match): Token | null {
   return mark === undefined ? null : { kind: 'sign', text: mark, at };
 }
 
-/** The smallest int has no positive counterpart, so the parser accepts its digits only after a minus. */
+/**
+ * The smallest int. Its absolute value does not fit into an int, so the parser accepts these digits only
+ * after a minus sign.
+ */
 export const leastInt = -(2n ** 63n);
 const mostUint = 2n ** 64n - 1n;
 

@@ -12,7 +12,9 @@ export type Type =
   | { readonly kind: 'optional'; readonly of: Type }
   /** A type of a library; only the library's own functions read its values. */
   | { readonly kind: 'opaque'; readonly name: string }
-  /** A type parameter of a signature: any type, but the same one wherever the name occurs. */
+  /**
+   * A type parameter of a signature: it stands for any type, but for the same type wherever its name occurs.
+   */
   | { readonly kind: 'parameter'; readonly name: string };
 
 export interface FieldType {
@@ -83,7 +85,7 @@ export function formatType(type: Type): string {
   }
 }
 
-/** The types that the parameters of a signature stand for, as far as they are known. */
+/** Maps each type parameter of a signature to its actual type, if that type is known yet. */
 export type Bound = Map<string, Type>;
 
 const takesNull: ReadonlySet<string> = new Set(['object', 'opaque', 'timestamp', 'duration', 'optional']);
@@ -116,8 +118,8 @@ export function isAssignable(wanted: Type, given: Type, bound: Bound): boolean {
 function bind(name: string, given: Type, bound: Bound): boolean {
   const known = bound.get(name);
   if (known === undefined || known.kind === 'dyn' || isAssignable(given, known, new Map())) {
-    // `given` replaces `known`, for example an object type replaces null. But dyn stays, because it includes
-    // every type.
+    // Bind the parameter to `given`, so that for example an object type replaces null. But keep an earlier
+    // dyn, because it includes every type.
     if (known === undefined || given.kind !== 'null') bound.set(name, known?.kind === 'dyn' ? known : given);
     return true;
   }

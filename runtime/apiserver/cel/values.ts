@@ -89,7 +89,7 @@ export function keyText(key: Value): string {
   if (number !== null) return `n${number}`;
   if (typeof key === 'string') return `s${key}`;
   if (typeof key === 'boolean') return `b${key}`;
-  // No key is a fraction, but an expression may look up a fraction.
+  // A map cannot have a fractional number as a key, but an expression may still look one up.
   if (typeof key === 'number') return `f${key}`;
   throw new EvaluationError(`unsupported key type: ${typeName(key)}`);
 }

@@ -20,8 +20,8 @@ export interface LeaseCheckOptions {
 const pollMilliseconds = 250;
 
 /**
- * Waits until the lease is renewed, at most for its duration. The renewal time in the lease is not used,
- * because the clocks of nodes differ.
+ * Waits until the lease is renewed, but no longer than the lease's duration. The renewal time in the lease is
+ * not used, because the clocks of nodes differ.
  * @throws Error with the reason if nobody holds or renews the lease
  */
 export async function checkLease({ read, nowMs, wait, name, work }: LeaseCheckOptions): Promise<void> {

@@ -1,6 +1,6 @@
 /**
  * Checks the approval of APIs in `*.k8s.io` and `*.kubernetes.io`, the groups of the Kubernetes community. An
- * annotation links to the community's review, or says that there was none.
+ * annotation must link to the community's review, or say that the API is unapproved.
  * (k8s.io/apiextensions-apiserver/pkg/apihelpers, GetAPIApprovalState; pkg/controller/apiapproval) Pure.
  */
 import type { CustomResourceDefinition } from '../schemas/generated/types/apiextensions-v1.ts';

@@ -1,6 +1,6 @@
 /**
- * All resources that are served at the moment: the built-in ones, and those of the definitions in the store,
- * which every node watches. When the spec of a definition changes, its kinds are created anew, and the
+ * All resources that are served at the moment: the built-in resources and the custom resources. Every node
+ * watches the stored definitions. When the spec of a definition changes, its kinds are created anew, and the
  * watches of the old kinds end.
  */
 import type { Store } from '../../datastore/store.ts';
@@ -29,7 +29,7 @@ export interface CustomKinds extends Kinds {
   readonly ready: Promise<void>;
   readonly definitions: () => readonly CustomResourceDefinition[];
   /**
-   * The kind with which the stored objects of a definition are read, even if no version is served. Null if
+   * Returns the kind for reading a definition's stored objects. Works even if no version is served. Null if
    * the definition is unknown, or if its objects would have the same storage prefix as those of a built-in
    * resource.
    */
@@ -56,7 +56,7 @@ const definitionsPrefix = '/registry/apiextensions.k8s.io/customresourcedefiniti
 interface Served {
   readonly definition: CustomResourceDefinition;
   /**
-   * The fields of the definition on which the kinds depend, as JSON. If this text changes, the kinds are
+   * The definition's fields that affect the kinds, as JSON. If this text changes, the kinds are
    * created anew.
    */
   readonly fingerprint: string;
@@ -121,7 +121,7 @@ export function openCustomKinds(options: CustomKindsOptions): CustomKinds {
   };
 }
 
-/** Keeps the old kinds unless a part of the definition on which they depend has changed. */
+/** Keeps the old kinds unless the fingerprint of the definition has changed. */
 function nextServed(old: Served | undefined, definition: CustomResourceDefinition): Served {
   const resources = resourcesOf(definition);
   const { spec, status, metadata } = definition;

@@ -1,5 +1,5 @@
 /**
- * Aggregated discovery: two documents list all resources, `/api` those of the core group and `/apis` those of
+ * Aggregated discovery: two documents list all resources. `/api` covers the core group, and `/apis` covers
  * all other groups. (k8s.io/api/apidiscovery/v2; v2beta1 differs only in its name) Pure.
  */
 import { createHash } from 'node:crypto';
@@ -92,8 +92,8 @@ function describeSubresource(resource: Resource, { name, kind, verbs }: Subresou
 }
 
 /**
- * Describes a kind that has the group and version of its resource. For built-in resources, both are empty, as
- * in kube-apiserver.
+ * Describes a kind that is in the same group and version as its resource. For built-in resources, the fields
+ * `group` and `version` are left empty, as in kube-apiserver.
  */
 function ownKind({ group, version, isCustom }: Resource, kind: string): GroupVersionKind {
   return isCustom ? { group, version, kind } : { group: '', version: '', kind };

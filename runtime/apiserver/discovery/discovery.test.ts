@@ -6,7 +6,7 @@ import { builtInGroupVersions } from '../resources/built-in.ts';
 import { aggregatedDiscovery, etagOf } from './aggregated.ts';
 import { apiGroup, apiGroupList, apiResourceList, apiVersions } from './plain.ts';
 
-/** Groups that only kube-apiserver had, with the reason. */
+/** Groups that appear only in the recorded answers of kube-apiserver, each with the reason. */
 const onlyInRealServer: ReadonlyMap<string, string> = new Map([
   ['ex.io', 'a custom resource that existed when the answers were recorded'],
 ]);
@@ -99,7 +99,7 @@ t.test(
 );
 
 t.test(
-  'storageVersionHash is the same as in real clusters, also for versions that are not the stored one',
+  'storageVersionHash is the same as in real clusters, even for a version other than the storage version',
   async (t) => {
     const hashes = new Map(
       builtInGroupVersions.flatMap((groupVersion) => {

@@ -24,7 +24,7 @@ export function aroundRequests(control: FlowControl, countOf: (info: RequestInfo
   };
 }
 
-/** Requests that last as long as the client wants take no seat. A watch takes one only at its beginning. */
+/** Long-running requests take no seat. A watch takes a seat only at its beginning. */
 const endless: ReadonlySet<string> = new Set(['attach', 'exec', 'log', 'portforward', 'proxy']);
 
 function isEndless(info: RequestInfo): boolean {

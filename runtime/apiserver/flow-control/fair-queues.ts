@@ -32,8 +32,8 @@ interface Queue {
 
 export interface FairQueues {
   /**
-   * Adds a request to one of the queues that its flow may use: the one whose waiting and running requests
-   * take the fewest seats.
+   * Adds a request to the least loaded of the queues that its flow may use. The load is the number of seats
+   * of a queue's waiting and running requests.
    * @returns null if that queue is full
    */
   readonly add: (hash: bigint, waiting: Waiting) => Place | null;
@@ -52,7 +52,7 @@ export interface Place {
   readonly leave: () => void;
 }
 
-/** A running request counts with this duration until it ends and its real duration is known. */
+/** The assumed duration of a running request. It is replaced by the real duration when the request ends. */
 const assumedMilliseconds = 3;
 
 export function createFairQueues({ queues: count, handSize, lengthLimit }: QueueShape): FairQueues {

@@ -86,7 +86,7 @@ function collect(control: FlowControl) {
 }
 const settle = () => new Promise<void>((resolve) => setImmediate(resolve));
 
-t.test('a user with many requests does not starve a user with one', async (t) => {
+t.test('a user with many requests does not starve a user with a single request', async (t) => {
   const { control, pass } = open(2);
   control.configure([schema('w', 'g')], [level('w', 100, { queues: 64, handSize: 6, queueLengthLimit: 50 })]);
   const { running, refused, ask } = collect(control);

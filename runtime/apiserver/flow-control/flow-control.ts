@@ -36,7 +36,7 @@ export interface FlowControlOptions {
 
 export interface Ticket {
   readonly isAdmitted: boolean;
-  /** Headers for the answer, also to a refused request. */
+  /** Headers for the answer. A refused request gets them too. */
   readonly headers: Readonly<Record<string, string>>;
   /** Call this at the end of the request. Further calls have no effect. */
   readonly release: () => void;
@@ -130,7 +130,7 @@ function applyPlans(levels: Map<string, Level>, plans: ReadonlyMap<string, Level
     if (!plans.has(name) && level.inUse === 0 && (level.queues?.waiting() ?? 0) === 0) levels.delete(name);
   }
   for (const [name, plan] of plans) {
-    // Keep the level's object: its running requests return their seats to it.
+    // Reuse the existing `Level` object, because running requests will return their seats to that object.
     const level = levels.get(name) ?? { plan, inUse: 0, queues: null, queueSettings: null };
     level.plan = plan;
     renewQueues(level);

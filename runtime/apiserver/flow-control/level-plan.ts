@@ -16,8 +16,8 @@ export interface LevelPlan {
   /** How many seats of other levels this level may use in addition to its own. */
   readonly borrowable: number;
   /**
-   * Null if requests never wait: an exempt level starts them at once, and another level refuses them if no
-   * seat is free.
+   * Null if requests never wait: an exempt level starts them at once, and any other level without queues
+   * refuses them if no seat is free.
    */
   readonly queues: QueueShape | null;
 }
@@ -79,7 +79,7 @@ export function maySeat(level: LevelLoad, others: readonly LevelLoad[], seats: n
   const total = all.reduce((sum, one) => sum + one.plan.seats, 0);
   const used = all.reduce((sum, one) => sum + one.inUse, 0);
   // Wait if other levels still use seats of this level: a lent seat comes back only when its request ends.
-  // But a level without running requests may always start one.
+  // But a level without running requests may always start one request.
   if (wanted <= plan.seats) return used - inUse + wanted <= total || inUse === 0;
   if (wanted - plan.seats > plan.borrowable) return false;
   const offered = others.reduce(

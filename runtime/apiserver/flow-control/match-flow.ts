@@ -1,6 +1,6 @@
 /**
- * Finds the flow of a request: the first flow schema that matches, and the user or namespace that
- * distinguishes the flows of this schema. (k8s.io/apiserver/pkg/util/flowcontrol/rule.go) Pure.
+ * Finds the flow of a request: the first flow schema that matches, and the flow distinguisher (the user or
+ * the namespace). (k8s.io/apiserver/pkg/util/flowcontrol/rule.go) Pure.
  */
 import type { UserInfo } from '../authentication/user.ts';
 import type { RequestInfo, ResourceRequest } from '../request/request-info.ts';

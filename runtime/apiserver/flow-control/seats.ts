@@ -14,7 +14,7 @@ const maxSeats = 10;
 export function seatsOf(info: RequestInfo, count: number | null, limit: number): number {
   if (info.kind !== 'resource' || info.verb !== 'list' || info.name !== '') return 1;
   if (count === null) return 1;
-  // A list of one namespace counts like one of all namespaces, because only the total number is known.
+  // Listing one namespace costs as much as listing all, because only the total number of objects is known.
   const touched = limit > 0 ? Math.min(count, limit) : count;
   return Math.max(1, Math.min(maxSeats, Math.ceil(touched / objectsPerSeat)));
 }

@@ -9,7 +9,7 @@ export function hashFlow(schema: string, distinguisher: string): bigint {
   for (const byte of Buffer.from(`${schema}\u0000${distinguisher}`)) {
     hash = BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n);
   }
-  // FNV gives short names similar lower bits, so mix them.
+  // For short names, the low bits of FNV hashes are similar, so mix the bits.
   hash ^= hash >> 33n;
   hash = BigInt.asUintN(64, hash * 0xff51afd7ed558ccdn);
   return hash ^ (hash >> 33n);
@@ -26,7 +26,8 @@ export function dealHand(hash: bigint, queues: number, handSize: number): readon
     const left = BigInt(queues - dealt);
     let card = Number(rest % left);
     rest /= left;
-    // `card` counts only the queues that are not chosen yet: skip the others.
+    // `card` is an index among the queues that are not chosen yet. Skip the chosen ones to get the real
+    // index.
     for (const taken of [...hand].sort((a, b) => a - b)) if (taken <= card) card += 1;
     hand.push(card);
   }

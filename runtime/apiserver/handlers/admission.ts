@@ -39,7 +39,7 @@ export interface Admission {
    */
   readonly mutate: (request: AdmissionRequest & { readonly object: ApiObject }) => Promise<ApiObject>;
   /**
-   * Called after all other checks, directly before the object is stored or deleted, and again if another
+   * Called after all other checks, directly before the object is stored or deleted. Called again if another
    * write has changed the object meanwhile.
    * @throws ApiError
    */

@@ -16,8 +16,8 @@ import type { Surroundings } from './surroundings.ts';
 const tries = 256;
 
 /**
- * The unique values ("claims") that the last attempt of a write has chosen, except those that another object
- * has.
+ * The unique values ("claims") chosen by the last attempt of a write. Values that turned out to belong to
+ * another object are removed.
  */
 export type FreeClaims = Set<string>;
 

@@ -107,8 +107,8 @@ function headOf(kind: ServedKind): ObjectHead {
 function jsonOf(head: ObjectHead, object: StoredObject, inTypedList: boolean): Pieces {
   const pieces = servedPieces(object.bytes, head, object.revision, { inTypedList });
   if (pieces !== null) return pieces;
-  // Another program stored the object through etcd's API, with its fields in another order, so it must be
-  // decoded.
+  // Another program stored the object through etcd's API, with its fields in a different order. So the object
+  // must be decoded.
   const { kind, apiVersion, ...others } = decode(object);
   const whole = inTypedList ? others : { kind, apiVersion, ...others };
   return [Buffer.from(stringifyJson(whole))];
@@ -134,7 +134,7 @@ function tableMetadata({ metadata }: ApiObject): TableMetadata {
   return { resourceVersion: metadata.resourceVersion ?? '' };
 }
 
-/** @param withColumns false for all events of a watch but the first */
+/** @param withColumns in a watch, true only for the first event */
 export function makeTableOf(
   { printer }: ServedKind,
   objects: readonly ApiObject[],

@@ -1,6 +1,6 @@
 /**
  * Requests that are answered by a stream, or that change their connection to another protocol, such as
- * `pods/log` and `pods/exec`. Access has been checked before.
+ * `pods/log` and `pods/exec`. The request must already be authorized.
  */
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
 import { readRequest } from '../request/request-info.ts';

@@ -228,7 +228,7 @@ t.test(
     t.match(
       (await get())?.metadata,
       { finalizers: ['foregroundDeletion'] },
-      'a deletion without a propagation policy keeps the finalizer of an earlier one',
+      'a deletion without a propagation policy keeps the finalizer that an earlier deletion has set',
     );
     await remove({ propagation: 'Orphan' });
     t.match((await get())?.metadata, { finalizers: ['orphan'], generation: 2 });

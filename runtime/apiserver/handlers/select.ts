@@ -63,7 +63,8 @@ export async function listSelected(
   let length = Math.min(plan.limit, pageLength);
   for (;;) {
     const page = await kind.objects.list(below, { ...next, limit: length });
-    // The number of remaining matches is unknown: to count them, all remaining objects would have to be read.
+    // The number of remaining matches is unknown, because counting them would mean reading all remaining
+    // objects.
     const list = { ...page, items, remaining: null };
     for (const item of page.items) {
       if (!selects(item.bytes)) continue;
@@ -79,10 +80,10 @@ export async function listSelected(
   }
 }
 
-/** `selectsOf` remembers its result for this many different sets of labels, and then forgets all. */
+/** `selectsOf` caches its result for up to this many sets of labels. Above that, the cache is cleared. */
 const maxKnownLabels = 64;
 
-/** Returns a function that tells whether an object is selected. Null if the selection has all objects. */
+/** Returns a function that tells whether an object is selected. Null if every object is selected. */
 export function selectsOf(
   { fieldRules }: Pick<ServedKind, 'fieldRules'>,
   { labels, fields }: Selection,

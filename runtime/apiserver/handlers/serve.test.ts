@@ -132,7 +132,7 @@ t.test('serve lists the selected objects in pages, and deletes only selected obj
   t.same(names(await json('GET', rest)), ['n6']);
   const last = await json('GET', `${base}?fieldSelector=metadata.name%3Dn6&limit=1`);
   t.same(names(last), ['n6']);
-  t.notOk('continue' in last.metadata, 'the last object has no page after it');
+  t.notOk('continue' in last.metadata, 'there is no further page after the last object');
   t.match(await json('DELETE', `${base}?labelSelector=parity%3Dodd`), { items: [{}, {}, {}] });
   t.same(names(await json('GET', base)), ['n2', 'n4', 'n6']);
 });

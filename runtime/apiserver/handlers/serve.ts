@@ -1,4 +1,4 @@
-/** Serves a request for a resource with any verb but watch. Access has been checked before. */
+/** Serves resource requests with all verbs except watch. The request must already be authorized. */
 
 import type { ApiObject } from '../objects/object-bytes.ts';
 import type { AnswerForm } from '../request/accept.ts';

@@ -32,7 +32,7 @@ export interface Strategy {
    */
   readonly countsGenerations: boolean;
   /**
-   * Whether the kind has the subresource `status`. If it has, an update of the object itself keeps the old
+   * Whether the kind has the subresource `status`. If true, an update of the object itself keeps the old
    * status.
    */
   readonly hasStatus: boolean;
@@ -68,16 +68,17 @@ export interface Strategy {
   /**
    * Allocates unique values for the fields that were left out.
    * @param random from 0 to 1
-   * @param free claims that an earlier attempt has chosen, and that no other object has. These claims are
+   * @param free the still unused claims from an earlier attempt. These claims are
    *   used first.
    */
   readonly allocate?: (object: ApiObject, random: () => number, free: ReadonlySet<string>) => ApiObject;
   /**
    * The claims of an object: values that no other object may have at the same time. The store refuses a write
-   * whose claims are taken. `allocate` then chooses other values, unless the client asked for the taken ones.
+   * whose claims are taken. `allocate` then chooses other values, unless the client explicitly asked for a
+   * taken value.
    */
   readonly claimsOf?: (object: ApiObject) => readonly string[];
-  /** The error for a client that asks for a claim that another object holds. */
+  /** The error to return if another object already holds a claim that the client asked for. */
   readonly claimError?: (object: ApiObject, claim: string) => FieldError;
   /** Called for new and updated objects, but not for writes to `status` or to one of the `parts`. */
   readonly check?: (object: ApiObject) => readonly FieldError[];
@@ -93,7 +94,10 @@ export interface Strategy {
   readonly graceSeconds?: (object: ApiObject, wished: number | null) => number;
   /** Changes further fields when a deletion marks the object instead of removing it. */
   readonly markDeleted?: (object: ApiObject) => ApiObject;
-  /** Whether a deleted object must stay for now, even without `metadata.finalizers` and a grace period. */
+  /**
+   * Whether a deleted object must stay for now, even if it has neither `metadata.finalizers` nor a grace
+   * period.
+   */
   readonly isHeld?: (object: ApiObject) => boolean;
   /**
    * The parts that have subresources of their own, such as `approval`. `status` and `scale` are not listed,
@@ -214,7 +218,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
   };
 }
 
-/** The columns of a table show fields of the stored version. Other versions are converted to it. */
+/** Table columns read fields of the storage version, so objects of other versions are converted first. */
 function printerOfStored(printer: Printer, toStored: ((object: ApiObject) => ApiObject) | null): Printer {
   if (toStored === null) return printer;
   return { ...printer, cells: (object, nowMs) => printer.cells(toStored(object as ApiObject), nowMs) };

@@ -1,6 +1,6 @@
 /**
- * Shared functions for the requests that have handlers of their own: reviews, which are answered but not
- * stored, and subresources with a kind of their own, such as `scale`.
+ * Shared functions for requests with special handlers. These are reviews (answered, but not stored), and
+ * subresources with a kind of their own, such as `scale`.
  */
 import type { ApiObject } from '../objects/object-bytes.ts';
 import type { GroupVersionKind } from '../schemas/registry.ts';
@@ -74,8 +74,8 @@ export function readObjectOf(
 }
 
 /**
- * Reviews cannot be returned as tables. Refuses a client that accepts only tables, before the review is
- * answered.
+ * Reviews cannot be returned as tables. If the client accepts only tables, this refuses the request before
+ * the review is evaluated.
  * @throws ApiError (406)
  */
 export function refuseTable({ request }: SpecialRequest): void {

@@ -12,7 +12,9 @@ export interface Surroundings {
   readonly makeSuffix: () => string;
 }
 
-/** Without vowels, so that no words arise, and without characters that look alike, as in kube-apiserver. */
+/**
+ * As in kube-apiserver: no vowels, so that suffixes cannot spell words, and no characters that look alike.
+ */
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
 export const realSurroundings: Surroundings = {
@@ -38,7 +40,7 @@ export interface RequestOptions {
 export interface WriteOptions extends RequestOptions {
   /** The name of the writer in managed fields. */
   readonly fieldManager: string;
-  /** Options from the query, such as `fieldValidation`, that admission webhooks get. Default: none. */
+  /** Query options that are passed to admission webhooks, such as `fieldValidation`. Default: none. */
   readonly sent?: Readonly<Record<string, string>>;
   /** The name of a new object if it is in the path of the request, as in a PUT. Default: '', as in a POST. */
   readonly nameInPath?: string;

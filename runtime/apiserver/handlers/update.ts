@@ -62,7 +62,7 @@ async function decideUpdate(
   const accounted = request.isAccounted ? filled : account(kind, request, filled, current, surroundings);
   const asked = admissionOf(kind, request, current);
   const admitted = await request.admission.mutate({ ...asked, object: accounted });
-  // The next steps compare the new object with the stored one. They come after the defaults, so that a field
+  // The next steps compare the new object with the stored one. Defaults are filled in first, so that a field
   // that the client left out does not count as a change.
   const prepared = stamped(kind, request, prepare(kind, request, admitted, current), current, surroundings);
   const chosen = request.subresource === '' ? allocated(kind, prepared, surroundings, free) : prepared;
@@ -85,7 +85,10 @@ function read(kind: ServedKind, { explain }: UpdateRequest, sent: ApiObject): Ap
   }
 }
 
-/** Whether the object is marked as deleted, and neither a finalizer, a grace period nor `isHeld` keeps it. */
+/**
+ * Whether the object is marked as deleted, and can be removed now. A finalizer, a grace period or `isHeld`
+ * would prevent the removal.
+ */
 function isOver({ strategy }: ServedKind, object: ApiObject): boolean {
   const { deletionTimestamp, deletionGracePeriodSeconds } = object.metadata;
   if (deletionTimestamp === undefined || deletionTimestamp === null) return false;
@@ -158,8 +161,8 @@ function checkPreconditions(kind: ServedKind, name: string, sent: ApiObject, cur
 function inherit(kind: ServedKind, subresource: string, sent: ApiObject, current: ApiObject): ApiObject {
   const part = kind.strategy.parts?.[subresource];
   if (part !== undefined || subresource === 'status') {
-    // A write of the status can also change labels and annotations. Kinds that forbid it restore them in
-    // `prepareStatusUpdate`.
+    // A write of the status can also change labels and annotations. Kinds that forbid such changes restore
+    // the old values in `prepareStatusUpdate`.
     const metadata =
       part === undefined || part.takesMetadata === true
         ? withServerFields(sent.metadata, current)

@@ -1,6 +1,6 @@
 /**
- * Encodes the events of a watch in the requested form: lines of JSON, or protobuf messages with their length
- * before them. (k8s.io/apimachinery/pkg/apis/meta/v1, WatchEvent)
+ * Encodes the events of a watch in the requested form: lines of JSON, or length-prefixed protobuf messages.
+ * (k8s.io/apimachinery/pkg/apis/meta/v1, WatchEvent)
  */
 
 import { type ApiObject, decodeFromStore, objectHead, servedPieces } from '../objects/object-bytes.ts';
@@ -27,8 +27,8 @@ type EventType = ObjectEvent['type'] | 'BOOKMARK' | 'ERROR';
 
 /**
  * The annotations that mark the end of a streamed list. The blueprint is the list without its items, in the
- * encoding of the watch. client-go adds the items to it, and lists again if there is no blueprint.
- * (k8s.io/apiserver/pkg/endpoints/handlers/response.go, watchListTransformer)
+ * encoding of the watch. client-go adds the items to the blueprint. Without a blueprint, it falls back to an
+ * ordinary list request. (k8s.io/apiserver/pkg/endpoints/handlers/response.go, watchListTransformer)
  */
 function initialEventsEnd(kind: ServedKind, { form, registry }: AnswerOptions): Record<string, string> {
   const isPartial = form.as !== null;

@@ -28,8 +28,8 @@ export interface OpenWatch {
 
 const bookmarkMilliseconds = 60_000;
 /**
- * If the client names no timeout, a watch ends after 30 to 60 minutes, so that clients do not all reconnect
- * at the same time.
+ * If the client names no timeout, a watch ends after a random time between 30 and 60 minutes, so that clients
+ * do not all reconnect at the same time.
  */
 const shortestSeconds = 1_800;
 

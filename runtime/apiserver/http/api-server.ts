@@ -57,7 +57,7 @@ export interface ApiServerOptions extends Service {
   /** Default: none. */
   readonly connections?: ConnectionHandlers;
   readonly health: readonly HealthCheck[];
-  /** The OpenID Connect documents from which other servers learn to verify this cluster's tokens. */
+  /** The OpenID Connect documents that other servers need to verify this cluster's tokens. */
   readonly documents: () => readonly IssuerDocument[];
   /** The answer for `/version`. */
   readonly version: Readonly<Record<string, string>>;
@@ -75,8 +75,8 @@ export interface ApiServerOptions extends Service {
    */
   readonly slis?: { readonly write: WriteMeasures; readonly meter: HealthMeter };
   /**
-   * Whether this node can serve watches: `obstacle` is the reason if it cannot, and `lost` aborts when it no
-   * longer can. Default: it always can.
+   * Whether this node can serve watches. `obstacle` says why it cannot, or is null. `lost` aborts when the
+   * node stops being able to serve them. Default: watches are always served.
    */
   readonly serving?: { readonly obstacle: string | null; readonly lost: AbortSignal };
   /** Middleware for requests from the network. */
@@ -124,7 +124,7 @@ export function apiServer(options: ApiServerOptions): ApiServer {
 }
 
 /**
- * A client may send an ID of its own, by which it finds its request in the audit log.
+ * A client may send its own audit ID, so that it can find its request in the audit log.
  * (endpoints/filters/audit_init.go)
  */
 function auditIdOf({ headers }: HttpRequest): string {

@@ -11,13 +11,13 @@ const maxHeaderBytes = 1024 * 1024;
 const streamWindowBytes = 64 * 1024;
 /**
  * The maximum number of unfinished requests of a connection. It is the sum of two limits in Go: `maxStreams`
- * running requests, and four times as many waiting ones. Requests that the client has reset count until their
- * handlers end.
+ * running requests, and four times as many waiting ones. If the client resets a request, the request still
+ * counts until its handler ends.
  */
 const maxUnfinished = 5 * maxStreams;
 /**
- * Node.js refuses new requests on a connection that takes more memory than this. The 250 streams that are
- * allowed take less, including their windows, headers and buffers of `pieceBytes` (send-answer.ts).
+ * Node.js refuses new requests on a connection that takes more memory than this. The maximum of 250 streams
+ * needs less than this, including their windows, headers and buffers of `pieceBytes` (send-answer.ts).
  */
 const sessionMegabytes = 1_000;
 
@@ -30,13 +30,13 @@ export const serverLimits = {
   // Impersonation sends one header for each group.
   maxHeaderListPairs: 2_000,
   maxSessionMemory: sessionMegabytes,
-  // Clients may end many watches, so the limit of Node.js for resets is practically off, and `maxUnfinished`
-  // applies instead.
+  // A client ends a watch by resetting its stream, and may end many at once. So Node.js's limit on resets is
+  // set too high to matter, and `maxUnfinished` applies instead.
   streamResetBurst: 1_000_000,
   streamResetRate: 1_000_000,
   maxSessionRejectedStreams: 10_000,
   // For HTTP/1.1. There is no time limit for a whole request: bodies have a timeout of their own, and uploads
-  // that are forwarded to other servers have none.
+  // that are forwarded to other servers have no timeout.
   keepAliveTimeout: idleMilliseconds,
   headersTimeout: headersMilliseconds,
   requestTimeout: 0,

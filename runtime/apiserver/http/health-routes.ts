@@ -42,8 +42,8 @@ export async function serveHealth(
   const ofRoot = checksOf(checks, root);
   const isNamed = (check: HealthCheck, name: string): boolean => check.name === name || check.alias === name;
   if (below.length > 0) {
-    // Each check has a path below every root. This includes readiness checks, which `/livez` itself leaves
-    // out.
+    // Each check has its own path below `/healthz`, `/livez` and `/readyz`. This includes readiness checks,
+    // which `/livez` itself leaves out.
     const check = checks.find((one) => isNamed(one, below.join('/')));
     return check === undefined ? null : await answerOne(check);
   }

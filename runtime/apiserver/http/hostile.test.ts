@@ -274,32 +274,35 @@ t.test('other clients are served after one opens and resets a thousand HTTP/2 st
   await isWell(t, server);
 });
 
-t.test('watches whose client does not read take little memory, and other watches miss nothing', async (t) => {
-  const server = await openServer(t);
-  const lazy = server.connect2();
-  const asleep = Array.from({ length: 200 }, () => {
-    const stream = lazy.request({ ':path': `${base}?watch=1` });
-    stream.on('error', () => {});
-    stream.pause();
-    return stream;
-  });
-  const awake = server.open('GET', `${base}?watch=1`);
-  let told = 0;
-  awake.once('response', (response) => {
-    response.on('data', (piece: Buffer) => (told += piece.toString().split('\n').length - 1));
-  });
-  awake.end();
-  t.teardown(() => awake.destroy());
-  const data = { k: 'x'.repeat(100_000) };
-  const rounds = 40;
-  for (let round = 0; round < rounds; round += 1) {
-    const object = { ...configMap, metadata: { name: `n${round}`, namespace: 'd' }, data };
-    t.equal((await server.ask('POST', base, { body: object })).code, 201);
-  }
-  await until('the client that reads has all events', () => told >= rounds);
-  // Without a limit, 200 watches of 40 objects with 100 kB each would take 800 MB.
-  const megabytes = process.memoryUsage().arrayBuffers / 2 ** 20;
-  t.ok(megabytes < 300, `the buffers take ${megabytes.toFixed(0)} MB`);
-  t.equal(asleep.length, 200);
-  await isWell(t, server);
-});
+t.test(
+  'watches take little memory if their client stops reading, and other watches miss nothing',
+  async (t) => {
+    const server = await openServer(t);
+    const lazy = server.connect2();
+    const asleep = Array.from({ length: 200 }, () => {
+      const stream = lazy.request({ ':path': `${base}?watch=1` });
+      stream.on('error', () => {});
+      stream.pause();
+      return stream;
+    });
+    const awake = server.open('GET', `${base}?watch=1`);
+    let told = 0;
+    awake.once('response', (response) => {
+      response.on('data', (piece: Buffer) => (told += piece.toString().split('\n').length - 1));
+    });
+    awake.end();
+    t.teardown(() => awake.destroy());
+    const data = { k: 'x'.repeat(100_000) };
+    const rounds = 40;
+    for (let round = 0; round < rounds; round += 1) {
+      const object = { ...configMap, metadata: { name: `n${round}`, namespace: 'd' }, data };
+      t.equal((await server.ask('POST', base, { body: object })).code, 201);
+    }
+    await until('the reading client has received all events', () => told >= rounds);
+    // Without a limit, 200 watches of 40 objects with 100 kB each would take 800 MB.
+    const megabytes = process.memoryUsage().arrayBuffers / 2 ** 20;
+    t.ok(megabytes < 300, `the buffers take ${megabytes.toFixed(0)} MB`);
+    t.equal(asleep.length, 200);
+    await isWell(t, server);
+  },
+);

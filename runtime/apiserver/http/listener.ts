@@ -118,8 +118,8 @@ export async function openListener({
 /**
  * Handles requests to change the protocol of a connection. If `upgrades` returns false, the request is
  * answered normally, and its Upgrade header is ignored. An upgrade request with a body is also answered
- * normally, because Node.js would not read the body. Clients that offer to change to HTTP/2 send such
- * requests.
+ * normally, because Node.js would not read the body. Such requests come from clients that offer an upgrade to
+ * HTTP/2.
  */
 function upgrading(server: http2.Http2SecureServer, handle: HttpHandler, upgrades: MayUpgrade): void {
   const shouldUpgradeCallback = (incoming: IncomingMessage): boolean => {
@@ -147,7 +147,7 @@ const unanswered = new WeakMap<Duplex, Outgoing>();
 
 /**
  * Refuses data that is not an HTTP/1.1 request. The data may be the body of the previous request, sent
- * without its length. The previous request is then answered first, as by kube-apiserver.
+ * without its length. In that case the previous request is answered first, as kube-apiserver does.
  */
 function refuseNonsense(_: Error, socket: Duplex): void {
   const refuse = (): void => {
@@ -177,8 +177,8 @@ async function serve(incoming: Incoming, outgoing: Outgoing, handle: HttpHandler
       gone.signal,
     );
   } catch {
-    // The handler has answered its own errors. The remaining ones mean that the client has disconnected or
-    // the stream is broken.
+    // The handler turns its own errors into answers. An error that arrives here means that the client has
+    // disconnected or the stream is broken.
     outgoing.destroy();
   } finally {
     finished();
@@ -233,7 +233,8 @@ function readChain(socket: TLSSocket): void {
 const nobody: readonly X509Certificate[] = [];
 
 function certificatesOf(incoming: Incoming): () => readonly X509Certificate[] {
-  // `chains` has the socket of the HTTP/2 session. The `socket` of an HTTP/2 request is another object.
+  // The key in `chains` is the socket of the HTTP/2 session. That is a different object from the `socket` of
+  // an HTTP/2 request.
   const socket = 'stream' in incoming ? incoming.stream.session?.socket : incoming.socket;
   const chain = (socket && chains.get(socket)) ?? nobody;
   return () => chain;

@@ -1,6 +1,6 @@
 /**
- * Opens ten thousand watches on one server. Each gets every event once, and their memory is limited and freed
- * afterwards.
+ * Opens ten thousand watches on one server. Checks that each watch gets every event once, and that the memory
+ * of the watches is limited and is freed afterwards.
  */
 import type http2 from 'node:http2';
 import v8 from 'node:v8';
@@ -94,7 +94,7 @@ t.test('ten thousand watches get every event exactly once, and their memory is f
   t.same(server.faults, []);
 });
 
-/** The used memory as soon as it is below `bound`, or after 100 attempts. */
+/** Waits until memory use is below `bound`, for at most 100 attempts. Returns the memory in use. */
 async function settled(bound: number): Promise<number> {
   for (let tries = 0; ; tries += 1) {
     const used = usedMebibytes();

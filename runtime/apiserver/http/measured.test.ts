@@ -88,7 +88,7 @@ function isTree(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 
-/** Every difference must have a reason, and every reason a difference. */
+/** Every difference must have a reason, and every listed reason must belong to an actual difference. */
 function check(t: Test, area: string, found: readonly string[]): void {
   for (const difference of found) t.comment(`${difference} (${reasons.get(difference) ?? 'no reason'})`);
   const expected = [...reasons.keys()].filter((difference) => difference.startsWith(`${area} `));
@@ -234,7 +234,8 @@ function pieces(
 }
 
 /**
- * Returns the group and version of a kind, or an empty object if they are empty or the same as in `place`.
+ * Returns the group and version of a kind, unless they are empty or the same as in `place`. In that case,
+ * returns an empty object.
  */
 function foreign(
   place: { readonly group: string; readonly version: string },

@@ -1,4 +1,4 @@
-/** The settings with which an agent uses a container engine of a test. */
+/** The settings that make an agent use the test's container engine. */
 import path from 'node:path';
 import type { Engine } from '../../../node/engine/testing/engine.ts';
 import { startHelper } from '../../../node/engine/testing/start-helper.ts';

@@ -47,7 +47,8 @@ interface Typed {
 
 /**
  * Creates an operator, who has a key and a home directory.
- * @param network the id of a process in whose network the operator's programs run. Default: that of the test
+ * @param network a process id. The operator's programs run in the network namespace of that process. Default:
+ * the test's namespace
  */
 export function makeOperator(t: Test, directory: string, network: number | null = null): Operator {
   const run = (program: string, words: readonly string[], options: SpawnOptions): ChildProcess =>
@@ -66,7 +67,7 @@ export function makeOperator(t: Test, directory: string, network: number | null 
       run(program, words, { env: environment, cwd: home }),
     );
     files.set(node, written);
-    // Forget a failed attempt, because a node that has just started may answer the next one.
+    // Forget a failed attempt, because a node that has just started may answer the next attempt.
     written.catch(() => files.delete(node));
     return written;
   };

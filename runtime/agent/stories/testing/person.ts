@@ -24,7 +24,9 @@ export function trivet(home: string, ...words: readonly string[]): Promise<Ended
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, ...texts })));
 }
 
-/** Creates a home directory with a key. The key is an operator's only if a node's configuration names it. */
+/**
+ * Creates a home directory with a key. The key has operator rights only if a node's configuration lists it.
+ */
 export function makePerson(t: Test, name: string) {
   const home = path.join(t.testdirName, name);
   const { publicKey, privateKey } = provideOperatorKey(path.join(home, 'trivet'));

@@ -10,7 +10,8 @@ export interface Share {
 }
 
 /**
- * Slows down the nodes from now on. All are paused at once, and continue at different times.
+ * Slows down the nodes from now on. All nodes are paused at the same moment, but they resume at different
+ * times.
  * @returns a function that lets the nodes run at full speed again.
  */
 export function slowDown(nodes: readonly TestNode[], share: Share): () => void {

@@ -44,8 +44,8 @@ export interface Line {
   readonly savePattern?: RegExp;
   /**
    * Lines that are played while the command keeps running. They start when the command's output matches
-   * `begins`. The command is ended when its output is as expected. If the command's node is lost, the command
-   * and these lines are repeated, so the lines must be repeatable.
+   * `begins`. The command is stopped as soon as its output is as expected. If the command's node is lost, the
+   * command and these lines are repeated, so the lines must be repeatable.
    */
   readonly meanwhile?: readonly Line[];
   readonly begins?: RegExp;

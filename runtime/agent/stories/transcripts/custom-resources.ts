@@ -1,4 +1,4 @@
-/** A transcript about a definition of custom resources, and about objects of the defined kind. */
+/** A transcript about a CustomResourceDefinition, and about objects of the defined kind. */
 import type { Transcript } from '../testing/transcript.ts';
 
 const definition = `apiVersion: apiextensions.k8s.io/v1

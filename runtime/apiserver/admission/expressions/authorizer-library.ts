@@ -1,5 +1,5 @@
 /**
- * The CEL variable `authorizer`, with which an expression checks the permissions of the user or of a service
+ * The CEL variable `authorizer`, which lets an expression check the permissions of the user or of a service
  * account. (k8s.io/apiserver/pkg/cel/library/authz.go) Pure.
  */
 

@@ -63,8 +63,8 @@ const scalars: Readonly<Record<ScalarType, Type>> = {
 const anyObject: Type = { kind: 'object', name: 'object', fields: new Map() };
 
 /**
- * The CEL types for the `SpecialType`s of `types-file.ts`, which have their own JSON form. Null if the
- * OpenAPI schema gives such a field no type. Expressions cannot read the field then.
+ * The CEL type for each `SpecialType` (a type with its own JSON form, see `types-file.ts`). Null if the
+ * OpenAPI schema gives no type. Expressions cannot read a field whose type is null.
  */
 const specials: Readonly<Record<SpecialType, Type | null>> = {
   time: { kind: 'timestamp' },

@@ -77,8 +77,8 @@ export function isSameLevel(a: LevelVersion, b: LevelVersion): boolean {
 }
 
 /**
- * Whether `next` allows all pods that `old` allows. This is true if `next` is `privileged`, or if it has the
- * same or a lower level in the same version.
+ * Whether `next` allows all pods that `old` allows. This is true if `next` is `privileged`, or if both have
+ * the same version and `next` has the same or a lower level.
  */
 export function isNoStricter(next: LevelVersion, old: LevelVersion): boolean {
   return (

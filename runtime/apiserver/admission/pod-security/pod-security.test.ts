@@ -201,7 +201,7 @@ t.test('podSecurity refuses forbidden pods and invalid labels, and warns of othe
   t.equal(
     annotations.get(`${prefix}audit-violations`),
     warning,
-    'the audit log also has violations of refused pods',
+    'the audit log also lists the violations of a refused pod',
   );
   const old = bad as unknown as Asked['old'];
   t.same(

@@ -17,7 +17,7 @@ export function nameAll(containers: readonly Container[]): string {
   return `${plural('container', containers.length)} ${quoteAll(containers.map(({ name }) => name ?? ''))}`;
 }
 
-/** Names whatever has the forbidden setting: the pod, its containers, or both. */
+/** Returns the words that say where the forbidden setting is: in the pod, its containers, or both. */
 export function settersOf(isPod: boolean, containers: readonly Container[]): string {
   return [...(isPod ? ['pod'] : []), ...(containers.length === 0 ? [] : [nameAll(containers)])].join(' and ');
 }

@@ -86,8 +86,8 @@ async function boundPolicies(options: PolicyOptions, asked: Asked): Promise<read
 }
 
 /**
- * Whether the rules match the request. Without resource rules, every resource matches: a binding then applies
- * to all resources of its policy.
+ * Whether the rules match the request. If there are no resource rules, every resource matches. So a binding
+ * without rules applies to all resources that its policy matches.
  */
 async function isAbout(
   { reads, equivalents }: PolicyOptions,

@@ -58,7 +58,10 @@ function fitsResource(pattern: string, resource: string, subresource: string): b
   return (plural === '*' || plural === resource) && (sub === '*' || sub === subresource);
 }
 
-/** Webhook configurations and policies are exempt: otherwise a broken one could prevent its own deletion. */
+/**
+ * Webhook configurations and policies are exempt: otherwise a broken webhook or policy could prevent its own
+ * deletion.
+ */
 export function isExempt({ resource: { group, resource } }: Asked): boolean {
   return group === 'admissionregistration.k8s.io' && exempt.has(resource);
 }

@@ -233,6 +233,6 @@ t.test('a webhook is called only for requests that match its rules, selectors an
   t.match(
     await open([{ clientConfig: config.clientConfig, sideEffects: 'Some' }]).validate(dry),
     /"w0.example.com" does not support dry run/,
-    'a dry run is refused if a webhook for it has side effects',
+    'a dry run is refused if a matching webhook has side effects',
   );
 });

@@ -14,7 +14,9 @@ export interface Asked {
   readonly url: string;
   readonly headers: IncomingMessage['headers'];
   readonly body: string;
-  /** The common name of the client's certificate; '' for upgrades, or if the server requests none. */
+  /**
+   * The common name of the client's certificate; '' for upgrades, or if the server requests no certificate.
+   */
   readonly commonName: string;
 }
 

@@ -76,7 +76,10 @@ function masked({ length, ...address }: Range): Range {
   return { ...address, bits: (address.bits >> rest) << rest, length };
 }
 
-/** RFC 5952: no leading zeros, lower case, and `::` for the first of the longest runs of zeros. */
+/**
+ * RFC 5952: no leading zeros, lower case, and `::` for the longest run of zeros (the first run if there is a
+ * tie).
+ */
 function formatAddress({ family, bits }: Address): string {
   if (family === 4) return [24n, 16n, 8n, 0n].map((shift) => (bits >> shift) & 0xffn).join('.');
   const words = Array.from({ length: 8 }, (_, index) =>

@@ -202,8 +202,8 @@ const sizeOf: Run = ([value], budget) => {
 const sized = ['string', 'bytes', 'list<T>', 'map<K, V>'];
 
 /**
- * Converts a number between `above` and `below`. Both limits are excluded, so the smallest integer is
- * refused, as in cel-go.
+ * Converts a number to an integer. The number must lie strictly between `above` and `below`. So the smallest
+ * value of the integer type is refused, as in cel-go.
  */
 function fromNumber(value: number, above: number, below: number, problem: string): bigint {
   if (!(value > above && value < below)) throw new EvaluationError(problem);

@@ -1,4 +1,4 @@
-/** Reads and writes objects in two versions of a definition, of which only one is stored. */
+/** Reads and writes objects in two versions of a definition. Only one version is stored. */
 import { generateKeyPairSync } from 'node:crypto';
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';

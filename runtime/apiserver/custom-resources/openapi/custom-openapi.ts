@@ -61,7 +61,9 @@ interface Common {
   readonly paths: PatternPaths;
   /** The schemas of metadata and of scales, with all schemas that they refer to. */
   readonly schemas: Readonly<Record<string, Schema>>;
-  /** The schemas of `apiVersion`, `kind` and `metadata` in every object, and those in every list. */
+  /**
+   * The schemas of `apiVersion`, `kind` and `metadata` for objects (`ofObjects`) and for lists (`ofLists`).
+   */
   readonly ofObjects: Readonly<Record<string, object>>;
   readonly ofLists: Readonly<Record<string, object>>;
 }

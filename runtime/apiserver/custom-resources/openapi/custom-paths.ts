@@ -1,8 +1,8 @@
 /**
- * The OpenAPI paths of a custom resource, from which clients are generated and kubectl learns the parameters
- * of a verb. They are derived from the paths of deployments, because these have every verb and subresource
- * that a custom resource can have. (k8s.io/apiextensions-apiserver/pkg/controller/openapi/builder/builder.go)
- * Pure.
+ * The OpenAPI paths of a custom resource. Client generators read them, and kubectl looks up the parameters of
+ * a verb there. The paths are derived from those of deployments, because deployments have every verb and
+ * subresource that a custom resource can have.
+ * (k8s.io/apiextensions-apiserver/pkg/controller/openapi/builder/builder.go) Pure.
  */
 import type { Resource, ResourceVerb } from '../../resources/resource.ts';
 
@@ -76,7 +76,7 @@ interface Context {
   readonly resource: Resource;
   readonly names: SchemaNames;
   readonly allowed: readonly ResourceVerb[];
-  /** Parameters for reading one object, which the paths of built-in resources do not list. */
+  /** Parameters for reading one object. The paths of built-in resources do not list them. */
   readonly ofReads: readonly Parameter[];
 }
 
@@ -120,7 +120,8 @@ function describeOperation(operation: Operation, context: Context): object {
 }
 
 /**
- * Whether kube-apiserver lists the parameter for custom resources. It also accepts some unlisted parameters.
+ * Whether kube-apiserver lists the parameter for custom resources. kube-apiserver also accepts some
+ * parameters that it does not list.
  */
 function hasParameter(action: string, name: string): boolean {
   if (action === 'patch') return name !== 'force';

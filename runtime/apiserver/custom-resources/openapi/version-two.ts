@@ -26,8 +26,8 @@ const keepsUnknown = 'x-kubernetes-preserve-unknown-fields';
 const kindsWord = 'x-kubernetes-group-version-kind';
 
 /**
- * Leaves out the properties of a kind that keeps unknown fields. With them, kubectl would refuse every field
- * that the schema does not name.
+ * Leaves out the properties of a kind that keeps unknown fields. If they were listed, kubectl would refuse
+ * every field that the schema does not name.
  */
 function kindToVersionTwo(schema: JsonValue): JsonValue {
   if (!isObject(schema) || schema[keepsUnknown] !== true) return toVersionTwo(schema);
@@ -35,8 +35,8 @@ function kindToVersionTwo(schema: JsonValue): JsonValue {
 }
 
 /**
- * Leaves out the properties and items of a schema that is nullable or keeps unknown fields. With them,
- * kubectl would refuse valid values. A nullable schema also loses its type.
+ * Leaves out the properties and items of a schema that is nullable or keeps unknown fields. If they were
+ * listed, kubectl would refuse valid values. A nullable schema also loses its type.
  */
 function withoutParts(schema: JsonObject): JsonObject {
   const { properties: _, items: __, type, ...rest } = schema;

@@ -1,7 +1,7 @@
 /**
- * Evaluates the rules of a schema for an object. All rules share one budget. If an update does not change a
- * value that breaks a rule, the client gets only a warning. A broken rule that reads `oldSelf` always causes
- * an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
+ * Evaluates the rules of a schema for an object. All rules share one budget. If a value breaks a rule but the
+ * update has not changed that value, the client gets only a warning. A broken rule that reads `oldSelf`
+ * always causes an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
  */
 import type { Budget } from '../../cel/budget.ts';
 import { fromJson } from '../../cel/json-values.ts';
@@ -17,7 +17,7 @@ import type { PlacedRule, RuleTree } from './compile-rules.ts';
 
 export interface RulesOutcome {
   readonly errors: readonly FieldError[];
-  /** For `Warning` headers: the rules that unchanged values break. */
+  /** For `Warning` headers: violations by values that the update has not changed. */
   readonly warnings: readonly string[];
 }
 

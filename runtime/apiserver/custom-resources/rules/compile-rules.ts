@@ -1,6 +1,6 @@
 /**
- * Compiles the rules of a schema (`x-kubernetes-validations`) to a tree, which has only the parts of the
- * schema that contain rules. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/compilation.go) Pure.
+ * Compiles the rules of a schema (`x-kubernetes-validations`) to a tree. Parts of the schema without rules
+ * are left out. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/compilation.go) Pure.
  */
 import { compileRule, type Rule } from '../../cel/rule.ts';
 import { bool, optionalOf, string, type Type } from '../../cel/types.ts';

@@ -7,8 +7,8 @@ import { isObject, type JsonObject, type JsonValue, setOwn } from '../../schemas
 import { itemsOf, propertyOf, type Schema, valuesOf } from './schema.ts';
 
 /**
- * A null that the schema does not allow becomes the default. Without a default, a property is removed, and a
- * list item stays null.
+ * A null that the schema does not allow is replaced by the default. If there is no default, a null property
+ * is removed, but a null list item stays.
  */
 export function fillDefaults(value: JsonValue, schema: Schema): JsonValue {
   return fill(dropNulls(value, schema), schema);
@@ -23,7 +23,7 @@ function isForbiddenNull(value: JsonValue | undefined, schema: Schema | null): b
   return value === null && schema !== null && schema.nullable !== true;
 }
 
-/** Removes properties with a forbidden null and no default. If there is a default, `fill` sets it. */
+/** Removes null properties that are not nullable and have no default. `fill` handles those with a default. */
 function dropNulls(value: JsonValue, schema: Schema): JsonValue {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);

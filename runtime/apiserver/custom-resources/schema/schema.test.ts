@@ -131,7 +131,7 @@ t.test('prune and fillDefaults change nothing when they are repeated', async (_t
   );
 });
 
-t.test('all checks end for any schema and value, and an unchanged value has no errors', async (_t) => {
+t.test('all checks terminate for any schema and value, and an unchanged value has no errors', async (_t) => {
   fc.assert(
     fc.property(schemas, values, values, (schema, value, old) => {
       const errors = validateValue(value, schema, '');

@@ -1,6 +1,6 @@
 /**
- * Presents one version of a CustomResourceDefinition to the handlers as a `ServedKind`, like a built-in kind,
- * but with a schema from the definition.
+ * Presents one version of a CustomResourceDefinition to the handlers as a `ServedKind`. The handlers treat it
+ * like a built-in kind, but its schema comes from the definition.
  */
 
 import type { Store } from '../../../datastore/store.ts';

@@ -75,8 +75,8 @@ function withValue(
 }
 
 /**
- * Checks the number of replicas in `spec` or `status`, whichever a request writes. In `status`, also checks
- * the selector. This prevents invalid values in the `scale` subresource.
+ * Checks the number of replicas in the part that the request writes, `spec` or `status`. For `status`, also
+ * checks the selector. This prevents invalid values in the `scale` subresource.
  */
 export function checkScale(
   scale: CustomResourceSubresourceScale,
