@@ -7,7 +7,7 @@ import type { NetworkInterfaceInfo } from 'node:os';
 
 /** The interface that leads to the pods of other nodes. */
 export const tunnel = 'wg0';
-/** The names of the links to the pods of a machine begin like this. */
+/** The name prefix of the network links to a machine's pods. */
 const podLinks = 'pod';
 
 type Interfaces<Info> = Readonly<Record<string, readonly Info[] | undefined>>;
@@ -38,12 +38,15 @@ function isLoopback(address: string): boolean {
   return address === '::1' || address.startsWith('127.');
 }
 
-/** The ranges of a cluster, unless the recipe sets others or a machine's network has the same addresses. */
+/**
+ * The default ranges. They are not used if the recipe sets other ranges, or if they overlap a machine's
+ * network.
+ */
 export const usualRanges = { pods: '10.42.0.0/16', services: '10.96.0.0/12' } as const;
 
 /**
- * Addresses that are fixed within the range for services: that of the API (the Service `kubernetes`) and that
- * of the DNS server.
+ * The fixed offsets, within the range for Services, of the API (the Service `kubernetes`) and of the DNS
+ * server.
  */
 export const serviceNumbers = { api: 1, dns: 10 } as const;
 
@@ -56,7 +59,7 @@ export interface AddressRange {
   readonly text: string;
 }
 
-/** Returns null if the text is no IPv4 range. Bits after the prefix may be set, and are cleared. */
+/** Returns null if the text is not an IPv4 range. Host bits in the text are accepted and cleared. */
 export function readAddressRange(text: string): AddressRange | null {
   const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
   const [a = 0, b = 0, c = 0, d = 0, length = 0] = match?.slice(1).map(Number) ?? [];
@@ -78,7 +81,7 @@ export function addressText(address: number): string {
 
 /**
  * Returns an address of the range by its number. The first address has the number 0. Throws `Error` if the
- * text is no range, because ranges are checked when they are chosen.
+ * text is not a range. That would be a bug, because ranges are validated when they are chosen.
  */
 export function addressIn(range: string, number: number): string {
   const read = readAddressRange(range);

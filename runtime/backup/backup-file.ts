@@ -1,7 +1,7 @@
 /**
  * The format of a backup file. The first line names the format. The second line is the header in JSON,
- * followed by its own digest. Then come the bytes of the state, whose number and digest are in the header.
- * `head -2 FILE` shows a person what the file contains.
+ * followed by its own digest. Then comes the datastore's state. The header has the size and the digest of
+ * this state. `head -2 FILE` shows a person what the file contains.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
@@ -37,7 +37,7 @@ const headerSchema = z.object({
    * know them.
    */
   apiKeys: z.base64().nullable().default(null),
-  /** When the backup was made, by the clock of the node, which may be wrong. */
+  /** When the backup was made, according to the node's clock. That clock may be wrong. */
   madeAt: z.string(),
 });
 export type BackupHeader = z.infer<typeof headerSchema>;

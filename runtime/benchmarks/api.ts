@@ -180,8 +180,8 @@ function memoryOf(node: TestNode): string {
 }
 
 /**
- * Starts the server for comparison. The server uses the operator's certificate. Any certificate would do,
- * because the client does not verify it.
+ * Starts the baseline server (`api/bare-server.ts`). The server uses the operator's certificate. Any
+ * certificate would do, because the client does not verify it.
  */
 async function startBareServer({
   certificate,

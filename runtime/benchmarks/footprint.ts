@@ -54,8 +54,8 @@ const putCount = 1_000;
 /**
  * Measures how many bytes all members together write to the disk for a series of small puts. The bytes are
  * counted at the block device, so writes of other programs are included. The kernel's count for a process
- * would be too high: for each changed page, it adds a whole folio of the page cache, which can be megabytes
- * large.
+ * would be too high: for each changed page, it adds a whole folio of the page cache, and a folio can be
+ * several megabytes.
  */
 export async function measureDiskBytes(bench: Bench): Promise<Row[]> {
   const device = deviceOf(bench.directory);

@@ -13,8 +13,9 @@ const faultLimitMilliseconds = 30_000;
 
 /**
  * Sends a write every 10 ms, without waiting for the answers. The writes go to all members except the leader,
- * in turn. Then the leader gets the signal. The writes continue until they succeed steadily again. The result
- * is the longest time without a successful write after the signal, because users would notice that gap.
+ * in turn. Then the job's signal is sent to the leader's process. The writes continue until they succeed
+ * steadily again. The result is the longest time without a successful write after the signal, because users
+ * would notice that gap.
  */
 export async function fault(job: Extract<Job, { kind: 'fault' }>): Promise<Measured> {
   const callers = job.endpoints.map((endpoint) => new Caller(endpoint, 1));

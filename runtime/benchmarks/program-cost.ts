@@ -1,6 +1,6 @@
 /**
  * Compares the static and the dynamic executable: size, start time, and the memory of an idle agent. The two
- * alternate in every round, so that a slow moment of the machine affects both.
+ * alternate in every round, so that a temporary slowdown of the machine affects both.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, statSync } from 'node:fs';
@@ -26,7 +26,7 @@ export interface CostOptions {
   readonly memoryRounds: number;
   /**
    * How long an agent is idle before its memory is read. If the time is short, the result includes memory
-   * that only the start needed, and that runtime/agent/settle.ts frees later.
+   * that was needed only during startup. runtime/agent/settle.ts frees that memory later.
    */
   readonly idleMilliseconds: number;
   readonly say: (line: string) => void;

@@ -1,7 +1,7 @@
 /**
  * Checks that overload by clients does not disturb the cluster. Every agent's main thread is kept busy. The
  * core thread, which runs consensus, must continue normally. The main result is the number of elections,
- * which the Raft term counts.
+ * which is read from the Raft term.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

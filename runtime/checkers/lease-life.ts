@@ -11,8 +11,8 @@ export interface LeaseRecord {
   /** When the last confirmed grant or renewal was requested, in milliseconds. */
   readonly confirmedAt: number;
   /**
-   * The latest moment at which the lease's full time may have started again. A new leader restarts this time.
-   * A renewal restarts it too, perhaps even if the client got no answer.
+   * The latest moment at which the lease's countdown may have restarted. A new leader restarts the countdown.
+   * So does a renewal, possibly even if the client got no answer.
    */
   readonly prolongedAt: number;
   /** The time at which the lease's key was deleted. Null if the key still exists. */

@@ -49,8 +49,8 @@ export function checkLinearizable(history: readonly Operation[]): Linearizabilit
 }
 
 /**
- * Returns the value after the operation. Undefined if the operation, applied to `value`, cannot have returned
- * its result.
+ * Returns the value after the operation. Undefined if the operation's recorded result is impossible when the
+ * key has `value`.
  */
 export function apply(value: string | null, operation: Operation): string | null | undefined {
   const { action, result, returnedAt } = operation;
@@ -111,8 +111,8 @@ function search(operations: readonly Operation[]): 'linearizable' | 'violated' |
       }
       continue;
     }
-    // `at` is the return of an operation that has no place in the order yet, or the end of the list. The last
-    // choice was wrong, so undo it.
+    // `at` is the end of the list, or the return of an operation that is not linearized yet. Either way, the
+    // last choice was wrong, so undo it.
     const last = choices.pop();
     if (last === undefined) return 'violated';
     value = last.before;
@@ -125,8 +125,8 @@ function search(operations: readonly Operation[]): 'linearizable' | 'violated' |
 }
 
 /**
- * Returns false if the search has already reached `value` with exactly the operations in `done` and
- * `operation`. Otherwise remembers this state.
+ * Returns false if the search has already visited this state: the same `value`, after linearizing `done` plus
+ * `operation`. Otherwise remembers the state.
  */
 function isNew(seen: Set<string>, done: DoneSet, operation: number, value: string | null): boolean {
   done.add(operation);
@@ -175,7 +175,7 @@ function unlift(call: Moment): void {
 }
 
 /**
- * The set of operations that have a place in the order. Each operation has one bit in an array of 32-bit
+ * The set of operations that are already linearized. Each operation has one bit in an array of 32-bit
  * words. `key` returns a short text: first the number of leading words whose bits are all set, then the other
  * words. Words at the end that are 0 are left out.
  */

@@ -133,8 +133,8 @@ function warningsOf({ quorum, apiKeys }: BackupHeader): string[] {
 }
 
 /**
- * Returns a function that shows the progress in one line on stderr, each time over the previous text. The
- * function does nothing with `--json`, or if stderr is not a terminal.
+ * Returns a function that shows the progress in one line on stderr, overwriting the previous text each time.
+ * The function does nothing with `--json`, or if stderr is not a terminal.
  */
 function progress(what: string, sizeBytes: number, json: boolean): (doneBytes: number) => void {
   if (json || !process.stderr.isTTY) return () => {};

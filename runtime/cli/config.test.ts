@@ -39,7 +39,7 @@ function run(...words: string[]): Promise<{ status: number | null; stdout: strin
 
 const addressOf = (cloud: CloudName): string => new URL(clouds[cloud].metadataBase).hostname;
 
-/** Replaces the DMI data of this machine with that of a cloud's machine or an ordinary one. */
+/** Replaces the DMI data of this machine with the data of a cloud machine or of an ordinary machine. */
 function becomeMachine(dmi: Dmi): void {
   rmSync('/sys/class/dmi', { recursive: true, force: true });
   writeDmi('/sys/class/dmi/id', dmi);
@@ -121,72 +121,78 @@ function tests(): void {
     await server.close();
   });
 
-  t.test('an agent uses a cloud configuration that comes late, and keeps it in an outage', async (t) => {
-    becomeMachine(simulatedClouds.ec2.firmware[0]);
-    const story = prepareAgent(t);
-    const waiting = story.start();
-    t.match(await story.config('--json'), /"state": "waiting"/);
-    t.equal((await run('config', 'collect', '--timeout', '1')).status, 1);
-    await story.until('config', '--explain', /EC2: cannot be used: EC2 metadata: no answer/);
-    const text =
-      '#trivet\ncluster: { name: edge, expect: 1, secret: 0123456789abcdef }\nnode: { name: from-cloud }\n';
-    const tags = { 'trivet-peers': '192.0.2.77', 'trivet-cluster': 'edge' };
-    const instance = { userData: Buffer.from(text), tags };
-    const server = await startMetadataServer('ec2', instance, metadataEndpoint);
-    t.equal((await run('config', 'collect')).status, 0);
-    await server.close();
-    t.equal(await waiting.ended, 0, 'the agent ends, so that systemd can start it again');
-    t.match(waiting.said(), /names the cluster now/);
-    const member = story.start();
-    const explained = await story.config('--explain');
-    const place = 'user data of EC2 \\(i-0123456789abcdef0, ip-10-0-0-7\\.ec2\\.internal\\)';
-    t.match(
-      explained,
-      new RegExp(
-        `^node\\.name: "from-cloud" +# ${place}, line 3\n  instead of "image" +# .*config\\.yaml, line 1$`,
-        'm',
-      ),
-    );
-    t.match(explained, /^cluster\.secret: "\(secret, 16 characters\)" +# user data/m);
-    const tagsPlace = place.replace('user data', 'tags');
-    t.match(explained, new RegExp(`^cluster\\.failureDomain: "eu-central-1b" +# ${tagsPlace}$`, 'm'));
-    t.match(explained, new RegExp(`^discovery\\.addresses: \\["192\\.0\\.2\\.77"\\] +# ${tagsPlace}$`, 'm'));
-    t.match(explained, /^roles\.voters: 3 +# default$/m);
-    t.match(explained, new RegExp(`^  ${place}: used$`, 'm'));
-    t.match(await story.config(), /^cluster:\n {2}name: edge\n {2}secret: \(secret, 16 characters\)\n/);
-    member.stop();
-    t.equal(await member.ended, 0);
-    rmSync(collectedFile);
-    t.match(await run('config', 'collect', '--timeout', '1'), { status: 1, stderr: /ECONNREFUSED/ });
-    const kept = story.start();
-    t.match(
-      await story.config('--explain'),
-      /^node\.name: "from-cloud" +# user data of EC2, as last read, line 3$/m,
-    );
-    t.match(
-      await story.config('--explain'),
-      /^cluster\.failureDomain: "eu-central-1b" +# tags of EC2 .*, as last read$/m,
-    );
-    t.match(
-      await story.status(),
-      /warning: +The configuration of the platform cannot be used, so its last valid version stays in force: EC2 metadata: no answer/,
-    );
-    const again = await startMetadataServer('ec2', instance, metadataEndpoint);
-    t.equal((await run('config', 'collect')).status, 0);
-    await again.close();
-    t.notMatch(
-      await story.status(),
-      /cannot be used|has changed/,
-      'there is no warning, because the late answer has the same content',
-    );
-    writeFileSync(collectedFile, readFileSync(collectedFile, 'utf8').replace('from-cloud', 'renamed'));
-    t.match(await story.status(), /warning: +The configuration has changed since the agent started/);
-    const changed = await story.config('--explain');
-    t.match(changed, /^node\.name: "from-cloud"/m);
-    t.match(changed, /^The sources have changed since the agent started/m);
-    kept.stop();
-    t.equal(await kept.ended, 0);
-  });
+  t.test(
+    'an agent uses a cloud configuration that arrives late, and keeps it during an outage',
+    async (t) => {
+      becomeMachine(simulatedClouds.ec2.firmware[0]);
+      const story = prepareAgent(t);
+      const waiting = story.start();
+      t.match(await story.config('--json'), /"state": "waiting"/);
+      t.equal((await run('config', 'collect', '--timeout', '1')).status, 1);
+      await story.until('config', '--explain', /EC2: cannot be used: EC2 metadata: no answer/);
+      const text =
+        '#trivet\ncluster: { name: edge, expect: 1, secret: 0123456789abcdef }\nnode: { name: from-cloud }\n';
+      const tags = { 'trivet-peers': '192.0.2.77', 'trivet-cluster': 'edge' };
+      const instance = { userData: Buffer.from(text), tags };
+      const server = await startMetadataServer('ec2', instance, metadataEndpoint);
+      t.equal((await run('config', 'collect')).status, 0);
+      await server.close();
+      t.equal(await waiting.ended, 0, 'the agent ends, so that systemd can start it again');
+      t.match(waiting.said(), /names the cluster now/);
+      const member = story.start();
+      const explained = await story.config('--explain');
+      const place = 'user data of EC2 \\(i-0123456789abcdef0, ip-10-0-0-7\\.ec2\\.internal\\)';
+      t.match(
+        explained,
+        new RegExp(
+          `^node\\.name: "from-cloud" +# ${place}, line 3\n  instead of "image" +# .*config\\.yaml, line 1$`,
+          'm',
+        ),
+      );
+      t.match(explained, /^cluster\.secret: "\(secret, 16 characters\)" +# user data/m);
+      const tagsPlace = place.replace('user data', 'tags');
+      t.match(explained, new RegExp(`^cluster\\.failureDomain: "eu-central-1b" +# ${tagsPlace}$`, 'm'));
+      t.match(
+        explained,
+        new RegExp(`^discovery\\.addresses: \\["192\\.0\\.2\\.77"\\] +# ${tagsPlace}$`, 'm'),
+      );
+      t.match(explained, /^roles\.voters: 3 +# default$/m);
+      t.match(explained, new RegExp(`^  ${place}: used$`, 'm'));
+      t.match(await story.config(), /^cluster:\n {2}name: edge\n {2}secret: \(secret, 16 characters\)\n/);
+      member.stop();
+      t.equal(await member.ended, 0);
+      rmSync(collectedFile);
+      t.match(await run('config', 'collect', '--timeout', '1'), { status: 1, stderr: /ECONNREFUSED/ });
+      const kept = story.start();
+      t.match(
+        await story.config('--explain'),
+        /^node\.name: "from-cloud" +# user data of EC2, as last read, line 3$/m,
+      );
+      t.match(
+        await story.config('--explain'),
+        /^cluster\.failureDomain: "eu-central-1b" +# tags of EC2 .*, as last read$/m,
+      );
+      t.match(
+        await story.status(),
+        /warning: +The configuration of the platform cannot be used, so its last valid version stays in force: EC2 metadata: no answer/,
+      );
+      const again = await startMetadataServer('ec2', instance, metadataEndpoint);
+      t.equal((await run('config', 'collect')).status, 0);
+      await again.close();
+      t.notMatch(
+        await story.status(),
+        /cannot be used|has changed/,
+        'there is no warning, because the late answer has the same content',
+      );
+      writeFileSync(collectedFile, readFileSync(collectedFile, 'utf8').replace('from-cloud', 'renamed'));
+      t.match(await story.status(), /warning: +The configuration has changed since the agent started/);
+      const changed = await story.config('--explain');
+      t.match(changed, /^node\.name: "from-cloud"/m);
+      t.match(changed, /^The sources have changed since the agent started/m);
+      kept.stop();
+      t.equal(await kept.ended, 0);
+    },
+  );
 
   t.test('trivet config reads the files if no agent runs, and explains each error', async (t) => {
     const { status, stderr } = await run('config', '--socket', '/run/none.sock');
@@ -272,7 +278,7 @@ function shell(script: string): void {
   if (status !== 0) throw new Error(`${script}: ${stderr}`);
 }
 
-/** Compares paths and options that are written both in this program and in systemd's units. */
+/** Checks that this program and the systemd units agree on paths and options. */
 function testUnits(): void {
   t.test('the image’s systemd units use the paths and options of the command', async (t) => {
     const units = path.resolve(import.meta.dirname, '../../image/units');

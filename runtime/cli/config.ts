@@ -1,9 +1,9 @@
 /**
  * `trivet config` shows the configuration in force and its sources. `trivet config collect` reads the
- * configuration that the machine's cloud or a configuration disk has for it. `trivet config forget` removes
- * the secret from the boot partition's file. `trivet config machine` applies the machine's own settings.
- * `trivet config ready` tells Azure that the machine has started.
- * The commands that change settings for all nodes are in `settings.ts`.
+ * machine's configuration from its cloud or from a configuration disk. `trivet config forget` removes the
+ * secret from the boot partition's file. `trivet config machine` applies the machine's own settings.
+ * `trivet config ready` tells Azure that the machine has started. The commands that change settings for all
+ * nodes are in `settings.ts`.
  */
 import { existsSync } from 'node:fs';
 import { stringify } from 'yaml';
@@ -31,8 +31,9 @@ export interface ConfigOptions {
 }
 
 /**
- * The paths that the systemd units of a device or of an installation use. Only `credentials` differs: the
- * agent's unit has a directory of its own (`%d`), and this command reads the system's credentials.
+ * The paths that the systemd units of a device or of an installation use. Only `credentials` differs from the
+ * units: the agent's unit has a directory of its own (`%d`), whereas this command reads the system's
+ * credentials.
  */
 export const devicePlaces: ConfigPlaces & { readonly collected: string; readonly bootPartition: string } = {
   image: '/etc/trivet/config.yaml',
@@ -93,8 +94,8 @@ async function collect(seconds: number): Promise<void> {
 const dataLimitMilliseconds = 600_000;
 
 /**
- * Implements `trivet config machine`, which `trivet-machine.service` runs before the network starts. The
- * agent later reports the same problems in its status.
+ * Implements `trivet config machine`, which `trivet-machine.service` runs before the network starts. If the
+ * settings have problems, the agent later reports them again in its status.
  */
 async function machine(): Promise<void> {
   const { place, serves, problem, remarks } = await setUpMachine(machinePlaces, dataLimitMilliseconds);

@@ -1,4 +1,4 @@
-/** Connects a command to a remote node, where it then works as on the node itself. */
+/** Connects a command to a remote node. The command then works as if it ran on that node. */
 import { AdminClient, AdminError } from '../admin/client.ts';
 import { openRelay } from '../operator/session.ts';
 import { alpn } from '../peers/alpn.ts';

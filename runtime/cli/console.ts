@@ -14,8 +14,8 @@ export interface ConsoleOptions {
   /** Use these devices instead of the kernel's consoles. */
   readonly devices: readonly string[];
   /**
-   * For this many seconds after the start, show nothing until the agent answers, so that boot messages stay
-   * visible.
+   * After the start, show nothing until the agent answers, but wait at most this many seconds. This keeps the
+   * boot messages visible.
    */
   readonly patience: number;
   /** Print the screen once to standard output, and end. */
@@ -57,9 +57,7 @@ export async function consoleCommand(options: ConsoleOptions): Promise<void> {
   observer.close();
 }
 
-/**
- * Opens the consoles. Reports a device that cannot be opened on stderr, which systemd writes to the journal.
- */
+/** Opens the consoles. If a device cannot be opened, writes an error to stderr, which goes to the journal. */
 function openTerminals(devices: readonly string[]): ConsoleTerminal[] {
   return devices.flatMap((device) => {
     try {

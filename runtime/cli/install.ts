@@ -118,7 +118,7 @@ function readInput(text: string | undefined): string | undefined {
   return text === '-' ? readFileSync(0, 'utf8').trim() : text;
 }
 
-/** Returns the new text of `trivet.yaml`; null if the machine keeps the one that it has. */
+/** Returns the new text of `trivet.yaml`; null if the machine keeps its existing file. */
 function chooseConfig(options: InstallOptions): string | null {
   const { config, cluster, secret, token, name, join, operator, expect } = options;
   try {
@@ -164,7 +164,8 @@ async function untilStatus(
     last = (await askAgent(socket, 'status').catch(() => last)) as ClusterStatus | null;
     if (last !== null && isReached(last)) return last;
     const news = last === null ? 'Waiting for the agent' : (last.reason ?? 'Waiting for the cluster');
-    // Print each reason only once: the agent tries the members in turn, so the same reasons return.
+    // Print each reason only once: the agent tries the members in turn, so the same reasons come up
+    // repeatedly.
     if (!told.has(news)) say(news);
     told.add(news);
     if (performance.now() >= deadline) return last;

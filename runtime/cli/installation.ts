@@ -1,3 +1,3 @@
-/** The commands that install Trivet on a foreign system, in one bundle of the executable. */
+/** The commands that install Trivet on an ordinary Linux system. They form one bundle in the executable. */
 export { installCommand } from './install.ts';
 export { uninstallCommand } from './uninstall.ts';

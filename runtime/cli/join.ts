@@ -61,7 +61,7 @@ export function readParams(
   for (const address of addresses) {
     if (parseEndpoint(address, defaultPeerPort) === null)
       throw usageError(
-        `"${address}" is no address of a node: it must be HOST or HOST:PORT, with an IPv6 address in brackets.`,
+        `"${address}" is not a valid node address: it must be HOST or HOST:PORT, with an IPv6 address in brackets.`,
       );
   }
   if (given === undefined)

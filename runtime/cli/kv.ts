@@ -73,7 +73,7 @@ function readText(): string {
   const bytes = readFileSync(0);
   if (isUtf8(bytes)) return bytes.toString('utf8');
   throw new CommandError(
-    'The value on standard input is not text in UTF-8, so it would be stored with wrong letters. Convert it first, for example with iconv.',
+    'The value on standard input is not text in UTF-8, so it would be stored with wrong characters. Convert it first, for example with iconv.',
   );
 }
 

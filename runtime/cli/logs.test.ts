@@ -17,7 +17,7 @@ async function print(t: Test, options: Partial<LogsOptions>, answers: readonly (
     },
     close: () => {},
   });
-  // tap writes its results to the same stream, so check them only after `restore`.
+  // tap writes its results to the same stream, so make assertions only after `restore`.
   const captured = [process.stdout, process.stderr].map((stream) => t.capture(stream, 'write'));
   const error = await printLogs(open, { ...usual, ...options }).catch((reason: unknown) => reason);
   const [out, err] = captured.map((calls) => {

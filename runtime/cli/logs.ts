@@ -77,7 +77,7 @@ function isLost(error: unknown): boolean {
   return name === 'DialError' || ['closed', 'timeout', 'unreachable', 'busy'].includes(code);
 }
 
-/** Reads the journal directly if no agent answers, because the journal shows why the agent does not run. */
+/** If no agent answers, reads the journal directly, so that the user can see why the agent is not running. */
 export async function openLog(agent: AgentAddress): Promise<LogSource> {
   try {
     const client = await connectAdmin(agent);

@@ -1,6 +1,6 @@
 /**
  * `trivet recover`: lists what is lost if this node begins a new cluster with its own data. The node begins
- * the new cluster only if `--confirm` names the old one.
+ * the new cluster only if `--confirm` names the old cluster.
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import { CommandError } from './words/command-error.ts';

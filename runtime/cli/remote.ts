@@ -1,6 +1,6 @@
 /**
- * The entry point of the executable's bundle for remote nodes. The program loads it only for the commands
- * that need it.
+ * The entry point of the bundle with the code for remote nodes. The executable loads this bundle only when a
+ * command needs it.
  */
 import type { AgentAddress } from '../admin/client.ts';
 import { type LogsOptions, openLog, printLogs } from './logs.ts';

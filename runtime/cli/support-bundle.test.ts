@@ -4,7 +4,7 @@ import path from 'node:path';
 import t from 'tap';
 import { packBundle, withoutSecretValues } from './support-bundle.ts';
 
-t.test('withoutSecretValues removes everything that admits a machine or a person', async (t) => {
+t.test('withoutSecretValues removes all credentials of machines and people', async (t) => {
   const hex = '0123456789abcdef0123456789abcdef';
   const secrets = [
     `t1-01234567-${hex}-${hex}`,

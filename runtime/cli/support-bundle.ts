@@ -1,6 +1,6 @@
 /**
- * `trivet support-bundle`: collects what others need to find a fault, in one archive. Values that admit
- * machines or people are removed from all texts.
+ * `trivet support-bundle`: collects the information for troubleshooting in one archive. Credentials of
+ * machines and people are removed from all texts.
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';

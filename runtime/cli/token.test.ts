@@ -18,20 +18,23 @@ t.test('tokenCommand checks its arguments before it connects to the agent', asyn
   await t.rejects(tokenCommand('create', undefined, { ...options, role: 'king' }), usage);
 });
 
-t.test('formatAnswer returns only the token if it is new, and otherwise a list of all tokens', async (t) => {
-  const base = { role: 'voter', usedBy: null, expiresInSeconds: 90 } as const;
-  t.equal(formatAnswer({ created: { token: 't1-x', id: 'x', expiresInSeconds: 1 }, tokens: [] }), 't1-x');
-  t.equal(
-    formatAnswer({
-      created: null,
-      tokens: [
-        { ...base, id: '0000000a' },
-        { ...base, id: '0000000b', expiresInSeconds: 0 },
-        { ...base, id: '0000000c', role: 'spare', usedBy: 'ffeeddccbbaa0099' },
-      ],
-    }),
-    `0000000a  voter  unused, valid for 2 min
+t.test(
+  'formatAnswer returns just the token after one was created, and otherwise a list of all tokens',
+  async (t) => {
+    const base = { role: 'voter', usedBy: null, expiresInSeconds: 90 } as const;
+    t.equal(formatAnswer({ created: { token: 't1-x', id: 'x', expiresInSeconds: 1 }, tokens: [] }), 't1-x');
+    t.equal(
+      formatAnswer({
+        created: null,
+        tokens: [
+          { ...base, id: '0000000a' },
+          { ...base, id: '0000000b', expiresInSeconds: 0 },
+          { ...base, id: '0000000c', role: 'spare', usedBy: 'ffeeddccbbaa0099' },
+        ],
+      }),
+      `0000000a  voter  unused, valid for 2 min
 0000000b  voter  unused, expired
 0000000c  spare  used by ffeeddccbbaa0099`,
-  );
-});
+    );
+  },
+);

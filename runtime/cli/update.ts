@@ -43,7 +43,10 @@ interface Order {
   /** The name of the update in messages. */
   readonly name: string;
   readonly retry: boolean;
-  /** Root documents of the update source, which can name other image keys than the running image. */
+  /**
+   * Root documents of the update source. They can list image keys that differ from the key of the running
+   * image.
+   */
   readonly roots?: readonly SignedDocument[] | undefined;
   /** Called with full sentences. */
   readonly tell: (sentence: string) => void;
@@ -125,8 +128,8 @@ async function install({ place, name, retry, roots, tell: say }: Order, socket: 
 }
 
 /**
- * Returns the keys that may have signed an update, in PEM: those of the newest root document if the update
- * comes from an update source, or else the key of the running image.
+ * Returns the keys that may have signed an update, in PEM. If the update comes from an update source, these
+ * are the keys in the newest root document. Otherwise it is the key of the running image.
  */
 function acceptedKeys(
   { publicKey, updateRoot }: ImageFacts,
@@ -175,7 +178,7 @@ async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
   process.stdout.write(`${text}\n`);
 }
 
-/** Returns null if the agent does not answer, or is of a version without updates of the cluster. */
+/** Returns null if the agent does not answer, or if its version does not support cluster-wide updates. */
 async function askRollout(agent: AgentAddress): Promise<RolloutAnswer | null> {
   return (await askAgentOnce(agent, 'update.rollout', { action: 'status' }).catch(
     () => null,

@@ -40,7 +40,7 @@ t.test('vouchersCommand checks its arguments before it connects to the agent', a
     ['lose', undefined, /vouchers lose: .* use one of list, refuse, allow, claim/],
     ['refuse', undefined, /Usage: trivet vouchers refuse ID/],
     ['list', 'x', /Usage: trivet vouchers$/],
-    ['refuse', 'xyz', /"xyz" is no voucher id: .* 12 digits/],
+    ['refuse', 'xyz', /"xyz" is not a voucher id: .* 12 digits/],
   ] as const) {
     await t.rejects(vouchersCommand(action, word, options), { message, exitCode: 2 });
   }

@@ -55,7 +55,7 @@ function readParams(action: string, word: string | undefined): Record<string, un
   const id = word.toLowerCase();
   if (!voucherIdPattern.test(id))
     throw usageError(
-      `"${word}" is no voucher id: the label of the card has the id, 12 digits such as 1a2b-3c4d-5e6f`,
+      `"${word}" is not a voucher id: the label of the card has the id, 12 digits such as 1a2b-3c4d-5e6f`,
     );
   return { action, id };
 }

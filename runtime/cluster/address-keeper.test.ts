@@ -29,7 +29,7 @@ t.test(
 );
 
 t.test(
-  'learn keeps a confirmed address first while the roster and the leader repeat old addresses',
+  'learn keeps a confirmed address in first place, even if the roster and the leader repeat old addresses',
   async (t) => {
     const { book, learn } = openAddressKeeper(directory(t), new BackgroundFiles());
     learn(id, '192.0.2.1:7443', 'roster');

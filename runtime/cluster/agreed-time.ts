@@ -9,7 +9,7 @@ const noticeableMilliseconds = 60_000;
 const dayMilliseconds = 86_400_000;
 
 /**
- * Returns the median. If the number of clocks is even, the later of the two middle ones counts, because a
+ * Returns the median. If the number of clocks is even, the later of the two middle times is used, because a
  * clock with an empty battery starts in the past.
  * @param clocks the time on each machine's clock at the same moment, in milliseconds since 1970; at least one
  */

@@ -1,6 +1,6 @@
 /**
  * The cluster's own time in seconds. Each node takes the latest time that the leader has stored or reported,
- * and adds the seconds that have passed since then on its monotonic clock. While all nodes are off, the time
+ * and adds the seconds that have passed since then on its monotonic clock. While all nodes are off, this time
  * stands still. Expiry within the cluster uses this time, because a device's clock may say 1970 or 2099.
  */
 import type { StateView } from '../datastore/state-machine/reading.ts';
@@ -67,7 +67,8 @@ export class ClusterClock {
   }
 
   /**
-   * Calls `isNeeded` at most once in `neededEverySeconds`, because it may have to check thousands of tokens.
+   * Calls `isNeeded` at most once in `neededEverySeconds`, because that function may have to check thousands
+   * of tokens.
    */
   #isNeededNow(now: number): boolean {
     if (now < this.#nextLook) return false;

@@ -1,6 +1,6 @@
 /**
- * Lets only one agent at a time use a data directory. It uses SQLite's file lock, which ends with the
- * process: after a power cut or a kill, nobody has to clear it.
+ * Lets only one agent at a time use a data directory. It uses SQLite's file lock, which is released when the
+ * process ends. So no stale lock remains after a power cut or a kill.
  */
 import path from 'node:path';
 import Database from 'better-sqlite3';

@@ -1,6 +1,6 @@
 /**
  * The identity of this node: a key that is created on the first boot and never copied, and an id that is
- * derived from it. The key is on the data partition: a machine whose disk was wiped is a new node.
+ * derived from the key. The key is on the data partition, so a machine whose disk was wiped is a new node.
  */
 import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -54,7 +54,7 @@ export function loadIdentity(dataDirectory: string, configuredName: string | und
 
 /**
  * Returns the name that a member has had until now. Objects of the Kubernetes API refer to a node by its
- * name, so a new host name must not rename it.
+ * name, so a new host name must not rename the node.
  */
 function keptName(dataDirectory: string): string | null {
   return existsSync(memberFile(dataDirectory)) ? readTextIfPresent(nodeNameFile(dataDirectory)) : null;

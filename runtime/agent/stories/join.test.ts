@@ -116,7 +116,7 @@ t.test('a machine that cannot join says why and what to do, and does not change'
     [
       'a revoked token',
       [member.address, '--token', revoked],
-      /does not know this token: it is of another cluster, was revoked/,
+      /does not know this token: it belongs to another cluster, was revoked/,
     ],
     ['a token of another cluster', [other.address, '--token', good], /does not know this token/],
     [
@@ -226,7 +226,7 @@ t.test('trivet join reports wrong arguments before it sends a request', async (t
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [['--token', token], /Usage: trivet join ADDRESS/],
     [['192.0.2.1'], /join needs --token TOKEN/],
-    [['192.0.2.1:a', '--token', token], /"192\.0\.2\.1:a" is no address of a node: it must be HOST/],
+    [['192.0.2.1:a', '--token', token], /"192\.0\.2\.1:a" is not a valid node address: it must be HOST/],
     [['192.0.2.1', '--token', 'a secret'], /--token: it must be a token as/],
     [['192.0.2.1', '--token', token, '--timeout', '0'], /--timeout must be a whole number/],
   ];

@@ -45,7 +45,7 @@ t.test('invalid bodies are refused with a short reason; a field `constructor` is
     ['an empty envelope', protobuf, Buffer.from('k8s\0'), 422],
     ['cut off protobuf', protobuf, Buffer.from('k8s\0\x0a\x7f'), 400],
     ['the kind of another resource', json, JSON.stringify({ ...configMap, kind: 'Secret' }), 400],
-    ['metadata that is no object', json, JSON.stringify({ ...configMap, metadata: 'a' }), 400],
+    ['metadata that is not an object', json, JSON.stringify({ ...configMap, metadata: 'a' }), 400],
     ['data that is a list', json, JSON.stringify({ ...configMap, data: [1] }), 400],
     ['unknown media type', 'application/x-msgpack', 'x', 415],
     ['an invalid media type', '///', 'x', 415],

@@ -108,7 +108,7 @@ let encoded: { readonly of: Uint8Array; readonly gzip: Uint8Array } | null = nul
 
 /**
  * Encodes only the parts that custom resources and other servers have added, and appends them to the bytes of
- * the built-in document. Decoders of protobuf merge the two.
+ * the built-in document. This works because protobuf decoders merge concatenated messages.
  */
 function inProtobuf(whole: Uint8Array): Uint8Array {
   if (whole === builtIn) return openApiV2('pb');

@@ -17,7 +17,8 @@ export function textAnswer(code: number, text: string, headers: Headers = {}): H
 }
 
 /**
- * Returns indented JSON without a final newline, as kube-apiserver writes JSON that is no Kubernetes object.
+ * Returns indented JSON without a final newline, which is how kube-apiserver writes documents other than
+ * Kubernetes objects.
  */
 export function rawJsonAnswer(code: number, value: object): HttpAnswer {
   const body = [Buffer.from(indentJson(stringifyJson(value)))];
@@ -48,7 +49,9 @@ export function writtenAnswer(
   return { code, headers: { 'content-type': form.mediaType }, body };
 }
 
-/** Answers with an error as a Status, in JSON if the client accepts none of the available forms. */
+/**
+ * Answers with an error as a Status. Falls back to JSON if the client accepts none of the available forms.
+ */
 export function errorAnswer(
   registry: Registry,
   error: ApiError,

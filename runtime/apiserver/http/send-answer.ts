@@ -8,7 +8,7 @@ export interface Outgoing {
   writeHead(code: number, headers: Record<string, string | string[]>): unknown;
   /**
    * Sends the headers at once. Over HTTP/1.1, Node.js otherwise sends them together with the first bytes of
-   * the body. Optional, because the type of HTTP/2 responses does not declare it.
+   * the body. Optional, because the type of HTTP/2 responses does not declare this method.
    */
   flushHeaders?(): void;
   write(bytes: Uint8Array): boolean;
@@ -42,8 +42,8 @@ export async function sendAnswer(outgoing: Outgoing, answer: HttpAnswer, gone: A
 }
 
 /**
- * A long answer is written in pieces of this size, as fast as the client reads, because Node.js refuses new
- * requests on a connection that has too much unsent data.
+ * A long answer is written in pieces of this size, only as fast as the client reads. Unsent data must stay
+ * small, because Node.js refuses new requests on a connection that has too much unsent data.
  */
 const pieceBytes = 64 * 1024;
 

@@ -34,7 +34,9 @@ export class StreamAnswer implements Outgoing {
     this.#stream.off(event, listener);
   }
 
-  /** Node.js ends the answer with its headers if the method is HEAD, or the status is 204, 205 or 304. */
+  /**
+   * Node.js ends the answer right after the headers if the method is HEAD, or the status is 204, 205 or 304.
+   */
   get #hasNoBody(): boolean {
     return this.#stream.writableEnded;
   }

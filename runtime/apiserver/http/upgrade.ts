@@ -9,7 +9,7 @@ import { sendAnswer } from './send-answer.ts';
 import { overWebSocket } from './websocket-answer.ts';
 
 /**
- * Answers an upgrade request, whose socket Node.js no longer manages.
+ * Answers an upgrade request. Node.js no longer manages the socket of such a request.
  * @param head the bytes that the client has already sent after the request
  */
 export async function serveUpgrade(

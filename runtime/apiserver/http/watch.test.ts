@@ -93,7 +93,7 @@ t.test(
       body: { metadata: { labels: { app: 'db' } } },
     });
     await until(
-      'the watch has sent an event for the object that it no longer selects',
+      'the watch has sent an event for the object that no longer matches its selector',
       () => marked.events().length >= 3,
     );
     t.same(marked.events().map(brief)[2], 'DELETED b');

@@ -1,6 +1,6 @@
 /**
  * Sends a stream, such as a watch or a log, as WebSocket messages. Browsers use WebSocket for streams,
- * because on some platforms their ordinary requests cannot read them.
+ * because on some platforms they cannot read a stream with an ordinary request.
  * (k8s.io/apiserver/pkg/endpoints/handlers: HandleWS; k8s.io/apimachinery/pkg/util/httpstream/wsstream)
  */
 import type { IncomingHttpHeaders } from 'node:http';
@@ -31,7 +31,7 @@ export function wantsWebSocket({ upgrade = '' }: IncomingHttpHeaders): boolean {
   return upgrade.toLowerCase() === 'websocket';
 }
 
-/** Returns the same answer as WebSocket messages, or null if the answer is no stream. */
+/** Returns the same answer as WebSocket messages, or null if the answer is not a stream. */
 export function overWebSocket(
   answer: HttpAnswer,
   { headers, rawHeaders }: { readonly headers: IncomingHttpHeaders; readonly rawHeaders: readonly string[] },

@@ -25,8 +25,8 @@ export type Managers = ReadonlyMap<string, Manager>;
 const maxManagers = 1000;
 
 /**
- * The identity of a manager, which includes the apiVersion for updates, but not for applies. The text is the
- * same JSON as in kube-apiserver, because `capUpdaters` sorts managers with equal times by it.
+ * The identity of a manager, which includes the apiVersion for updates, but not for applies. The text must be
+ * the same JSON as in kube-apiserver, because `capUpdaters` uses it to order managers with equal times.
  */
 export function identify({ manager, operation, apiVersion, subresource }: ManagerName): string {
   return JSON.stringify({
@@ -48,16 +48,16 @@ export function readManagers(managedFields: unknown): Managers {
 }
 
 function readEntry(entry: unknown): Manager {
-  if (!isObject(entry)) throw malformed('an entry of metadata.managedFields is no object');
+  if (!isObject(entry)) throw malformed('an entry of metadata.managedFields is not an object');
   const { operation, fieldsType, fieldsV1, time } = entry;
   if (operation !== 'Apply' && operation !== 'Update')
-    throw malformed('an entry of metadata.managedFields has another operation than Apply or Update');
+    throw malformed('an entry of metadata.managedFields has an operation other than Apply or Update');
   if (fieldsType !== 'FieldsV1')
-    throw malformed('an entry of metadata.managedFields has another fieldsType than FieldsV1');
+    throw malformed('an entry of metadata.managedFields has a fieldsType other than FieldsV1');
   const text = (name: string): string => {
     const value = entry[name] ?? '';
     if (typeof value === 'string') return value;
-    throw malformed(`an entry of metadata.managedFields has a ${name} that is no text`);
+    throw malformed(`an entry of metadata.managedFields has a ${name} that is not a string`);
   };
   return {
     manager: text('manager'),
@@ -70,8 +70,8 @@ function readEntry(entry: unknown): Manager {
 }
 
 /**
- * Writes the managers that own any fields: first those that apply, then the others. Both groups are sorted by
- * time.
+ * Writes an entry for each manager that owns fields. Entries with the operation Apply come first. Both groups
+ * are sorted by time.
  */
 export function formatManagers(managers: Managers): readonly JsonValue[] {
   return [...managers.values()]

@@ -25,7 +25,7 @@ export function readFieldsV1(json: unknown, depth = 0): FieldSet {
     if (element === null)
       throw new ManagedFieldsError(
         'malformed',
-        `fieldsV1 has ${JSON.stringify(text.slice(0, 100))}, which is no field`,
+        `fieldsV1 has ${JSON.stringify(text.slice(0, 100))}, which is not a field`,
       );
     const child = readFieldsV1(below, depth + 1);
     if (isEmptySet(child) || Object.hasOwn(below as object, '.')) members.add(element);

@@ -1,6 +1,6 @@
 /**
- * Supports the change from client-side to server-side apply. `kubectl` gets no
- * conflicts over the fields that its last-applied annotation lists, if nobody has changed them since.
+ * Supports the migration from client-side to server-side apply. For `kubectl`, a field in the last-applied
+ * annotation causes no conflict, unless somebody has changed the field since then.
  * (k8s.io/apimachinery/pkg/util/managedfields/internal/lastappliedmanager.go)
  */
 import { isObject, type JsonObject } from '../schemas/protobuf/json-value.ts';

@@ -200,7 +200,7 @@ t.test('only the manager `kubectl` takes over unchanged fields of the last-appli
 });
 
 t.test(
-  'managers that apply the same value own it together, and it stays until none of them applies it',
+  'managers that apply the same value own it together, and the value stays until all of them drop it',
   async (t) => {
     const one = apply(configMaps, null, configMap({ key: 'a', other: 'b' }), 'one');
     const both = apply(configMaps, one, configMap({ key: 'a' }), 'two', { second: 1 });
@@ -219,7 +219,7 @@ t.test(
 );
 
 t.test(
-  'a field of another manager stays if an apply omits it, and causes a conflict if an apply changes it',
+  'omitting another manager’s field in an apply keeps the field, and changing it causes a conflict',
   async (t) => {
     const applied = apply(deployments, null, deployment({ replicas: 1, paused: true }), 'one');
     const scaled = updateManaged(

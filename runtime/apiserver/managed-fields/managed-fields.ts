@@ -131,8 +131,8 @@ function nameOf({ metadata, apiVersion, kind }: JsonObject): string {
 }
 
 /**
- * The managers of an object without managed fields when it is first applied. All existing fields belong to
- * the manager `before-first-apply`, so that changing them causes conflicts.
+ * Returns the initial managers for the first apply to an object that has no managed fields. All existing
+ * fields belong to the manager `before-first-apply`, so that changing them causes conflicts.
  */
 function firstManagers(kind: ManagedKind, live: JsonObject, isThere: boolean, writer: Writer): Managers {
   if (!isThere) return new Map();

@@ -38,8 +38,8 @@ function mergeLists(
 }
 
 /**
- * Merges the orders of two lists. Shared items are in the order of the second list; the others stay next to
- * their old neighbours.
+ * Merges the orders of two lists. Items that are in both lists follow the order of the second list. The other
+ * items stay next to their old neighbours.
  */
 function interleave(left: readonly Element[], right: readonly Element[]): Element[] {
   const [inLeft, inRight] = [new Set(left), new Set(right)];
@@ -63,7 +63,7 @@ function interleave(left: readonly Element[], right: readonly Element[]): Elemen
   return order;
 }
 
-/** Removes these fields, and maps and lists that become empty. */
+/** Removes the given fields. Also removes maps and lists that become empty. */
 export function removeFields(shape: Shape, object: JsonObject, gone: FieldSet): JsonObject {
   return (removeFrom(shape, object, gone) ?? {}) as JsonObject;
 }
@@ -93,8 +93,8 @@ function removeAt(element: Element, value: JsonValue, shape: Shape, gone: FieldS
 /**
  * Adds the parent fields of each path. `fieldsOf` lists `rollingUpdate.maxSurge`, but not the field
  * `rollingUpdate` that contains it. This function adds such a field if the schema declares it. `prune` can
- * then remove the whole field when nobody owns anything in it any more. Otherwise its defaults, which have no
- * owner, would stay.
+ * then remove the whole field when nobody owns anything in it any more. Otherwise the default values inside
+ * the field would stay, because they have no owner.
  */
 export function withDeclaredFields(shape: Shape, set: FieldSet): FieldSet {
   const members = new Set(set.members);

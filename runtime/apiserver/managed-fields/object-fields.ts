@@ -99,8 +99,8 @@ function compareLeaf({ before, after }: Pair, path: Path, found: Found): void {
 }
 
 /**
- * Whether the value is empty or null, or has another type than its shape. There are then no fields to
- * compare.
+ * Whether the value is empty or null, or has a type that does not match its shape. There are then no fields
+ * to compare.
  */
 function isBare(shape: Shape, value: JsonValue | undefined): boolean {
   return shape.kind === 'map' ? entriesOf(value).length === 0 : !Array.isArray(value) || value.length === 0;

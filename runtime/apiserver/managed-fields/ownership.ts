@@ -14,7 +14,9 @@ import type { Shape } from './shape.ts';
 export interface Ground {
   readonly shape: Shape;
   readonly live: JsonObject;
-  /** Fields can have been recorded for another version of the kind. Their paths are then used unchanged. */
+  /**
+   * The fields may have been recorded for another version of the kind. Their paths are then used unchanged.
+   */
   readonly managers: Managers;
   readonly settable: Settable;
 }

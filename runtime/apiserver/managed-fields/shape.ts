@@ -1,5 +1,5 @@
 /**
- * Describes which parts of a type have owners of their own in server-side apply. The description is derived
+ * Describes which parts of a type can be owned separately in server-side apply. The description is derived
  * from the registry's types, or from the object itself if its kind has no schema.
  */
 import { mergeRule } from '../schemas/merge-rules.ts';
@@ -123,8 +123,8 @@ export function itemsOf(shape: ListShape, value: JsonValue | undefined): Map<Ele
 }
 
 /**
- * The element that identifies an item. Null for an invalid item: an object or list in a set, or an item of an
- * associative list that is no object or lacks a key without a default.
+ * The element that identifies an item. Null if the item is invalid. In a set, objects and lists are invalid.
+ * In an associative list, an item must be an object, and must have every key that has no default.
  */
 export function itemElement(shape: ListShape, item: JsonValue): Element | null {
   if (shape.kind === 'set') return item !== null && typeof item === 'object' ? null : valueElement(item);
@@ -136,7 +136,7 @@ function keysOf(shape: Extract<Shape, { kind: 'associative' }>, item: JsonObject
   return Object.fromEntries(shape.keys.map((key) => [key, valueAt(key)]));
 }
 
-/** The name of the first missing key; '' if the item is no object. Null if no key is missing. */
+/** The name of the first missing key; '' if the item is not an object. Null if no key is missing. */
 export function missingKey(shape: Extract<Shape, { kind: 'associative' }>, item: JsonValue): string | null {
   if (!isObject(item)) return '';
   return shape.keys.find((key) => !hasKey(item, key) && !shape.defaults.has(key)) ?? null;

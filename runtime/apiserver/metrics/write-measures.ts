@@ -50,7 +50,7 @@ export function takesOpenMetrics(accept: string | undefined): boolean {
 
 /**
  * Creates a new object for each answer, because the library changes the object: for OpenMetrics, it renames
- * counters. `get` returns the changed name.
+ * counters. `get` must return the name as the library has changed it.
  */
 function asMetric({ name, help, type, read }: Measure): Metric {
   const get = async () => ({ help, type, values: await read(), aggregator: 'sum', name: own.name });

@@ -12,7 +12,7 @@ t.test('labelsTextOf finds the labels of usual objects, and knows if there are n
   t.equal(labelsTextOf(new Uint8Array(encodeForStore({ ...head, metadata: { name: 'a' } }))), '{}');
 });
 
-t.test('labelsTextOf never returns other labels than a parser', async (t) => {
+t.test('labelsTextOf never returns labels that differ from those of a JSON parser', async (t) => {
   const start = '{"kind":"Deployment","apiVersion":"apps/v1","metadata":{';
   const long = Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`label-number-${i}`, 'v']));
   const texts = [
@@ -34,7 +34,7 @@ t.test('labelsTextOf never returns other labels than a parser', async (t) => {
   }
 });
 
-t.test('an object is ruled out only if no field of it can have the value', async (t) => {
+t.test('an object is ruled out only if none of its fields can have the value', async (t) => {
   const word = jsonOfWord('node-1') as Buffer;
   t.ok(mayContain(Buffer.from('{"spec":{"nodeName":"node-1"}}'), word));
   t.ok(mayContain(Buffer.from('{"spec":{"nodeName":"\\u006eode-1"}}'), word));

@@ -1,5 +1,5 @@
 /**
- * Searches the bytes of a stored object without parsing them, which would take most of the time of a list or
+ * Searches the bytes of a stored object without parsing them. Parsing would be the main cost of a list or
  * watch with a selector. Pure.
  */
 

@@ -38,8 +38,8 @@ export type ResolveService = (
 const usualPort = 443;
 
 /**
- * @returns the JSON of the answer. Rejects with an `Error` whose message has the reason, and the URL if it is
- * valid
+ * @returns the JSON of the answer. Rejects with an `Error`. Its message has the reason, and also the
+ * webhook's URL if the URL is valid
  */
 export async function askWebhook(
   address: WebhookAddress,
@@ -74,7 +74,7 @@ interface Connection {
   readonly port: number;
   readonly servername: string;
   readonly ca: string | undefined;
-  /** The agent of the proxy. False if the request needs no proxy, and gets a connection of its own. */
+  /** The agent of the proxy. False if no proxy is needed; the request then gets its own connection. */
   readonly agent: https.Agent | false;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Passes a request on to another server, and its answer back to the client: converts both between the API's
- * form and that of Node.js. Headers that concern one connection or identify the client are left out.
+ * Passes a request on to another server, and its answer back to the client. Converts both between the API's
+ * types and the types of Node.js. Hop-by-hop headers, and headers that identify the client, are left out.
  * (k8s.io/apimachinery/pkg/util/proxy)
  */
 import type { IncomingMessage } from 'node:http';
@@ -26,7 +26,7 @@ export async function bodyOf({
   return method === 'GET' || method === 'HEAD' ? null : await readBody();
 }
 
-/** Headers that concern only one connection. (RFC 9110, 7.6.1) */
+/** Hop-by-hop headers, which apply to a single connection. (RFC 9110, 7.6.1) */
 const ofConnection: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',
@@ -44,7 +44,7 @@ const keptBackPrefixes = [':', 'x-remote-', 'impersonate-', 'x-forwarded-', 'x-t
 
 /**
  * The request's headers for another server, without `Host`, as alternating names and values.
- * @param also further headers to pass on, which are usually left out; in lower case
+ * @param also lower-case names of headers to pass on although they are usually left out
  */
 export function headersToPassOn(
   { rawHeaders, headers, upgrade }: HttpRequest,
@@ -87,7 +87,7 @@ export function hostOf({ headers }: HttpRequest): string {
 
 const protocolsHeader = 'sec-websocket-protocol';
 
-/** Removes the client's token for this server, which browsers send as one of the protocols. */
+/** Removes the client's bearer token from the list of WebSocket protocols. Browsers send the token there. */
 function withoutToken(protocols: string): string {
   return protocolsWithoutToken({ [protocolsHeader]: [protocols] }).join(', ');
 }

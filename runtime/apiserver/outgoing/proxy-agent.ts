@@ -20,8 +20,8 @@ export function proxyAgentFor(host: string, environment: Environment = process.e
 }
 
 /**
- * Like `proxyAgentFor`, for a URL that may also begin with `http:`, which needs `HTTP_PROXY`. Returns false
- * for a direct connection that serves only one request.
+ * Like `proxyAgentFor`, but for a URL. An `http:` URL uses `HTTP_PROXY`. Returns false if no proxy is needed;
+ * the request then gets its own connection.
  */
 export function agentForUrl(
   { protocol, hostname }: URL,

@@ -96,7 +96,7 @@ t.test('applyJsonPatch refuses invalid patches, and patches that do not fit the 
     [[{ op: 'remove', path: '/x' }], 'inapplicable', /nothing at/],
     [[{ op: 'replace', path: '/list/3', value: 1 }], 'inapplicable', /nothing at/],
     [[{ op: 'add', path: '/list/4', value: 1 }], 'inapplicable', /nothing at/],
-    [[{ op: 'add', path: '/list/01', value: 1 }], 'inapplicable', /no index/],
+    [[{ op: 'add', path: '/list/01', value: 1 }], 'inapplicable', /not a list index/],
     [[{ op: 'move', from: '/list', path: '/list/0' }], 'inapplicable', /into itself/],
     [[{ op: 'remove', path: '/toString' }], 'inapplicable', /nothing at/],
     [

@@ -33,7 +33,7 @@ type MutableJson =
   | MutableJson[]
   | { [name: string]: MutableJson };
 
-/** Applies the operations in order. If one fails, throws `PatchError`, and none has an effect. */
+/** Applies the operations in order. If one fails, throws `PatchError`, and no operation has any effect. */
 export function applyJsonPatch(document: JsonValue, patch: unknown): JsonValue {
   if (!Array.isArray(patch)) throw malformed('a JSON patch must be a list of operations');
   if (patch.length > operationsLimit) {
@@ -166,12 +166,12 @@ function define(parent: { [name: string]: MutableJson }, name: string, value: Mu
 }
 
 /**
- * Negative indices count from the end, as in kube-apiserver. To add at -1 is to append.
+ * Negative indices count from the end, as in kube-apiserver. Adding at index -1 appends.
  * @param last the highest index that is allowed
  */
 function elementIndex(name: string, path: string, last: number): number {
   if (!/^(0|-?[1-9]\d{0,8})$/.test(name))
-    throw inapplicable(`${path}: ${JSON.stringify(name)} is no index of a list`);
+    throw inapplicable(`${path}: ${JSON.stringify(name)} is not a list index`);
   const given = Number(name);
   const index = given < 0 ? given + last + 1 : given;
   if (index < 0 || index > last) throw missing(path);

@@ -54,9 +54,9 @@ export function orderList(
 }
 
 /**
- * The list that `orderList` passes to `inOrder` as `before`. The kube-apiserver reuses the array of the old
- * list: deleted items leave free slots at the end of the array, and new items fill these slots. This function
- * returns the items that the array then contains.
+ * Computes the argument `before` for `inOrder`, imitating a quirk of kube-apiserver. The kube-apiserver
+ * reuses the array of the old list: deleted items leave free slots at the end of the array, and new items
+ * fill these slots. This function returns the items that the array then contains.
  */
 function serverOrder(before: List, merged: List, key: string | null): List {
   if (key === null) return before;
@@ -147,7 +147,8 @@ function checkOrder(patch: List, order: List, key: string | null): void {
 
 /**
  * Puts the items that `order` names into that order. An item that is in `before` but not in `order` keeps its
- * position relative to them. All remaining items come last. (preserve-order-in-strategic-merge-patch.md)
+ * position relative to the named items. All remaining items come last.
+ * (preserve-order-in-strategic-merge-patch.md)
  */
 function inOrder(items: List, order: List, before: List, key: string | null): JsonValue[] {
   const place = (item: JsonValue): JsonValue => (key === null ? item : keyOf(item, key));

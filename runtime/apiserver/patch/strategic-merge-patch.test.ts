@@ -203,8 +203,8 @@ t.test('invalid patches are refused with the messages of kube-apiserver', async 
 });
 
 /**
- * Keeps one item of each list of objects, and sets its merge key if it has one. Two items with equal keys
- * would be merged with each other.
+ * Keeps one item of each list of objects, and sets the item's merge key if the list has one. Only one item is
+ * kept, because two items with equal keys would be merged.
  */
 function withKeys(type: ApiType, object: JsonObject): JsonObject {
   const entries = Object.entries(object).map(([name, value]): [string, JsonValue] => {

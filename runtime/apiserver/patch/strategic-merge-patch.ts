@@ -172,8 +172,8 @@ function listMerge(field: Found): ListMerge {
 }
 
 /**
- * Removes directives, null fields, and inner objects that have a `$patch`. They have an effect only in a
- * merge, but this value is not merged into an old one.
+ * Removes directives, null fields, and inner objects that have a `$patch`. They mean something only in a
+ * merge, and this value has no old value to be merged with.
  */
 function withoutDirectives<T extends JsonValue>(value: T): T;
 function withoutDirectives(value: JsonValue): JsonValue {

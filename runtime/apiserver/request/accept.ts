@@ -1,6 +1,6 @@
 /**
- * Chooses the form of an answer: the one that the Accept header prefers among those that a resource offers.
- * The header can have parameters of Kubernetes, such as `as=Table`.
+ * Chooses the form of an answer. Among the forms that a resource offers, the client's Accept header decides.
+ * The header can have Kubernetes-specific parameters, such as `as=Table`.
  * (k8s.io/apiserver/pkg/endpoints/handlers/negotiation) Pure.
  */
 

@@ -5,7 +5,7 @@
 
 /** The values that Go's `strconv.ParseBool` reads as true. */
 const yes: ReadonlySet<string> = new Set(['1', 't', 'T', 'TRUE', 'true', 'True']);
-/** Prefixes of the User-Agent of programs whose output people read directly. */
+/** User-Agent prefixes of programs that show the answer directly to a person. */
 const lookers = ['curl', 'Wget', 'Mozilla/5.0'];
 
 export function wantsPretty(query: URLSearchParams, userAgent: string): boolean {

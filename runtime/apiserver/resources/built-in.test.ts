@@ -38,7 +38,7 @@ t.test('objects are stored under the same keys as by kube-apiserver', async (t) 
   }
 });
 
-t.test('no storage prefix begins with another one', async (t) => {
+t.test('no storage prefix is a prefix of another storage prefix', async (t) => {
   const prefixes = new Set(all.flatMap(({ storage }) => storage?.prefix ?? []));
   for (const a of prefixes) {
     t.same(

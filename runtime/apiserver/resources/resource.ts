@@ -1,6 +1,6 @@
 /**
- * Defines a resource, and the functions with which `groups/` lists the built-in ones. The lists leave out
- * default values.
+ * Defines the type `Resource`, and helpers that the files in `groups/` use to list the built-in resources.
+ * Those lists omit options that have their default value.
  */
 
 import type { GroupVersionKind } from '../schemas/registry.ts';
@@ -19,7 +19,7 @@ export type ResourceVerb = (typeof allVerbs)[number];
 
 export interface Subresource {
   readonly name: string;
-  /** The kind of the object that is sent and returned; null if it is the resource's own. */
+  /** The kind of the object that is sent and returned; null if it is the same as the resource's kind. */
   readonly kind: GroupVersionKind | null;
   readonly verbs: readonly ResourceVerb[];
 }

@@ -28,7 +28,7 @@ export interface ReviewRequest {
 }
 
 /**
- * Returns the review with its status; null if the resource is no review.
+ * Returns the review with its status; null if the resource is not a review.
  * @throws ApiError
  */
 export async function answerReview(

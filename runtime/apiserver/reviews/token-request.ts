@@ -17,7 +17,7 @@ export interface TokenIssuer {
   readonly ownAudiences: readonly string[];
   readonly objects: BoundObjects;
   /**
-   * The maximum lifetime of a token, also if the request asks for more. If null, only the limit of 2^32
+   * The maximum lifetime of a token, even if the request asks for more. If null, only the limit of 2^32
    * seconds applies.
    */
   readonly longestSeconds: number | null;
@@ -35,9 +35,9 @@ const kind = { group: 'authentication.k8s.io', kind: 'TokenRequest' };
 const defaultSeconds = 3_600;
 /**
  * Kubelets request this lifetime for the tokens of pods. In old versions of Kubernetes, such tokens never
- * expired, so some programs read their token only once. If a pod's token for this server is requested with
- * this lifetime, it is therefore valid for a year. Its claim `warnafter` has the time by which the program
- * should have read a new token.
+ * expired, so some programs read their token only once. To keep these programs working, a pod's token for
+ * this API server is valid for a year if it is requested with this lifetime. Its claim `warnafter` has the
+ * time by which the program should have read a new token.
  */
 const warnedSeconds = 3_607;
 const extendedSeconds = 365 * 24 * 60 * 60;
@@ -165,7 +165,7 @@ async function findBound(
   }
 }
 
-/** A missing node is referred to by name, without a UID. */
+/** If the pod's node does not exist, the reference has only a name and no UID. */
 async function nodeOf(objects: BoundObjects, pod: ApiObject): Promise<BoundReference | null> {
   const name = stringAt(pod, 'spec', 'nodeName');
   if (name === '') return null;

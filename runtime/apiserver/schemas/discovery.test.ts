@@ -71,7 +71,7 @@ t.test('the registry has every kind of the discovery documents', async (t) => {
 });
 
 t.test(
-  'the registry finds kinds by group, also those that all groups share, and returns null for unknown types',
+  'the registry finds kinds by group, including kinds that all groups share, and returns null for unknown types',
   async (t) => {
     const event = (group: string): string | undefined =>
       registry.kind({ group, version: 'v1', kind: 'Event' })?.name;

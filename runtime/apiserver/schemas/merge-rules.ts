@@ -24,7 +24,7 @@ export function mergeRule(field: ApiField): MergeRule {
   return { kind: field.mapType === 'atomic' || field.of.type.isAtomic ? 'atomic' : 'granular' };
 }
 
-/** Older types define only the strategy for strategic merge patch, so the rule is derived from it. */
+/** Older types define only a patch strategy, so their rule is derived from that strategy. */
 function listRule({ listType, listMapKeys, patchStrategy, patchMergeKey }: ApiField): MergeRule {
   if (listType === 'map') return { kind: 'associative', keys: listMapKeys ?? [] };
   if (listType !== undefined) return { kind: listType };

@@ -1,7 +1,7 @@
 /**
- * Encodes the OpenAPI v2 document in protobuf, which kubectl requests, with the messages of gnostic
- * (`OpenAPIv2.proto`). Most messages have the same structure as the JSON document. `specialMessages` converts
- * the others.
+ * Encodes the OpenAPI v2 document in protobuf, because kubectl requests this form. The messages are those of
+ * gnostic (`OpenAPIv2.proto`). Most messages have the same structure as the JSON document. `specialMessages`
+ * converts the others.
  */
 import protobuf from 'protobufjs/light.js';
 import { readGenerated } from './generated-files.ts';

@@ -30,7 +30,7 @@ const nano = -9;
 /** Numbers of up to this many digits always fit into 64 bits. */
 const certainDigits = 18;
 const largest = 2n ** 63n - 1n;
-/** Text with more characters is refused without parsing it. No real quantity is as long. */
+/** Text with more characters is refused without parsing it. No real quantity is that long. */
 const longestText = 200;
 const longestExponent = 6;
 
@@ -101,7 +101,7 @@ function formatDecimal(
 function roundedUp(amount: bigint, scale: number): readonly [bigint, number] {
   if (scale >= nano || amount === 0n) return [amount, Math.max(scale, nano)];
   const dropped = nano - scale;
-  // More digits are dropped than the amount has, so it is less than one nano.
+  // Rounding would drop more digits than the amount has, so the amount is less than one nano.
   if (dropped > String(amount).length) return [1n, nano];
   const divisor = 10n ** BigInt(dropped);
   return [(amount + divisor - 1n) / divisor, nano];

@@ -86,7 +86,7 @@ export class Registry {
     );
     if (own !== undefined) {
       const found = this.type(`${own[0]}.${kind}`);
-      // Only kinds of known groups are cached, because clients can ask for any number of others.
+      // Only kinds of known groups are cached, because clients can ask for any number of unknown ones.
       if (found !== null) this.#kinds.set(key, found);
       return found;
     }

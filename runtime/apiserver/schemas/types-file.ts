@@ -8,7 +8,7 @@
  * from zero), `[]` (a list) and `{}` (a map with strings as keys).
  */
 
-/** Types whose JSON has another structure than their protobuf message. */
+/** Types whose JSON and protobuf forms differ in structure. */
 export const specialTypes = [
   'time',
   'microTime',

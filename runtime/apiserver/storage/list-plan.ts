@@ -26,8 +26,8 @@ export type ListPlan =
   | { readonly kind: 'notOlderThan'; readonly revision: number; readonly limit: number }
   | { readonly kind: 'exact'; readonly revision: number; readonly limit: number }
   /**
-   * The next page of a list. Revision -1 stands for the newest, which is used if the list's own revision has
-   * been compacted.
+   * The next page of a list. Revision -1 means the newest revision. It is used if the list's original
+   * revision has been compacted.
    */
   | ({ readonly kind: 'continue'; readonly limit: number } & Continuation);
 

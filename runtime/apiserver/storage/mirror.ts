@@ -35,8 +35,8 @@ export function mirrorObjects(store: Store, prefix: string, handlers: MirrorHand
       try {
         await followOnce({ store, prefix, handlers, known }, ready.resolve, closed.signal);
       } catch {
-        // Try again. Do not log the error: usually the store does not answer, and failed client requests show
-        // this already.
+        // Try again. Do not log the error: the usual cause is that the store does not answer, and failing
+        // client requests already show that.
         await pause(retryMilliseconds, closed.signal);
       }
     }

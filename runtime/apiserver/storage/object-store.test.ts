@@ -120,27 +120,30 @@ t.test('all pages of a list show the same revision', async (t) => {
   t.equal((await list(objects, 'none/', { resourceVersion: '0' })).items.length, 0);
 });
 
-t.test('a list at a compacted revision fails; for a next page, the error has a new token', async (t) => {
-  const { store, objects } = await open(t);
-  for (const name of ['a', 'b', 'c']) await objects.create(`d/${name}`, configMap(name));
-  const first = await list(objects, 'd/', { limit: '1' });
-  await objects.create('d/bb', configMap('bb'));
-  await store.compact((await list(objects, 'd/')).revision);
-  const error = (await list(objects, 'd/', { continue: first.continue }).catch(
-    (e: unknown) => e,
-  )) as ApiError;
-  t.match(error.toStatus(), {
-    code: 410,
-    reason: 'Expired',
-    message: /^The provided continue parameter is too old/,
-  });
-  const { metadata } = error.toStatus();
-  t.same(places(await list(objects, 'd/', { continue: metadata.continue ?? '' })), ['d/b', 'd/bb', 'd/c']);
-  await t.rejects(
-    list(objects, 'd/', { resourceVersion: String(first.revision), resourceVersionMatch: 'Exact' }),
-    { code: 410, message: 'The resourceVersion for the provided list is too old.' },
-  );
-});
+t.test(
+  'a list at a compacted revision fails; if it has a continue token, the error offers a new one',
+  async (t) => {
+    const { store, objects } = await open(t);
+    for (const name of ['a', 'b', 'c']) await objects.create(`d/${name}`, configMap(name));
+    const first = await list(objects, 'd/', { limit: '1' });
+    await objects.create('d/bb', configMap('bb'));
+    await store.compact((await list(objects, 'd/')).revision);
+    const error = (await list(objects, 'd/', { continue: first.continue }).catch(
+      (e: unknown) => e,
+    )) as ApiError;
+    t.match(error.toStatus(), {
+      code: 410,
+      reason: 'Expired',
+      message: /^The provided continue parameter is too old/,
+    });
+    const { metadata } = error.toStatus();
+    t.same(places(await list(objects, 'd/', { continue: metadata.continue ?? '' })), ['d/b', 'd/bb', 'd/c']);
+    await t.rejects(
+      list(objects, 'd/', { resourceVersion: String(first.revision), resourceVersionMatch: 'Exact' }),
+      { code: 410, message: 'The resourceVersion for the provided list is too old.' },
+    );
+  },
+);
 
 t.test('a resource version in the future is refused', async (t) => {
   const { objects } = await open(t);
@@ -202,17 +205,17 @@ t.test("a change is based on the newest state, even if this node's copy is outda
   await change(lagging(old), (current) => ({ ...current, data: { ...(current.data as object), more: '1' } }));
   t.same(await dataOf(), { k: 'new', more: '1' }, 'a write keeps what was written meanwhile');
   await change(lagging(old), (current) => ({ ...current, data: { k: 'old' } }));
-  t.same(await dataOf(), { k: 'old' }, 'a change that the copy seems to have already is written');
+  t.same(await dataOf(), { k: 'old' }, 'a change is written even if the outdated copy already matches it');
   await change(lagging(old), (current) => {
     if (current.metadata.resourceVersion === String(old))
       throw outdated({ group: '', resource: 'configmaps' }, 'a');
     return { ...current, data: { k: 'accepted' } };
   });
-  t.same(await dataOf(), { k: 'accepted' }, 'a refusal that is based on the copy does not count');
+  t.same(await dataOf(), { k: 'accepted' }, 'a refusal based on the outdated copy is not final');
   t.equal((await lagging(never).change('d/a', remove))?.kind, 'deleted', 'the copy lacks the object');
   t.equal(
     await lagging(old).change('d/a', (object) => ({ kind: 'store', object })),
     null,
-    'only the copy has it',
+    'only the outdated copy has the object',
   );
 });

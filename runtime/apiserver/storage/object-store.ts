@@ -112,8 +112,8 @@ export class ObjectStore {
   }
 
   /**
-   * @param resourceVersion '' for the newest state; '0' for the state that this node has; any other for a
-   *   state that is at least as new
+   * @param resourceVersion '' for the newest state; '0' for this node's local state; any other version for a
+   * state that is at least as new as that version
    * @returns null if there is no such object
    */
   async get(place: string, resourceVersion = ''): Promise<StoredObject | null> {
@@ -338,8 +338,8 @@ export async function servedBytes(
 }
 
 /**
- * Removes the managed fields of an object that is being deleted. The deletion timestamp can make the object
- * too large for the datastore. With its managed fields, such an object could never be deleted.
+ * Removes the managed fields of an object that is being deleted. Adding the deletion timestamp can make the
+ * object too large for the datastore. Unless this frees some space, such an object could never be deleted.
  * @returns null if there is nothing to remove
  */
 function withoutOwners(object: ApiObject): ApiObject | null {
@@ -350,7 +350,7 @@ function withoutOwners(object: ApiObject): ApiObject | null {
 
 /**
  * Turns a `ClaimsTakenError` into null, so that the change is tried again with the current object. The error
- * can be false, because an outdated copy of an object does not show all claims that the object itself holds.
+ * can be spurious: the object itself may hold the claim, although its outdated copy does not show it.
  */
 function ignoreClaims(error: unknown): null {
   if (error instanceof ClaimsTakenError) return null;

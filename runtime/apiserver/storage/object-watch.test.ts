@@ -42,7 +42,7 @@ function brief({ type, bytes, revision }: ObjectEvent): string {
 }
 
 t.test(
-  'watchObjects reports all events; with `selects`, an object that begins or ceases to match is ADDED or DELETED',
+  'watchObjects reports all events; with `selects`, an object is ADDED when it starts to match and DELETED when it stops',
   async (t) => {
     const { store } = await openSoloStore(t, t.testdir());
     const objects = new ObjectStore({ store, prefix });

@@ -55,8 +55,8 @@ export async function watchObjects(
       request,
       {
         onStarted: (_, through) => handlers.onStarted(through),
-        // Without a conversion, report the events synchronously. A watch that waits for a promise misses the
-        // live changes meanwhile, and must then read them from the history.
+        // Without a conversion, report the events synchronously. While a watch waits for a promise, it misses
+        // live changes, and must then read them from the history.
         onBatch: ({ changes }) =>
           conversion === null ? report(changes) : asServed(changes, conversion).then(report),
       },

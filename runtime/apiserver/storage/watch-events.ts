@@ -6,8 +6,8 @@ import type { Change } from '../../datastore/state-machine/model.ts';
 
 /**
  * `bytes` are encoded as in the store, but the object is in the served version: `watchObjects` converts each
- * change before it calls `toEvent`. `revision` is that of the change, also for a deletion. Clients see it as
- * the resource version of the object.
+ * change before it calls `toEvent`. `revision` is the revision of the change, even for a deletion. Clients
+ * see that revision as the resource version of the object.
  */
 export interface ObjectEvent {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';

@@ -30,7 +30,7 @@ export function selectorOrNone(selector: unknown): string {
   return formatSelector(selector) || '<none>';
 }
 
-/** Joins the shown items, and adds the number of the others: `a,b,c + 2 more...`. */
+/** Joins the shown items, and appends how many more there are: `a,b,c + 2 more...`. */
 export function formatMany(shown: readonly string[], total: number, separator = ','): string {
   const list = shown.join(separator);
   return total > shown.length ? `${list} + ${total - shown.length} more...` : list;

@@ -13,7 +13,10 @@ export function configMapsIn(namespace: string): string {
 
 interface Content {
   readonly name: string;
-  /** Makes this version of the ConfigMap differ from others. Its last digit becomes the label `shard`. */
+  /**
+   * A number that distinguishes this version of the ConfigMap from other versions. Its last digit becomes the
+   * label `shard`.
+   */
   readonly number: number;
   readonly textBytes: number;
 }

@@ -1,4 +1,4 @@
-/** The loads by which `compare.ts` compares two programs. Each gives one figure. */
+/** The workloads that `compare.ts` runs against two programs. Each workload yields one figure. */
 import type { ApiConnection, ApiTarget } from './api-client.ts';
 import { ask, configMapOf, configMapsIn, createNamespace, type Request, watchPath } from './config-maps.ts';
 import { measureRequests } from './measure-requests.ts';

@@ -13,7 +13,7 @@ export interface ProcessorUse {
   readonly switches: number;
 }
 
-/** The sum of all threads that these agents have now. */
+/** The processor use of these agents, summed over their current threads. */
 export function processorUseOf(nodes: readonly TestNode[]): ProcessorUse {
   const threads = nodes.flatMap(({ pid }) =>
     readdirSync(`/proc/${pid}/task`).map((thread) => readThread(`/proc/${pid}/task/${thread}/schedstat`)),

@@ -24,7 +24,7 @@ export interface StartOptions {
   readonly program?: string | undefined;
   /**
    * How long to wait after all agents are members. The default lets the agents create the default objects,
-   * and free the memory that this takes.
+   * and then free the memory that they needed for it.
    */
   readonly settledMilliseconds?: number;
 }

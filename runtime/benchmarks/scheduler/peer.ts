@@ -33,7 +33,7 @@ export async function startPeer(
   const config = {
     apiVersion: 'kubescheduler.config.k8s.io/v1',
     kind: 'KubeSchedulerConfiguration',
-    // The default limits of 50 requests per second would decide the result.
+    // Raise the client's rate limit, because the default of 50 requests per second would be the bottleneck.
     clientConnection: { kubeconfig: files.access, qps: 10_000, burst: 10_000 },
     leaderElection: { leaderElect: false },
     profiles: [{ schedulerName }],

@@ -1,4 +1,4 @@
-/** The commands for the datastore: its keys, backups, and what helps after a lost quorum. */
+/** The commands for the datastore: reading and writing keys, backups, and recovery after a lost quorum. */
 import { kvCommand } from '../kv.ts';
 import { recoverCommand } from '../recover.ts';
 import type { Command } from '../words/command.ts';

@@ -8,7 +8,7 @@ import { deviceCommands } from './device-commands.ts';
 import { remoteOf } from './reach-node.ts';
 
 t.test(
-  'every command for people has a summary in one line, and examples that the parser accepts',
+  'every user-facing command has a one-line summary, and examples that the parser accepts',
   async (t) => {
     const quiet: Command[] = deviceCommands.map((command) => ({ ...command, run: () => {} }));
     for (const { name, summary, examples, isInternal } of deviceCommands) {

@@ -1,4 +1,4 @@
-/** The commands that need no agent, and those that systemd starts on a device. */
+/** The commands that need no agent, and the commands that systemd starts on a device. */
 import type { Command } from '../words/command.ts';
 import { defaultSocket, socketOf } from './reach-node.ts';
 

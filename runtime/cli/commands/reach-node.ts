@@ -1,5 +1,6 @@
 /**
- * The options by which a command finds its node: on this machine, or a remote one with the operator's key.
+ * The options that select a command's node: the node on this machine, or a remote node. A remote node needs
+ * the operator's key.
  */
 import type { AgentAddress } from '../../admin/client.ts';
 import type { RemoteOptions } from '../remote-session.ts';

@@ -17,7 +17,7 @@ interface Completions {
 
 const writers = { bash: writeBash, zsh: writeZsh, fish: writeFish } as const;
 
-/** The command `completion`, for a program that has these and possibly other commands. */
+/** Creates the command `completion`. `others` returns the program's other commands. */
 export function completionCommand(others: () => readonly Command[]): Command {
   const command: Command = {
     name: 'completion',

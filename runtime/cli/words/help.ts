@@ -8,7 +8,7 @@ export interface CommandGroup {
 }
 
 const widestLine = 110;
-/** A longer first column continues in the next line. */
+/** If the first column is wider than this, the row continues on the next line. */
 const widestFirstColumn = 30;
 
 /** Lists the commands that people use. */

@@ -1,7 +1,7 @@
 /**
- * Parses the command line so that each word stays the text that was typed. The parser `cac` turns "007" and
- * "1e3" into numbers, drops a single hyphen, reads "true" after a flag as the flag's value, and ignores what
- * follows "--".
+ * Parses the command line so that each word stays the text that was typed. On its own, the parser `cac` turns
+ * "007" and "1e3" into numbers, drops a single hyphen, reads "true" after a flag as the flag's value, and
+ * ignores what follows "--".
  */
 import type { CAC } from 'cac';
 

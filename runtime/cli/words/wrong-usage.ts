@@ -3,7 +3,7 @@ import type { CAC } from 'cac';
 import { nearestWord } from '../../config/did-you-mean.ts';
 import { CommandError } from './command-error.ts';
 
-/** @param more commands that another program runs */
+/** @param more further command names to suggest; another program runs these commands */
 export function unknownCommand(cli: CAC, name: string, more: readonly string[] = []): string {
   const known = [...cli.commands.map((command) => command.name), ...more].filter((one) => one !== '');
   return `There is no command "${name}".${meant(nearestWord(name, known))} See: trivet --help`;

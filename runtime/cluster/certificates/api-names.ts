@@ -2,8 +2,8 @@
 import { addressIn, serviceNumbers, usualRanges } from '../../cluster-network.ts';
 
 /**
- * Every node's certificate has these names, because the node's addresses may change, or differ from those
- * that clients use. A kubeconfig uses the first name (`tls-server-name`).
+ * Every node's certificate has these names, because addresses alone are unreliable: a node's addresses may
+ * change, or differ from those that clients use. A kubeconfig uses the first name (`tls-server-name`).
  */
 export const apiNames: readonly string[] = [
   'kubernetes',

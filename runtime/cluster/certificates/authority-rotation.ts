@@ -1,8 +1,8 @@
 /**
- * Replaces the cluster's CA while everything runs. The new CA signs certificates at once, and members trust
- * both CAs. A member that was offline trusts only the old CA. It accepts the new one because of the cross
- * certificate, which the old CA has signed. The old CA is forgotten when the new CA has signed a certificate
- * for every member.
+ * Replaces the cluster's CA without interrupting the cluster. The new CA signs certificates at once, and
+ * members trust both CAs. A member that was offline trusts only the old CA. That member still accepts the new
+ * CA, because the old CA has signed a cross certificate for the new CA. The old CA is forgotten when the new
+ * CA has signed a certificate for every member.
  */
 import * as z from 'zod';
 import type { AuthorityAnswer } from '../../admin/protocol.ts';
@@ -69,7 +69,8 @@ export async function rotateAuthority(context: MemberContext): Promise<void> {
       { operation: 'put', key: authorityHistoryKey, value: text.encode(history) },
     ],
   });
-  if (!succeeded) throw new RpcError('busy', 'Another rotation was first: trivet ca status shows it.');
+  if (!succeeded)
+    throw new RpcError('busy', 'Another rotation has started in the meantime: trivet ca status shows it.');
   log.warn({ ca: caHashOf(next.certificate) }, 'a new CA takes over');
 }
 

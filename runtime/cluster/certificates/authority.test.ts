@@ -48,17 +48,20 @@ t.test(
   },
 );
 
-t.test('judgeCertificate refuses a certificate that names a node but has the key of another', async (t) => {
-  const [victim, thief] = [loadIdentity(t.testdir({}), 'a'), loadIdentity(t.testdir({ other: {} }), 'b')];
-  const authority = await createCertificateAuthority('shop', clusterId);
-  const peer = { clusterId, nodeId: victim.id };
-  const forged = await issueNodeCertificate(authority, peer, thief.publicKey, 0);
-  const own = { ...peer, privateKey: '', certificate: forged, caCertificate: authority.certificate };
-  t.match(judgeCertificate(new X509Certificate(forged), own), {
-    kind: 'untrusted',
-    reason: /another key/,
-  });
-});
+t.test(
+  'judgeCertificate refuses a certificate that names a node but has the key of another node',
+  async (t) => {
+    const [victim, thief] = [loadIdentity(t.testdir({}), 'a'), loadIdentity(t.testdir({ other: {} }), 'b')];
+    const authority = await createCertificateAuthority('shop', clusterId);
+    const peer = { clusterId, nodeId: victim.id };
+    const forged = await issueNodeCertificate(authority, peer, thief.publicKey, 0);
+    const own = { ...peer, privateKey: '', certificate: forged, caCertificate: authority.certificate };
+    t.match(judgeCertificate(new X509Certificate(forged), own), {
+      kind: 'untrusted',
+      reason: /another key/,
+    });
+  },
+);
 
 t.test('loadIdentity creates a different identity in each directory, and keeps it', async (t) => {
   const directory = t.testdir({});

@@ -49,8 +49,8 @@ export async function createCertificateAuthority(
 }
 
 /**
- * Makes the cross certificate, in PEM: with it, the old CA vouches for the next CA. Clients that trust only
- * the old CA can then trust the next one.
+ * Makes the cross certificate, in PEM. With this certificate, the old CA vouches for the next CA. Clients
+ * that trust only the old CA can then trust the next one.
  */
 export async function issueCrossCertificate(
   old: CertificateAuthority,
@@ -74,8 +74,8 @@ export async function issueCrossCertificate(
 }
 
 /**
- * Signs a node's public key (SPKI in PEM). Returns the certificate in PEM. While the CA replaces an older
- * one, the CA's cross certificate follows.
+ * Signs a node's public key (SPKI in PEM). Returns the certificate in PEM. During a CA rotation, the CA's
+ * cross certificate is appended.
  * @param issuedAt seconds of the cluster's clock
  */
 export async function issueNodeCertificate(
@@ -113,9 +113,9 @@ export async function issueNodeCertificate(
 }
 
 /**
- * Signs an operator's public key (DER, SPKI, in Base64). Returns a client certificate in PEM. While the CA
- * replaces an older one, the CA's cross certificate follows. The client certificate names no node, so peers
- * do not accept its holder as a node. Its subject makes the holder an administrator of Kubernetes.
+ * Signs an operator's public key (DER, SPKI, in Base64). Returns a client certificate in PEM. During a CA
+ * rotation, the CA's cross certificate is appended. The client certificate names no node, so peers do not
+ * accept its holder as a node. Its subject makes the holder an administrator of Kubernetes.
  */
 export async function issueOperatorCertificate(
   authority: CertificateAuthority,
@@ -321,8 +321,8 @@ export interface ProxyIdentity {
 
 /**
  * Makes the certificate with which the API servers prove to extension API servers that they may act for any
- * user. It has a CA of its own, which signs only this certificate. Extension servers therefore do not accept
- * the certificate of a node, an operator or an approved request in its place.
+ * user. It has a CA of its own, which signs only this certificate. So no other certificate can pass as the
+ * proxy certificate: not that of a node, an operator or an approved request.
  * @param commonName the name that extension servers are told to accept
  */
 export async function createProxyIdentity(clusterId: string, commonName: string): Promise<ProxyIdentity> {

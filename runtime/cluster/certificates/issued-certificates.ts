@@ -1,7 +1,7 @@
 /**
  * The certificates of machines that were admitted in the last ten minutes. If signing takes long, the
  * applicant may give up before the answer arrives. Its next attempt then gets the certificate that the first
- * one requested.
+ * attempt requested.
  */
 import type { NodeId } from '../../raft/types.ts';
 

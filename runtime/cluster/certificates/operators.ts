@@ -17,8 +17,8 @@ const answerMilliseconds = 10_000;
 
 /**
  * Runs on a node with the sealing key. The node that the operator contacted has checked that the operator has
- * the private key. This node also looks the public key up in its own configuration. Otherwise a person
- * with a stolen node, even a spare, could get a certificate for any key. Throws `RpcError`.
+ * the private key. This node also checks that its own configuration lists the public key. Without this second
+ * check, a person with a stolen node, even a spare, could get a certificate for any key. Throws `RpcError`.
  */
 export async function certifyOperator(
   { sealing, replica, operators, clusterName, clusterId, certificates, clock, log }: MemberContext,

@@ -1,6 +1,6 @@
 /**
- * A member's credentials, whose certificates are replaced in place: everybody who holds the object sees the
- * new ones. Facts that are read many times a second are computed once for each certificate.
+ * A member's credentials. Certificates are replaced in place, so all code that holds this object sees the new
+ * certificates. Derived values that are read often are computed only once for each certificate.
  */
 import { X509Certificate } from 'node:crypto';
 import { caHashOf } from '../../peers/token.ts';
@@ -47,9 +47,7 @@ export class RenewableCredentials implements Credentials {
     return this.#facts.issuedAt;
   }
 
-  /**
-   * The beginning of the hash of the CA that has signed the certificate; empty if that CA is no longer known.
-   */
+  /** A prefix of the signing CA's hash; empty if that CA is no longer known. */
   get authority(): string {
     return this.#facts.authority;
   }

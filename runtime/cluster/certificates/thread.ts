@@ -12,8 +12,8 @@ import type * as certificates from './certificates.ts';
 export type CertificateThread = JobThread<typeof certificates>;
 
 /**
- * The thread ends after this idle time. Machines are often admitted one soon after the other, but an idle
- * node must not keep the library in memory.
+ * The thread ends after this idle time. It does not end at once, because machines are often admitted in quick
+ * succession. It does end, because an idle node must not keep the library in memory.
  */
 const restMilliseconds = 20_000;
 

@@ -1,7 +1,7 @@
 /**
  * The endpoints where machines of the cluster may listen, from all sources of discovery. Pure: the time is a
  * parameter. The table is bounded, however many hosts send hints. Endpoints that come only from multicast DNS
- * (the origin `heard`) have a low limit, and a lower one for each host and each id. They never displace
+ * (the origin `heard`) have a low total limit, and lower limits per host and per id. They never displace
  * endpoints from more reliable sources.
  */
 import { formatEndpoint } from '../../peers/endpoint.ts';
@@ -52,7 +52,7 @@ export class Candidates {
   offer(hint: Hint, now: number): boolean {
     const key = formatEndpoint(hint.endpoint);
     const known = this.#entries.get(key);
-    // A hint that was only heard must not change the id that a more reliable source gave for the same
+    // A hint from multicast DNS must not change the id that a more reliable source gave for the same
     // endpoint.
     const isMoreReliable = known && origins.indexOf(known.origin) > origins.indexOf(hint.origin);
     const { origin, id } = isMoreReliable ? known : hint;

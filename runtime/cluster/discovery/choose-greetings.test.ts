@@ -39,6 +39,6 @@ t.test('chooseGreetings tries the endpoints of a silent machine in turn', async 
   );
 });
 
-t.test('chooseGreetings keeps to the endpoint where a machine answered', async (t) => {
+t.test('chooseGreetings sticks with the endpoint where a machine answered', async (t) => {
   t.equal(choose(six.key, [[six.key, 9]])[0], six.key);
 });

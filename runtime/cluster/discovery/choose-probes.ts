@@ -28,8 +28,8 @@ export interface Attempt {
 const eagerMilliseconds = 3_000;
 const calmMilliseconds = 30_000;
 /**
- * The pause after a node of this cluster answered. The endpoint is then tried again, because another node may
- * have taken over the address.
+ * The pause after a node of this cluster answered. After this pause the endpoint is tried again, because
+ * another node may have taken over the address.
  */
 const answeredMilliseconds = 60_000;
 /**

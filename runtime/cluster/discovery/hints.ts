@@ -1,7 +1,7 @@
 /**
  * Discovery yields hints: endpoints where a machine of the cluster may listen. Anybody can send a hint, so it
  * proves nothing: it only makes a node try to connect. The machine that answers has to prove that it knows
- * the enrolment secret (`forming.ts`) or its identity (`peer-finder.ts`).
+ * the enrolment secret (`forming.ts`), or prove its identity (`peer-finder.ts`).
  */
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -23,7 +23,7 @@ export interface Hint {
 export interface HintSource {
   /** True makes the source look often, because a peer is missing. False makes it look seldom. */
   setEager(eager: boolean): void;
-  /** Sentences for the operator about what keeps the source from finding anything. */
+  /** Messages that tell the operator why the source cannot find anything. */
   problems(): readonly string[];
   close(): void;
 }

@@ -5,8 +5,8 @@ import { isLinkLocal } from '../../peers/address-book.ts';
 import type { LinkAddresses } from './announcement.ts';
 
 /**
- * A link gets one socket. There is one link for each IPv4 address, which is the sender of the link's packets,
- * and one for each interface with a link-local IPv6 address.
+ * A link gets one socket. There is one link for each IPv4 address, and the link's packets are sent from that
+ * address. There is also one link for each interface with a link-local IPv6 address.
  */
 export interface Link {
   /** Identifies the link. A link with a new key gets a new socket. */

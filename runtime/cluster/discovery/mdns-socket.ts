@@ -18,7 +18,7 @@ const timeToLive = 255;
 const maxPacketsPerSecond = 200;
 /**
  * Maximum number of packets from one sender that are accepted in a second, so that a noisy machine does not
- * drown the others. The limit is not lower, because several agents may share an address.
+ * crowd out the others. The limit is not lower, because several agents may share an address.
  */
 const maxPacketsPerSender = 40;
 
@@ -67,7 +67,7 @@ export class MdnsSocket {
 
   /**
    * Joins the multicast group before each packet is sent, because an interface that was removed and added
-   * again has left it. Returns false if the interface does not exist.
+   * again is no longer in the group. Returns false if the interface does not exist.
    */
   #join(): boolean {
     const { family, multicastInterface } = this.#link;

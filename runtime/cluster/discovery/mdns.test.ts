@@ -153,7 +153,7 @@ t.test('startMdns hears other machines while one machine floods the link', async
   })();
   // Start the second node in the middle of a second, when the flood has used up its limit for that second.
   await until(
-    'the first node has accepted more announcements than it accepts from one sender in a second',
+    'the first node has accepted more announcements than its per-second limit for one sender',
     () => first.length > maxPacketsPerSender,
   );
   await new Promise((resolve) => setTimeout(resolve, 500));

@@ -26,8 +26,8 @@ const lookMilliseconds = 1_000;
  */
 const calmRounds = 10;
 /**
- * The announcement is repeated in this many rounds on a new link, because a link that has just come up loses
- * the first packets.
+ * On a new link, the announcement is repeated for this many rounds, because a link that has just come up
+ * loses the first packets.
  */
 const repeatedRounds = 3;
 /** The shortest time between two answers of the same kind on a link (RFC 6762, 6). */
@@ -91,8 +91,8 @@ const maxPacketAddresses = 2;
 
 /**
  * Returns the hosts to try for an announced node: usually the sender of the packet. A sender that is not
- * among the packet's addresses is a reflector between networks. Then the packet's addresses are returned, if
- * any is usable: link-local addresses are useless behind a reflector.
+ * among the packet's addresses is a reflector between networks. In that case the packet's addresses are
+ * returned, unless all of them are link-local. Link-local addresses are useless behind a reflector.
  */
 export function chooseHosts(sender: string, addresses: readonly string[]): readonly string[] {
   const bare = sender.replace(/%.*$/, '');

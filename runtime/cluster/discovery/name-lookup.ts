@@ -1,6 +1,6 @@
 /**
  * Resolves names to addresses as the system does: by /etc/hosts, then by DNS. It does not call getaddrinfo,
- * because that blocks a thread of the process until it answers, and cannot be cancelled.
+ * because that function blocks a thread of the process until it answers, and cannot be cancelled.
  */
 
 import { Resolver } from 'node:dns/promises';

@@ -65,7 +65,7 @@ t.test('startNames finds the hosts in the SRV entries of a domain, each with its
   t.same(found.toSorted(), ['lookedUp 192.0.2.1:7443', 'lookedUp 192.0.2.2:7444']);
 });
 
-t.test('startNames looks names up again at once after a change to setEager(true)', async (t) => {
+t.test('startNames looks names up again at once when setEager(true) is called', async (t) => {
   const server = await listen(t, a('nodes.test', '192.0.2.1'));
   const { found, source } = start(t, server.place, ['nodes.test']);
   await until('the first address is found', () => found.length === 1);

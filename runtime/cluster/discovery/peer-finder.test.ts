@@ -68,7 +68,7 @@ t.test('PeerFinder finds the missing peer at an endpoint that was offered withou
   await until('the address book has an address where the peer answered', () => book.missing().length === 0);
   t.same(book.first(nodeId), peer.endpoint, 'the right endpoint comes before the four stale ones');
   await until('the search is over', () => eager.at(-1) === false);
-  t.ok(eager.includes(true), 'during the search, the sources were told to look often');
+  t.ok(eager.includes(true), 'during the search, the sources were told to search often');
   t.same(peer.refused, [], 'the peer refused no connection');
 });
 

@@ -15,8 +15,8 @@ import { type Attempt, chooseProbes } from './choose-probes.ts';
 
 const roundMilliseconds = 1_000;
 /**
- * For this long, the finder looks often for a missing peer. Later it looks seldom, because a peer that was
- * off announces itself when it comes back.
+ * After a peer goes missing, the finder searches often for this long. Later it searches rarely, because a
+ * peer that was off announces itself when it comes back.
  */
 const eagerMilliseconds = 60_000;
 const farewellMilliseconds = 2_000;
@@ -96,8 +96,8 @@ export class PeerFinder {
         book.confirm(nodeId, endpoint);
       }
     } catch {
-      // The machine is off, a stranger, or in another cluster. The endpoint is tried again later, because
-      // another machine may get the address.
+      // The machine is off, is unknown, or belongs to another cluster. The endpoint is tried again later,
+      // because another machine may get the address.
     }
     this.#probing.delete(key);
     this.#attempts.set(key, { at: performance.now(), answered });

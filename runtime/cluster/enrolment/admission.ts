@@ -11,8 +11,8 @@ export const enrolmentRecordSchema = z.object({
   /** When the window was opened, in seconds of the cluster's clock. */
   openedAt: z.number().min(0),
   /**
-   * Number of machines admitted since then, without those that had a token or an operator's approval. In the
-   * first window, the founder of the cluster counts too.
+   * Number of machines admitted since then, not counting those that had a token or an operator's approval. In
+   * the first window, the founder of the cluster counts too.
    */
   admitted: z.int().min(0),
   /**

@@ -30,8 +30,8 @@ export type DeskParams = z.infer<typeof deskParams>;
 
 /** Carries out the action and returns the state afterwards. Throws `RpcError` or `StoreError`. */
 export async function serveDesk(context: MemberContext, params: DeskParams): Promise<EnrolmentAnswer> {
-  // If the time for enrolment is over, store this now. Otherwise a longer time in the settings could open
-  // enrolment again.
+  // If the enrolment window has expired, record that now. Otherwise raising the time limit in the settings
+  // could reopen the window.
   await closeInTime(context);
   const view = context.replica.machine.view;
   switch (params.action) {

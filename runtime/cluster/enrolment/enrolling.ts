@@ -40,8 +40,9 @@ import { objectToToken } from './tokens.ts';
 
 const authorityMilliseconds = 10_000;
 /**
- * Maximum number of attempts at a transaction, which fails if another machine is admitted at the same moment.
- * A hundred machines may ask at the same time, and each round of attempts admits at least one of them.
+ * Maximum number of attempts at the admitting transaction. An attempt fails if another machine is admitted at
+ * the same moment. A hundred machines may ask at the same time, and each round of attempts admits at least
+ * one of them.
  */
 const maxAttempts = 100;
 const pauseMilliseconds = 20;
@@ -150,8 +151,8 @@ async function enter(context: MemberContext, entrant: Entrant): Promise<void> {
 
 /**
  * Returns the record as if no removal had closed the enrolment window. A removal closes the window because
- * the disk of the removed machine contains the secret. Machines with a voucher are still admitted: a voucher
- * on that disk has already been used.
+ * the disk of the removed machine contains the secret. Machines with a voucher are still admitted, because
+ * any voucher on that disk is already used up and cannot admit a thief.
  */
 function withoutRemoval(record: EnrolmentRecord): EnrolmentRecord {
   return record.closed === 'removal' ? { ...record, closed: null } : record;
@@ -195,8 +196,8 @@ async function enterByToken(context: MemberContext, entrant: Entrant, tokenId: s
 }
 
 /**
- * Waits a moment after a failed transaction. Another change made it fail, and this node has perhaps not seen
- * that change yet. Throws if the machine was removed.
+ * Waits a moment after a failed transaction. The transaction failed because of a concurrent change, and this
+ * node may not have seen that change yet. Throws if the machine was removed.
  */
 async function afterRefusal({ removed, clusterName }: MemberContext, id: NodeId): Promise<void> {
   if (removed.denied.has(id)) throw new RpcError('removed', removedMessage(clusterName));
@@ -232,7 +233,10 @@ function capitalize(sentence: string): string {
   return sentence.charAt(0).toUpperCase() + sentence.slice(1);
 }
 
-/** Waits for the CA. A new cluster stores it within moments, and a new member has to copy it first. */
+/**
+ * Waits for the CA. It can be missing for a moment: a new cluster has yet to store it, and a new member has
+ * yet to replicate it.
+ */
 async function waitForAuthority(context: MemberContext): Promise<CertificateAuthority> {
   const deadline = performance.now() + authorityMilliseconds;
   for (;;) {

@@ -1,7 +1,7 @@
 /**
  * The requests between machines that have authenticated each other with the enrolment secret or a token:
  * hello, the introduction of a cluster, the promise not to start another cluster, and enrolment. Members
- * answer all of them, blank machines only the hello and the promise.
+ * answer all these requests. Blank machines answer only the hello and the promise.
  */
 
 import { isIP } from 'node:net';
@@ -77,8 +77,8 @@ export const introductionSchema = z.object({
   /** The cluster's CAs, in PEM. */
   caCertificate: z.string().max(65_536),
   /**
-   * Why the machine's token does not admit it; null if the token does, or if the machine used the enrolment
-   * secret. When the machine enrols, this is checked again.
+   * Why the machine's token does not admit it; null if the token admits it, or if the machine used the
+   * enrolment secret. When the machine enrols, this is checked again.
    */
   objection: z.string().max(1_000).nullable(),
 });

@@ -1,7 +1,8 @@
 /**
  * Finds the cluster that a machine with a one-time token is about to join. It asks every endpoint that the
  * operator has named for a description of its cluster. The question changes nothing on either side.
- * `judgeIntroduction` turns each answer into a `Finding`, and `explainSilence` each failure.
+ * `judgeIntroduction` turns each answer into a `Finding`, and `explainSilence` does the same for each
+ * failure.
  */
 
 import net from 'node:net';
@@ -107,7 +108,7 @@ export function explainSilence(error: unknown, at: Endpoint): Finding {
     return { kind: 'refused', message };
   }
   if (error instanceof DialError && error.code === 'otherCluster') {
-    const message = `${where} does not know this token: it is of another cluster, was revoked or mistyped, or the node there does not vote (trivet status on a member shows who does).`;
+    const message = `${where} does not know this token: it belongs to another cluster, was revoked or mistyped, or the node there does not vote (trivet status on a member shows who does).`;
     return { kind: 'refused', message };
   }
   if (error instanceof RpcError && error.code === 'unknownMethod') {

@@ -62,7 +62,7 @@ t.test('EnrolmentKeeper stores the sealed key once, and voters without the secre
   t.equal(
     voter.keeper.keys,
     voter.keeper.keys,
-    '`keys` returns the same object each time, because callers keep connections for each object',
+    '`keys` returns the same object each time, because callers cache their connections by this object',
   );
   const next = member({ configured: other, votes: true }, 'next');
   await next.keeper.store();
@@ -81,7 +81,7 @@ t.test('EnrolmentKeeper stores nothing if it has no sealing key or no enrolment 
   t.same(
     [without.seen.kept, ignorant.seen.kept],
     [0, 0],
-    'onKept is not called, so the machine does not forget its secret before the datastore has the key',
+    'onKept is not called, so the machine keeps its secret until the datastore has the key',
   );
 });
 

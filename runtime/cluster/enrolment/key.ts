@@ -74,15 +74,16 @@ export class EnrolmentKeeper {
     if (key === null) return;
     const told = keysOf(this.#options.clusterName, key);
     if (!isSame(told, this.#told)) this.#told = told;
-    // If the configured secret gives another key, the secret is new, and the cluster does not have its key
-    // yet. Then do not call `onKept`, because this machine would forget the secret.
+    // If the configured secret yields a different key than the leader's, the secret has been changed, and the
+    // cluster does not have the new key yet. In that case do not call `onKept`, because this machine would
+    // then delete the new secret.
     const { configured } = this.#options;
     if (configured === null || isSame(configured, told)) this.#keep(isOpen);
   }
 
   /**
    * Stores the key in the datastore if the datastore has none, or if the secret in this machine's
-   * configuration gives another key. The leader calls this in every round of its duties. Rejects with
+   * configuration yields a different key. The leader calls this in every round of its duties. Rejects with
    * `StoreError`.
    */
   async store(): Promise<void> {

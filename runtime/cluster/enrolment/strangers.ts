@@ -1,6 +1,6 @@
 /**
- * Remembers machines that know the secret but are ignored, because `VoucherGuard` does not accept their
- * voucher or the charter of their cluster. The console names them to the operator.
+ * Remembers machines that are ignored although they know the secret. A machine is ignored if `VoucherGuard`
+ * refuses its voucher or its cluster's charter. The console shows these machines to the operator.
  */
 import type { Hello } from './enrolment.ts';
 

@@ -1,8 +1,8 @@
 /**
  * One-time tokens. An operator creates a token on any member, and a machine authenticates with it in the TLS
  * handshake. The transaction that puts the machine on the roster marks the token as used. The datastore keeps
- * the tokens' keys sealed. An expired token is kept for at least another day, so that a machine that shows it
- * is told the reason.
+ * the tokens' keys sealed. An expired token is kept for at least another day, so that a machine presenting it
+ * can be told that it has expired.
  */
 import * as z from 'zod';
 import type { TokensAnswer } from '../../admin/protocol.ts';

@@ -22,8 +22,8 @@ export interface FormationObservation {
   readonly self: NodeId;
   readonly expect: number;
   /**
-   * Why this machine must not start a cluster, but only join one, as full sentences. Null if it is allowed to
-   * start one.
+   * Full sentences that say why this machine may only join a cluster, and not start one. Null if it may start
+   * one.
    */
   readonly objection: string | null;
   /** Whether discovery has had enough time to find an existing cluster. */
@@ -72,10 +72,10 @@ export function decideFormation(observation: FormationObservation): FormationDec
 }
 
 /**
- * Decides whether this node promises `candidate` not to start a cluster, and to make the same promise to
- * nobody else.
+ * Decides whether this node gives `candidate` its promise. A promise means that this node will not start a
+ * cluster, and will not give a promise to any other candidate.
  * @param mustBeKnown true if vouchers are required: `peers` then lists only machines that have shown a valid
- * one
+ * voucher
  */
 export function decidePromise(
   self: NodeId,

@@ -1,7 +1,7 @@
 /**
  * Leads a blank machine into a cluster. The machine greets the others that discovery finds. Then it joins a
- * cluster, starts one, or promises another machine not to start one (`formation.ts` decides). A member
- * continues to greet, but seldom, to notice another cluster of the same name.
+ * cluster, starts one, or promises another machine not to start one (`formation.ts` decides). A member still
+ * greets other machines from time to time, so that it notices another cluster of the same name.
  */
 
 import type { Log } from '../../logging/log.ts';
@@ -72,7 +72,8 @@ export interface FormingOptions {
 const greetMilliseconds = 1_000;
 const calmGreetMilliseconds = 10_000;
 /**
- * If there is news, the next round begins after this short pause, because more news often follows at once.
+ * If a round has learned something new, the next round begins after this short pause, because more changes
+ * often follow at once.
  */
 const newsMilliseconds = 50;
 const answerMilliseconds = 500;
@@ -347,7 +348,7 @@ export class Forming {
       if (!this.#refused) this.#setReason(`Joining through ${formatEndpoint(endpoint)}.`);
       try {
         // Send only the port. The member sees the address from which this machine connects, and that address
-        // is more reliable than any that this machine knows of itself.
+        // is more reliable than the addresses that this machine sees on its own interfaces.
         const address = `:${port()}`;
         const answer = await this.#linksNow().enrol(endpoint, {
           name: identity.name,

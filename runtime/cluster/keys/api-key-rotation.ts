@@ -1,9 +1,10 @@
 /**
- * Replaces the keys of the Kubernetes API while everything runs. Every member gets the new keys before any
- * API server encrypts or signs with them. Older keys for secrets stay, because older revisions and backups
- * are encrypted with them. The API server encrypts the stored objects again with the new key. Older keys that
- * sign tokens stay too, unless a node was removed. That node knew the keys, so the tokens that they have
- * signed must become invalid. After a removal, the identity that extension API servers trust is replaced too.
+ * Replaces the keys of the Kubernetes API without interrupting the cluster. Every member gets the new keys
+ * before any API server encrypts or signs with them. Older keys for secrets stay, because older revisions and
+ * backups are encrypted with them. The API server encrypts the stored objects again with the new key. Older
+ * keys that sign tokens stay too, unless a node was removed. A removed node knows these keys, so all tokens
+ * signed with them must become invalid. After a removal, the identity that extension API servers trust is
+ * replaced too.
  */
 import * as z from 'zod';
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
@@ -27,8 +28,9 @@ export type ApiKeysParams = z.infer<typeof apiKeysParams>;
 
 const text = new TextEncoder();
 /**
- * The maximum number of keys that are kept; the oldest are dropped first. Stored objects can need a dropped
- * key only if no API server has run during this many rotations.
+ * The maximum number of keys that are kept; the oldest are dropped first. A running API server re-encrypts
+ * stored objects after each rotation. So an object can still need a dropped key only if no API server has run
+ * for this many rotations.
  */
 const maxKeys = 64;
 
@@ -49,7 +51,7 @@ export async function rotateApiKeys(context: MemberContext, cause: Cause): Promi
   const secrets = [...keys.secrets.slice(0, maxKeys - 1), next];
   const serviceAccounts = [...keys.serviceAccounts.slice(0, maxKeys - 1), await makeSigningKey()];
   const succeeded = await store(context, { ...keys, secrets, serviceAccounts }, [
-    // If a node was removed a moment ago, this is also the rotation that its removal needs.
+    // If a node was removed a moment ago, this rotation also counts as the one that the removal requires.
     {
       operation: 'put',
       key: apiKeysPendingKey,
@@ -57,7 +59,11 @@ export async function rotateApiKeys(context: MemberContext, cause: Cause): Promi
     },
     ...(isDue ? [{ operation: 'delete', key: apiKeysDueKey } as const] : []),
   ]);
-  if (!succeeded) throw new RpcError('busy', 'Another rotation was first: trivet api-keys status shows it.');
+  if (!succeeded)
+    throw new RpcError(
+      'busy',
+      'Another rotation has started in the meantime: trivet api-keys status shows it.',
+    );
   log.warn(
     { key: next.id },
     'a new key for the secrets of the Kubernetes API was created; it is used when all nodes have it',

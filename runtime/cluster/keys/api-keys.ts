@@ -50,9 +50,7 @@ export const apiKeysKey = new TextEncoder().encode(`${ownPrefix}api-keys`);
 const answerMilliseconds = 3_000;
 const untilKnownMilliseconds = 1_000;
 const whenKnownMilliseconds = 5_000;
-/**
- * The keys are RSA keys, as on other Kubernetes servers, because every client can verify their signatures.
- */
+/** The keys are RSA keys, as on other Kubernetes servers, because every client can verify RSA signatures. */
 const rsaBits = 2_048;
 const makeKeyPair = promisify(generateKeyPair);
 
@@ -188,7 +186,7 @@ export class ApiKeyKeeper {
   async #ask(): Promise<ApiKeys | null> {
     const { configuration, leader, self, request } = this.#options;
     const { voters, outgoing } = configuration();
-    // Ask the leader too, because a spare perhaps does not know the voters.
+    // Ask the leader too, because a spare may not know the voters.
     for (const id of new Set([leader(), ...voters, ...outgoing])) {
       if (id === self || id === null) continue;
       const answer = await request(id, 'cluster.apiKeys', {}, answerMilliseconds).catch(() => null);

@@ -137,7 +137,8 @@ function clientOf(t: Test, port: number, ca: string) {
           : typeof body === 'string' || body instanceof Uint8Array
             ? body
             : JSON.stringify(body);
-      // Without a length, Node.js sends the body of a DELETE outside the request.
+      // Without Content-Length, Node.js sends the body of a DELETE unframed, so the server does not see it as
+      // a body.
       const length = { 'content-length': String(Buffer.byteLength(bytes)) };
       const request = open(method, path, { ...length, ...headers });
       request.once('error', reject);

@@ -48,8 +48,8 @@ export class Decoder implements Decoding {
   }
 
   /**
-   * Returns the values by the index of their field. If a field that is no list or map occurs several times,
-   * the last scalar counts, but messages are merged.
+   * Returns the values by the index of their field. If a scalar field occurs several times, its last value
+   * counts. If a message field occurs several times, the messages are merged.
    */
   #readFields(type: ApiType, bytes: Buffer): readonly Found[] {
     const reader = new Reader(bytes);
@@ -67,8 +67,8 @@ export class Decoder implements Decoding {
   }
 
   /**
-   * Reads one occurrence of a field. Outside lists and maps, a message stays encoded, because more parts of
-   * it can follow.
+   * Reads one occurrence of a field. Outside lists and maps, a message is not decoded yet, because a later
+   * occurrence may add to it.
    * @param before the value of this field so far
    */
   #readField(reader: Reader, field: ApiField, before: Found): Found {
@@ -232,6 +232,6 @@ function finite(value: number, field: ApiField): number {
 function wrongWireType(field: ApiField, wireType: number): CodecError {
   return new CodecError(
     'malformed',
-    `This is no protobuf message: the field ${field.json || field.number} has the wrong wire type ${wireType}.`,
+    `This is not a protobuf message: the field ${field.json || field.number} has the wrong wire type ${wireType}.`,
   );
 }

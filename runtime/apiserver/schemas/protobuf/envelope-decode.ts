@@ -27,7 +27,7 @@ export function decodeEnveloped(decoding: Decoding, bytes: Buffer, expected?: Ap
   if (!isEnveloped(bytes)) {
     throw new CodecError(
       'malformed',
-      'This is no Kubernetes object in protobuf: it does not begin with "k8s" and a zero byte.',
+      'This is not a Kubernetes object in protobuf: it does not begin with "k8s" and a zero byte.',
     );
   }
   const unknown = bytes.subarray(envelopeMark.length);

@@ -170,5 +170,5 @@ export function stringsOf(bytes: Buffer, wanted: number): readonly string[] {
 }
 
 function malformed(what: string): CodecError {
-  return new CodecError('malformed', `This is no protobuf message: ${what}.`);
+  return new CodecError('malformed', `This is not a protobuf message: ${what}.`);
 }

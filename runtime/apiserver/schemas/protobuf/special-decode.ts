@@ -1,6 +1,4 @@
-/**
- * Decodes the types whose JSON has another structure than their message. `special-encode.ts` encodes them.
- */
+/** Decodes the types whose JSON and protobuf forms differ in structure. `special-encode.ts` encodes them. */
 import { parseJson } from '../json-text.ts';
 import { canonicalQuantity } from '../quantity.ts';
 import type { SpecialType } from '../types-file.ts';
@@ -80,8 +78,8 @@ function decodeRaw(decoder: Decoding, bytes: Buffer): JsonValue {
 }
 
 /**
- * Decodes a message that holds either one schema, or a boolean or list instead. The schema is in field 1, but
- * in field 2 for `schemaOrBool`.
+ * Decodes a message that holds either a schema or an alternative value (a boolean or a list). The schema is
+ * in field 1, but in field 2 for `schemaOrBool`.
  */
 function decodeAlternative(
   decoder: Decoding,

@@ -1,6 +1,4 @@
-/**
- * Encodes the types whose JSON has another structure than their message. `special-decode.ts` decodes them.
- */
+/** Encodes the types whose JSON and protobuf forms differ in structure. `special-decode.ts` decodes them. */
 import { stringifyJson } from '../json-text.ts';
 import { canonicalQuantity } from '../quantity.ts';
 import type { SpecialType } from '../types-file.ts';
@@ -11,8 +9,8 @@ import { schemaPropsType } from './special-decode.ts';
 import { type Instant, parseDuration, parseTime } from './times.ts';
 
 /**
- * Writes the fields of the message, without its length. Null gives Go's zero value, except in `json`, where
- * it stays null.
+ * Writes the fields of the message, without its length. Null is encoded as Go's zero value. Only the type
+ * `json` keeps null.
  */
 export function encodeSpecial(encoding: Encoding, special: SpecialType, value: JsonValue): void {
   switch (special) {

@@ -26,7 +26,10 @@ export interface EncryptionOptions {
   readonly store: Store;
   /** Values below these prefixes are encrypted. Each prefix ends with a slash. */
   readonly prefixes: readonly string[];
-  /** The current keys: the first encrypts, all decrypt. Must return the same array until they change. */
+  /**
+   * The current keys: the first key encrypts, and any key can decrypt. Must return the same array until the
+   * keys change.
+   */
   readonly keys: () => readonly EncryptionKey[];
   /**
    * Called with a message if a value cannot be decrypted: only once for each value, and for at most a hundred

@@ -1,7 +1,7 @@
 /**
- * Keeps all stored values encrypted with the current key. Soon after the key has changed, and then once an
- * hour, finds the values that are not encrypted with it yet, and encrypts them. Only one node at a time does
- * this.
+ * Keeps all stored values encrypted with the current key. A check finds the values that are not yet encrypted
+ * with this key, and encrypts them. The check runs soon after a key change, and then once an hour. Only one
+ * node at a time does this.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Store } from '../../../datastore/store.ts';
@@ -26,7 +26,7 @@ export interface KeepEncryptedOptions {
 const pollMilliseconds = 5_000;
 /**
  * The time until the next check if the key is new, or if the last check found values to encrypt. It is short
- * because other nodes learn of a new key some seconds later, and use the old one until then.
+ * because other nodes learn of a new key some seconds later, and keep writing with the old key until then.
  */
 const againMilliseconds = 30_000;
 /** The time until the next check if the key is not new, and the last check found no values to encrypt. */

@@ -31,7 +31,7 @@ export function beginsWith(bytes: Uint8Array, beginning: Buffer): boolean {
   return beginning.equals(bytes.subarray(0, beginning.length));
 }
 
-/** A value cannot be decrypted. The message is used as the end of a sentence. */
+/** A value cannot be decrypted. Callers append the message to their own error text. */
 export class SealedValueError extends Error {
   override readonly name = 'SealedValueError';
 }

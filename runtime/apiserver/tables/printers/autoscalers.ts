@@ -28,7 +28,10 @@ function formatMetrics(object: unknown): string {
   return formatMany(all.slice(0, shownMetrics), all.length, ', ');
 }
 
-/** The fields of a metric are in a property named after its type: those of `Pods` in `pods`. */
+/**
+ * The fields of a metric are in a property named after its type. For example, the type `Pods` uses the
+ * property `pods`.
+ */
 function formatMetric(spec: unknown, status: unknown): string {
   const type = stringAt(spec, 'type');
   const field = type.charAt(0).toLowerCase() + type.slice(1);

@@ -1,6 +1,6 @@
 /**
- * The printer for events of the core group and of events.k8s.io, which has other names for the same fields.
- * Pure.
+ * The printer for events of the core group and of events.k8s.io. The two groups use different names for the
+ * same fields. Pure.
  */
 import { isSet, numberAt, objectAt, stringAt } from '../../objects/read-path.ts';
 import { ageOf } from '../human-duration.ts';

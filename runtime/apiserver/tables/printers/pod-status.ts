@@ -45,7 +45,7 @@ function phaseReason(pod: unknown): string {
 }
 
 /**
- * Reads the init containers up to the first one for which the pod still waits.
+ * Reads the init containers up to the first one that the pod is still waiting for.
  * @returns `all` with the restarts of all these containers, and `sidecars` with those of the sidecars only.
  *   After initialization, the table counts the restarts of sidecars, but not those of other init containers.
  */
@@ -82,7 +82,7 @@ function initReason(status: unknown): string | null {
   return waiting === '' || waiting === 'PodInitializing' ? null : waiting;
 }
 
-/** Reads the containers from last to first, so that the reason of the first one replaces the others. */
+/** Reads the containers from last to first, so that the first container's reason wins. */
 function readContainers(pod: unknown, before: Progress): Progress {
   const progress = { ...before };
   let hasRunning = false;
