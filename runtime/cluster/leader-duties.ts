@@ -175,8 +175,8 @@ export class LeaderDuties {
   }
 
   /**
-   * Whether a node that is about to stop may stop now. The node should wait only while another node can still
-   * take its seat.
+   * Whether a node that wants to stop may stop now. It must wait only if its seat can still be handed over to
+   * another node.
    */
   mayLeave(id: NodeId): boolean {
     const status = this.#context.replica.status();
@@ -424,7 +424,7 @@ export class LeaderDuties {
 
   /**
    * Hands the leadership over if this leader is being removed or has a bad disk. Returns false if there is no
-   * reason to do so, or if no other voter can lead. If no other voter can lead, the roles must change first.
+   * reason to do so, or if no other voter can lead. In the second case, the roles must change first.
    */
   #givesLeadershipUp(status: RaftStatus): boolean {
     const { replica, identity } = this.#context;
@@ -432,8 +432,8 @@ export class LeaderDuties {
     const isUnfit = replica.diskProblem !== null;
     if (!isRemoved && !isUnfit) return false;
     const ticks = replica.electionMilliseconds / replica.tickMilliseconds;
-    // Skip voters that report a problem, and those without a report: otherwise two unfit voters would hand
-    // the leadership to each other for ever.
+    // Skip voters that report a problem or have not reported. Otherwise two voters with bad disks would pass
+    // the leadership back and forth for ever.
     const isWorse = (id: NodeId): boolean => isUnfit && this.#book.get(id)?.report.problem !== null;
     const heir = chooseHeir(status, ticks, (id) => this.isLeaving(id) || isWorse(id));
     if (heir !== null) replica.transferLeadership(heir);
@@ -477,8 +477,8 @@ export class LeaderDuties {
 
 /**
  * Chooses the address for the roster. Machines on other links, and machines with several links, cannot use a
- * link-local IPv6 address. So the roster keeps an address of another kind while the machine still has it,
- * even if a link-local address was seen last.
+ * link-local IPv6 address. So if the roster has an address that is not link-local, and the machine still has
+ * that address, the roster keeps it. This holds even if the machine last connected from a link-local address.
  */
 function betterForOthers(known: string | undefined, seen: string, hosts: readonly string[]): string {
   const knownHost = parseEndpoint(known ?? '', defaultPeerPort)?.host;

@@ -30,7 +30,7 @@ export interface MemberContext {
   readonly enrolmentKey: EnrolmentKeeper;
   readonly clock: ClusterClock;
   readonly certificates: CertificateThread;
-  /** The beginning of the hash of the CA that has signed this node's certificate. */
+  /** A prefix of the hash of the CA that signed this node's certificate. */
   readonly ownAuthority: () => string;
   /** The digest of the keys that this node has for the secrets of the Kubernetes API (`keysDigest`). */
   readonly knownApiKeys: () => string;
@@ -44,8 +44,8 @@ export interface MemberContext {
   readonly store: Store;
   readonly rpc: RpcLinks;
   /**
-   * How long a node has been unreachable for consensus messages; null if there is a connection, or if none
-   * was tried.
+   * How long a node has been unreachable for consensus messages; null if there is a connection, or if no
+   * connection was attempted.
    */
   readonly unreachableMilliseconds: (id: NodeId) => number | null;
   readonly addresses: AddressKeeper;

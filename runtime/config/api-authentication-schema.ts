@@ -67,8 +67,8 @@ export const oidcSchema = z
   );
 
 /**
- * The schema of `api.frontProxy`: a client with a certificate from these CAs may act for the users that its
- * headers name.
+ * The schema of `api.frontProxy`: a client with a certificate from these CAs may act on behalf of the user
+ * named in its request headers.
  */
 export const frontProxySchema = z.strictObject({
   ca: authoritiesSchema.describe('The CAs that sign the proxies’ certificates, as text in PEM.'),

@@ -54,8 +54,8 @@ t.test('parseCheckedYaml checks even the worst text quickly, and limits the numb
     t.ok(said.split('\n').length <= 21);
     const { user, system } = process.cpuUsage(before);
     const seconds = (user + system) / 1e6;
-    // The parser's own check for duplicate keys is off, because it took two minutes for a text four times as
-    // long.
+    // The parser's own check for duplicate keys is off, because it is too slow. It once took two minutes for
+    // a text four times as long as this one.
     t.ok(seconds < 5, `${text.slice(0, 10)}: ${seconds} s`);
   }
 });

@@ -1,7 +1,7 @@
 /**
- * Reads a YAML text and checks it against a schema. Recipes and the agent's configuration are read with it.
- * All faults that the schema finds are reported together, each with file, line, field, the problem and the
- * right form. Syntax errors are reported first, without the schema's faults.
+ * Reads a YAML text and checks it against a schema. Recipes and the agent's configuration are both read this
+ * way. All faults that the schema finds are reported together, each with file, line, field, the problem, and
+ * what is expected instead. Syntax errors are reported first, without the schema's faults.
  */
 import {
   type Document,
@@ -53,8 +53,8 @@ export interface CheckedYaml<Value> {
 }
 
 /**
- * Fields that the schema does not have are refused or ignored. Devices ignore them and use the other fields,
- * because the text may be written for a later version of Trivet.
+ * Whether fields that the schema does not have are refused or ignored. Devices ignore them and use the other
+ * fields, because the text may be written for a later version of Trivet.
  */
 export type UnknownFields = 'refused' | 'ignored';
 
@@ -113,7 +113,8 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
     const { issues } = result.error;
     unknownIssues.push(...issues.filter(({ code }) => code === 'unrecognized_keys'));
     known = { own: withoutFields(known.own, unknown), written: withoutFields(known.written, unknown) };
-    // If no known field is left, refuse the text: it is probably wrong, not written for a later version.
+    // If no known field is left, refuse the text: it is more likely a mistake than a file for a later
+    // version.
     if (saysNothing(known.own)) throw refuseIssues(source, issues);
     result = schema.safeParse(known.written);
   }
@@ -178,7 +179,7 @@ function readDocument(
 }
 
 interface Seen {
-  /** Characters that give the text another meaning than it seems to have (see `yaml-traps.ts`). */
+  /** Characters that make the text mean something other than it appears to (see `yaml-traps.ts`). */
   readonly traps: readonly Trap[];
   /** The positions of block texts, which begin with `|` or `>`. */
   readonly blocks: readonly TextRange[];

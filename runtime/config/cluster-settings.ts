@@ -16,8 +16,8 @@ export interface ConfigInForce extends Config {
 }
 
 /**
- * The fields that the cluster can set, and whether a node uses a new value at once or from its next start on.
- * All other fields are set on each machine.
+ * The fields that the cluster can set, each with the time when a new value takes effect: at once, or at the
+ * node's next start. All other fields are set on each machine.
  */
 export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'roles.voters': 'now',

@@ -1,6 +1,7 @@
 /**
  * Finds fields that are valid alone but contradict each other. The builder refuses such a configuration. A
- * device may have run with these fields before, so it uses them and reports the conflict. Pure.
+ * device only reports the conflict and still uses the fields, because it may already have been running with
+ * them. Pure.
  */
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../cluster-network.ts';
@@ -18,7 +19,7 @@ export interface Conflict {
 
 /**
  * Returns the conflicts between the fields of `config`. Missing sections are ignored, because another source
- * may set them. Missing fields of the other sections have their default values.
+ * may set them. Within a section that is present, missing fields have their default values.
  */
 export function findConflicts(config: PartialConfig): readonly Conflict[] {
   return [

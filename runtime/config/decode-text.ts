@@ -44,7 +44,10 @@ export function decodeText(bytes: Uint8Array): DecodedText {
   if (decoded.kind === 'undecodable') return decoded;
   const zeroAt = decoded.text.indexOf('\0');
   if (zeroAt >= 0)
-    return undecodable(lineAt(decoded.text, zeroAt), 'a zero byte stands here: this is not a text file');
+    return undecodable(
+      lineAt(decoded.text, zeroAt),
+      'this line contains a zero byte: this is not a text file',
+    );
   // Old Macintosh programs end lines with \r alone. YAML does not end a comment at \r, so it would ignore all
   // lines after the first comment.
   const text = decoded.text.includes('\n') ? decoded.text : decoded.text.replaceAll('\r', '\n');

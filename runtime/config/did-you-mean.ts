@@ -11,7 +11,7 @@ export function nearestWord(word: string, known: readonly string[]): string | un
 
 /**
  * Returns the smallest number of changes that turn one word into the other. A change inserts, deletes or
- * replaces a letter, or swaps two letters that stand side by side.
+ * replaces a letter, or swaps two adjacent letters.
  */
 function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];

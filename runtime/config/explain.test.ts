@@ -21,33 +21,30 @@ function find(report: ConfigReport, path: string) {
   return report.values.find((value) => value.path.join('.') === path);
 }
 
-t.test(
-  'explainConfig names the file and line of each value and of each value that it overrides',
-  async (t) => {
-    const report = explain(
-      source(
-        'bootPartition',
-        text('\nnode:\n  name: two\ncluster: { name: edge, secret: 0123456789abcdef }\n'),
-      ),
-      source('platform', text('discovery:\n  addresses: [192.0.2.9]\nnode:\n  name: three\n')),
-    );
-    t.equal(report.state, 'complete');
-    t.match(find(report, 'node.name'), {
-      value: 'three',
-      origin: { source: 'platform', place: '/platform.yaml', line: 4 },
-      overridden: [
-        { source: 'bootPartition', value: 'two', line: 3 },
-        { source: 'image', value: 'one', line: 1 },
-      ],
-    });
-    t.match(find(report, 'discovery.addresses'), {
-      value: ['192.0.2.9'],
-      origin: { line: 2 },
-      overridden: [{ source: 'image', value: ['192.0.2.1', '192.0.2.2'], line: 3 }],
-    });
-    t.match(find(report, 'cluster.expect'), { value: 3, origin: null, overridden: [] });
-  },
-);
+t.test('explainConfig names the file and line of each value and of the overridden values', async (t) => {
+  const report = explain(
+    source(
+      'bootPartition',
+      text('\nnode:\n  name: two\ncluster: { name: edge, secret: 0123456789abcdef }\n'),
+    ),
+    source('platform', text('discovery:\n  addresses: [192.0.2.9]\nnode:\n  name: three\n')),
+  );
+  t.equal(report.state, 'complete');
+  t.match(find(report, 'node.name'), {
+    value: 'three',
+    origin: { source: 'platform', place: '/platform.yaml', line: 4 },
+    overridden: [
+      { source: 'bootPartition', value: 'two', line: 3 },
+      { source: 'image', value: 'one', line: 1 },
+    ],
+  });
+  t.match(find(report, 'discovery.addresses'), {
+    value: ['192.0.2.9'],
+    origin: { line: 2 },
+    overridden: [{ source: 'image', value: ['192.0.2.1', '192.0.2.2'], line: 3 }],
+  });
+  t.match(find(report, 'cluster.expect'), { value: 3, origin: null, overridden: [] });
+});
 
 t.test('explainConfig says why the content of a source is not used, and omits its values', async (t) => {
   const report = explain(

@@ -42,7 +42,7 @@ export type Sight =
        */
       readonly isOverlooked?: boolean | undefined;
     }
-  /** The source is missing, and nothing says that it should exist. Its last content is used. */
+  /** The source is missing, and there is no sign that it should exist. Its last content is used. */
   | { readonly kind: 'away'; readonly note: string }
   /** The source cannot be read. Its last content is used. */
   | { readonly kind: 'unreadable'; readonly problem: string };
@@ -60,17 +60,14 @@ export interface ObservedSource {
   readonly kept: string | null;
 }
 
-/** The result for one source: whether it is used, and why not. */
+/** The result for one source: whether it is used, and if not, why. */
 export interface Layer extends Pick<ObservedSource, 'name' | 'title' | 'place'> {
   /** `now`: the present content is used. `kept`: the saved content is used. `nothing`: no content is used. */
   readonly serves: 'now' | 'kept' | 'nothing';
   readonly problem: string | null;
   /** Why the source is empty or missing, if that is not a problem. */
   readonly note: string | null;
-  /**
-   * Full sentences about fields that are ignored or contradict each other, and about files whose names are
-   * almost right.
-   */
+  /** Full sentences about fields that are ignored or contradict each other, and about misnamed files. */
   readonly remarks: readonly string[];
   /**
    * The content to save for later starts. Null: delete the saved content. Undefined: leave the saved content
@@ -164,7 +161,7 @@ function judge(config: OpenConfig, layers: readonly Layer[]): StackedConfig {
   return { state, config, base: config, settings: null, layers: withConflicts(config, layers) };
 }
 
-/** Adds each conflict to the source that has the field to change. */
+/** Reports each conflict at the source that sets the offending field. */
 function withConflicts(config: OpenConfig, layers: readonly Layer[]): readonly Layer[] {
   const conflicts = findConflicts(config).map(({ path, message }) => {
     return { layer: layers.findLast(({ own }) => says(own, path)), path, message };
@@ -188,7 +185,7 @@ function says(root: unknown, path: FieldPath): boolean {
  * Adds the values from the machine's tags in its cloud. They override only the image, because every other
  * source is more specific. The tags' peers are used unless the tags name another cluster. The zone becomes
  * the failure domain.
- * @param note why the tags are those of an earlier start; null if they are current
+ * @param note why saved tags from an earlier start are used; null if they are current
  */
 export function withTags(stacked: StackedConfig, tags: Tags, note: string | null): StackedConfig {
   const { config } = stacked;
@@ -232,7 +229,7 @@ export function withTags(stacked: StackedConfig, tags: Tags, note: string | null
 /**
  * Removes a secret that belongs to another cluster. If a member's own secret was removed from its file, a
  * source with a lower priority may still have another secret, such as that of a published recipe. The member
- * must not use that one.
+ * must not use that other secret.
  */
 export function withoutForeignSecret(stacked: StackedConfig): StackedConfig {
   const { base, layers } = stacked;

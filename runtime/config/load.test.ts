@@ -171,32 +171,35 @@ t.test('loadConfig prefers the platform to the boot partition, and the credentia
   t.match(load().config, { node: { name: 'four' }, cluster: { name: 'a', weight: 3 } });
 });
 
-t.test('loadConfig uses the saved text until the platform has a valid text, or has no text', async (t) => {
-  const { at, load, platformSays } = makeMachine(t);
-  const isThree = () => load().config.node.name === 'three';
-  platformSays({ kind: 'text', text: 'node: { name: three }' });
-  t.ok(isThree());
-  platformSays({ kind: 'unreadable', problem: 'EC2 metadata: no answer' });
-  t.ok(isThree());
-  t.match(warnings(load()), [
-    /of the platform cannot be used, so its last valid version stays in force: EC2 metadata/,
-  ]);
-  platformSays({ kind: 'away', note: 'no disk' });
-  t.ok(isThree());
-  t.same(warnings(load()), [], 'a removed disk is not a problem');
-  platformSays({ kind: 'text', text: 'node: { nam: four }' });
-  t.ok(isThree());
-  t.match(warnings(load()), [/user data of EC2, line 1: node\.nam: there is no such field/]);
-  writeFileSync(at('platform.json'), '{"place":');
-  t.ok(isThree());
-  t.match(warnings(load()), [/platform\.json is damaged/]);
-  rmSync(at('platform.json'));
-  t.ok(isThree());
-  platformSays({ kind: 'nothing', note: 'has none' });
-  t.equal(load().config.node.name, 'two');
-  platformSays({ kind: 'away', note: 'no disk' });
-  t.equal(load().config.node.name, 'two');
-});
+t.test(
+  'loadConfig uses the saved text until the platform delivers a valid text or reports that it has none',
+  async (t) => {
+    const { at, load, platformSays } = makeMachine(t);
+    const isThree = () => load().config.node.name === 'three';
+    platformSays({ kind: 'text', text: 'node: { name: three }' });
+    t.ok(isThree());
+    platformSays({ kind: 'unreadable', problem: 'EC2 metadata: no answer' });
+    t.ok(isThree());
+    t.match(warnings(load()), [
+      /of the platform cannot be used, so its last valid version stays in force: EC2 metadata/,
+    ]);
+    platformSays({ kind: 'away', note: 'no disk' });
+    t.ok(isThree());
+    t.same(warnings(load()), [], 'a removed disk is not a problem');
+    platformSays({ kind: 'text', text: 'node: { nam: four }' });
+    t.ok(isThree());
+    t.match(warnings(load()), [/user data of EC2, line 1: node\.nam: there is no such field/]);
+    writeFileSync(at('platform.json'), '{"place":');
+    t.ok(isThree());
+    t.match(warnings(load()), [/platform\.json is damaged/]);
+    rmSync(at('platform.json'));
+    t.ok(isThree());
+    platformSays({ kind: 'nothing', note: 'has none' });
+    t.equal(load().config.node.name, 'two');
+    platformSays({ kind: 'away', note: 'no disk' });
+    t.equal(load().config.node.name, 'two');
+  },
+);
 
 t.test('loadConfig drops a saved configuration that is not valid with the present sources', async (t) => {
   const { at, load, platformSays } = makeMachine(t);
@@ -274,17 +277,20 @@ t.test('loadConfig prefers a cloud’s tags to the image, and all other sources 
   t.match(load().config, { discovery: { addresses: [] }, cluster: { failureDomain: 'b' } });
 });
 
-t.test('loadConfig uses the saved tags of an unreachable cloud until the cloud reports others', async (t) => {
-  const { load, platformSays } = makeMachine(t);
-  const domain = () => load().config.cluster?.failureDomain;
-  platformSays(nothing, tags);
-  t.equal(domain(), 'b');
-  platformSays({ kind: 'unreadable', problem: 'EC2 metadata: no answer' });
-  t.equal(domain(), 'b');
-  t.match(load().layers[1], { name: 'tags', serves: 'kept', problem: null });
-  platformSays(nothing, { ...tags, zone: null });
-  t.equal(domain(), undefined);
-});
+t.test(
+  'loadConfig uses the saved tags of an unreachable cloud until the cloud reports new tags',
+  async (t) => {
+    const { load, platformSays } = makeMachine(t);
+    const domain = () => load().config.cluster?.failureDomain;
+    platformSays(nothing, tags);
+    t.equal(domain(), 'b');
+    platformSays({ kind: 'unreadable', problem: 'EC2 metadata: no answer' });
+    t.equal(domain(), 'b');
+    t.match(load().layers[1], { name: 'tags', serves: 'kept', problem: null });
+    platformSays(nothing, { ...tags, zone: null });
+    t.equal(domain(), undefined);
+  },
+);
 
 t.test('loadConfig ignores and reports peers of another cluster', async (t) => {
   const { load, platformSays } = makeMachine(t);
@@ -327,7 +333,7 @@ t.test('loadConfig ignores and reports unknown fields, and uses the rest', async
   t.equal(
     warnings(load(t, own, `node: { name: a }\n${many}`)).length,
     21,
-    'only the first 20 unknown fields are listed, and the number of the others',
+    'only the first 20 unknown fields are listed, and the rest are counted',
   );
 });
 

@@ -120,8 +120,8 @@ function isMember({ dataDirectory }: OpenConfig): boolean {
 }
 
 /**
- * Reads the result of `trivet config machine`, which is in the same directory as that of `trivet config
- * collect`.
+ * Reads the result of `trivet config machine`, which is stored in the same directory as the result of
+ * `trivet config collect`.
  */
 function lookAtOwnSettings({ collected, bootPartition }: ConfigPlaces, config: OpenConfig): MachineLook {
   if (collected === null || bootPartition === null) return { sources: [], toKeep: [] };

@@ -36,7 +36,7 @@ t.test('a source must be pinned or signed, and the message says what to add', as
   t.throws(() => check({ git, commit }, { archive, sha256 }), { message: /the same name/ });
 });
 
-t.test('sourcesSetIn adds defaults, and tells an empty list from no setting', async (t) => {
+t.test('sourcesSetIn adds defaults, and distinguishes an empty list from a missing setting', async (t) => {
   t.match(sourcesSetIn({ 'manifests.sources': [{ name: 'a', git, commit }] }), [{ pollSeconds: 300 }]);
   t.same(sourcesSetIn({ 'manifests.sources': [] }), []);
   t.equal(sourcesSetIn({}), null);

@@ -92,7 +92,7 @@ export const manifestSettingsSchema = z.strictObject({
     .describe('Archives and Git repositories with Kubernetes objects that the cluster keeps applied.'),
 });
 
-/** Returns the sources that `trivet config set` has set; null if it has set none that are valid. */
+/** Returns the sources that `trivet config set` has set; null if the setting is missing or invalid. */
 export function sourcesSetIn(settings: Readonly<Record<string, unknown>>): readonly ManifestSource[] | null {
   return sourcesSchema.safeParse(settings['manifests.sources']).data ?? null;
 }

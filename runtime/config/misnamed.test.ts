@@ -21,7 +21,7 @@ t.test('findMisnamed recognizes names that Windows and browsers have changed', a
   t.same(
     findMisnamed('trivet.yaml', ['TRIVET.YAML', 'trivet.yml'], true),
     ['trivet.yml'],
-    'if the right file exists, a name that differs only in case is this file',
+    'if the right file exists, a name that differs only in case counts as that same file',
   );
   t.same(findMisnamed('factory-reset', ['factory-reset.txt', 'Factory Reset.txt', 'factory'], false), [
     'factory-reset.txt',

@@ -9,8 +9,8 @@ const copy = /[ _-]*(\(\d+\)|[-_ ]+(copy|kopie|copie|copia))$/;
 
 /**
  * Returns those of `names` that are similar to `wanted`, but not `wanted` itself.
- * @param isCaseIgnored true if the file `wanted` exists. On a FAT file system, a name in another case is
- *   then the same file.
+ * @param isCaseIgnored true if the file `wanted` exists. On a FAT file system, a name that differs only in
+ * case is then the same file.
  */
 export function findMisnamed(
   wanted: string,

@@ -1,7 +1,7 @@
 /**
  * The profiles of the scheduler (`runtime/scheduler/`). The fields are those of Kubernetes'
- * KubeSchedulerConfiguration, so that its `profiles` can be copied. No field of a profile has a default here,
- * because the cluster's settings are used as they were written.
+ * KubeSchedulerConfiguration, so that its `profiles` can be copied. The schema sets no defaults inside a
+ * profile, because profiles from the cluster's settings are used as written, without defaults.
  */
 import * as z from 'zod';
 

@@ -1,6 +1,6 @@
 /**
  * The schema of the agent's configuration (`/etc/trivet/config.yaml`). The recipe's `cluster` section uses
- * the same `clusterSchema`, so that the builder refuses what a device would refuse.
+ * the same `clusterSchema`, so that the builder refuses every configuration that a device would refuse.
  */
 import { isIP } from 'node:net';
 import * as z from 'zod';

@@ -27,8 +27,8 @@ export function showValue(value: unknown, path: readonly PropertyKey[]): string 
 }
 
 /**
- * Returns the name of an unknown field for a message. Shortens a long name that is not similar to a
- * known one, because it may be a secret.
+ * Returns the name of an unknown field for a message. A long name that resembles no known field may be a
+ * secret, so it is shortened.
  * @param isNearKnown whether the name is similar to a known one
  */
 export function showName(name: string, isNearKnown: boolean): string {

@@ -79,7 +79,7 @@ export function lookAtPlatform(file: string): Look {
 
 interface TagsSight {
   readonly tags: Tags | null;
-  /** Why the tags are those of an earlier start; null if they are current. */
+  /** Why saved tags from an earlier start are used; null if they are current. */
   readonly note: string | null;
   /** The tags to save for later starts. */
   readonly keep: { readonly file: string; readonly text: string | null } | undefined;

@@ -112,7 +112,10 @@ function pairsOf(map: YAMLMap, keys: readonly string[]): Pair[] {
   return map.items.filter(({ key }) => isScalar(key) && keys.includes(String(key.value))) as Pair[];
 }
 
-/** Returns the range from the key to the end of its value. Between braces it includes one of the commas. */
+/**
+ * Returns the range from the key to the end of its value. In a flow map (`{ … }`), the range includes one
+ * adjacent comma.
+ */
 function rangeOf(pair: Pair, map: YAMLMap, text: string): Range {
   const [start] = (pair.key as YAMLMap).range ?? [0];
   const [, end] = (pair.value as YAMLMap).range ?? [0, 0];
@@ -136,7 +139,7 @@ function blank(text: string, start: number, end: number, encoding: Encoding): st
   const rest = /^[^\n]*/.exec(text.slice(end))?.[0] ?? '';
   const canEnd = /^\s*(#.*)?\r?$/.test(rest);
   const lines = spaces.join('').split('\n');
-  // If a whole section is removed, its first line is too short for the comment, so use the second one.
+  // If a whole section is removed, its first line is too short for the comment, so use its second line.
   const at = /^\w+:[ \t]*\r?\n/.test(taken) ? 1 : 0;
   const line = lines[at] ?? '';
   const hasRoom = line.replace('\r', '').length >= withdrawalMark.length;

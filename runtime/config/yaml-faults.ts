@@ -1,6 +1,6 @@
 /**
- * Writes the messages about faults in a YAML text, each with file, line, field, the problem and the right
- * form. `checked-yaml.ts` finds the faults.
+ * Writes the messages about faults in a YAML text, each with file, line, field, the problem, and what is
+ * expected instead. `checked-yaml.ts` finds the faults.
  */
 import { type Document, isMap, isNode, isPair, type LineCounter, type YAMLParseError } from 'yaml';
 import type { z } from 'zod';
@@ -47,8 +47,8 @@ interface Fault {
 type SyntaxError = Pick<YAMLParseError, 'pos' | 'code' | 'message'>;
 
 /**
- * Returns the error for a text that is not YAML. Lists the errors up to the first one that is not a duplicate
- * key. That error often causes the later ones, so they are left out.
+ * Returns the error for a text that is not YAML. The list ends after the first syntax error, because later
+ * errors are often just its consequences. Duplicate keys do not end the list.
  */
 export function refuseSyntax(
   file: string,

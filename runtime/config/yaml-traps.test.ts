@@ -19,11 +19,11 @@ t.test('parseCheckedYaml reports a wrong character, code fence or second documen
   const cases: readonly (readonly [string, RegExp])[] = [
     [
       'node:\n  name:\u00a0edge\nroles: {}\n',
-      /^a\.yaml, line 2: a no-break space stands in place of a normal space$/,
+      /^a\.yaml, line 2: a no-break space is used instead of a normal space$/,
     ],
-    ['node:\n\u00a0\u00a0name: edge\n', /line 2: a no-break space stands/],
-    ['discovery:\n  addresses:\n    -\u3000192.0.2.1\n    - b\n', /line 3: a full-width space stands/],
-    ['node:\n  name: edge\u00a0\n', /line 2: a no-break space stands at the end of the name or value/],
+    ['node:\n\u00a0\u00a0name: edge\n', /line 2: a no-break space is used/],
+    ['discovery:\n  addresses:\n    -\u3000192.0.2.1\n    - b\n', /line 3: a full-width space is used/],
+    ['node:\n  name: edge\u00a0\n', /line 2: a no-break space is at the end of the name or value/],
     [
       'node:\n  name: "ed\u200bge"\n',
       /line 2: the name or value contains an invisible character \(U\+200B\)/,
@@ -33,8 +33,8 @@ t.test('parseCheckedYaml reports a wrong character, code fence or second documen
     ['node：\n  name: edge\n', /line 1: a full-width colon/],
     ['roles: {}\ndiscovery:\n  addresses:\n    - a\n    – b\n', /line 5: a dash or dot of a word processor/],
     [`${fence}yaml\n${'node: {}\n'.repeat(30)}${fence}\n`, /^a\.yaml, line 1: this line belongs to the page/],
-    ['roles: {}\n\tnode: {}\n', /^a\.yaml, line 2: this is not YAML: a tab stands in place of spaces$/],
-    ['\tnode:\n\t\tname: a\n\tcluster:\n\t\tname: x\n', /line 1: this is not YAML: a tab stands/],
+    ['roles: {}\n\tnode: {}\n', /^a\.yaml, line 2: this is not YAML: a tab is used instead of spaces$/],
+    ['\tnode:\n\t\tname: a\n\tcluster:\n\t\tname: x\n', /line 1: this is not YAML: a tab is used/],
     ['roles: {}\n---\nnode: {}\n---\n', /^a\.yaml, line 2: this is not YAML: a second document begins here/],
   ];
   for (const [text, message] of cases) {

@@ -1,5 +1,5 @@
 /**
- * Finds characters that make a YAML text mean something else than it seems to mean. They are hidden
+ * Finds characters that make a YAML text mean something other than it appears to. They are hidden
  * characters from web pages, word processors and keyboards, and characters with a special meaning at the
  * start of a value. Each message says what is wrong. It never quotes the value, which may be a secret. Pure.
  */
@@ -26,14 +26,14 @@ const invisible = /[\u200b\u2060\ufeff\u00ad]/;
 /** Wrong characters at places where they break the structure of a line, with their messages. */
 const structure: readonly (readonly [pattern: RegExp, message: (found: string) => string])[] = [
   [/^[ \t]*()(```|~~~)/gm, () => 'this line belongs to the page that the text was copied from; take it out'],
-  [new RegExp(`^([ \\t]*)(${odd})`, 'gm'), (found) => `${nameOf(found)} stands in place of a normal space`],
+  [new RegExp(`^([ \\t]*)(${odd})`, 'gm'), (found) => `${nameOf(found)} is used instead of a normal space`],
   [
     new RegExp(`^([ \\t]*(?:- *)?[\\w.-]+:)(${odd})`, 'gm'),
-    (found) => `${nameOf(found)} stands in place of a normal space`,
+    (found) => `${nameOf(found)} is used instead of a normal space`,
   ],
-  [new RegExp(`^([ \\t]*-)(${odd})`, 'gm'), (found) => `${nameOf(found)} stands in place of a normal space`],
-  [/^([ \t]*(?:- *)?[\w.-]+)(：)/gm, () => 'a full-width colon stands in place of ":"'],
-  [/^([ \t]*)([–—•·])[ \t]/gm, () => 'a dash or dot of a word processor stands in place of "-"'],
+  [new RegExp(`^([ \\t]*-)(${odd})`, 'gm'), (found) => `${nameOf(found)} is used instead of a normal space`],
+  [/^([ \t]*(?:- *)?[\w.-]+)(：)/gm, () => 'a full-width colon is used instead of ":"'],
+  [/^([ \t]*)([–—•·])[ \t]/gm, () => 'a dash or dot of a word processor is used instead of "-"'],
 ];
 
 /** From `from` up to `to`, which is not included. */
@@ -73,14 +73,14 @@ export function trapIn(scalar: Scalar): Trap | null {
   if (hidden !== undefined)
     return {
       offset,
-      message: `the name or value contains ${nameOf(hidden)}; type it anew, or copy it as plain text`,
+      message: `the name or value contains ${nameOf(hidden)}; type it again, or copy it as plain text`,
     };
   if (type !== 'PLAIN') return null;
   const edge = new RegExp(`^${odd}|${odd}$`).exec(value)?.[0];
   if (edge !== undefined)
     return {
       offset,
-      message: `${nameOf(edge)} stands at the ${value.startsWith(edge) ? 'start' : 'end'} of the name or value; delete it`,
+      message: `${nameOf(edge)} is at the ${value.startsWith(edge) ? 'start' : 'end'} of the name or value; delete it`,
     };
   if (/^[“”„«»‘’‚].*[“”«»‘’]$/s.test(value))
     return {
@@ -96,8 +96,8 @@ export function isBlock({ type }: Scalar): boolean {
 }
 
 /**
- * Finds `key:value` without a space in `{ … }`. YAML takes all of it for a key, and a message about the
- * unknown field would show the value.
+ * Finds `key:value` without a space in `{ … }`. YAML reads the whole text as a key, so the usual message
+ * about an unknown field would reveal the value.
  */
 export function trapInPair({ key, value }: Pair): Trap | null {
   if (!isScalar(key) || key.type !== 'PLAIN' || typeof key.value !== 'string') return null;
@@ -105,10 +105,10 @@ export function trapInPair({ key, value }: Pair): Trap | null {
   const isEmpty = value === null || (isScalar(value) && value.value === null);
   return name === undefined || !isEmpty
     ? null
-    : { offset: key.range?.[0] ?? 0, message: `a space is missing behind "${name}:"` };
+    : { offset: key.range?.[0] ?? 0, message: `a space is missing after "${name}:"` };
 }
 
-/** Finds `*name` without an earlier `&name`, to which it would refer. */
+/** Finds an alias (`*name`) that has no earlier anchor (`&name`). */
 export function trapInAlias({ source, range }: Alias, anchors: ReadonlySet<string>): Trap | null {
   if (anchors.has(source)) return null;
   return { offset: range?.[0] ?? 0, message: 'a value that begins with * needs quotes' };
@@ -116,11 +116,11 @@ export function trapInAlias({ source, range }: Alias, anchors: ReadonlySet<strin
 
 /** Messages for errors of the parser. They replace the parser's own messages, which would quote the text. */
 const quotingErrors: Readonly<Partial<Record<YAMLParseError['code'], string>>> = {
-  BAD_DIRECTIVE: 'a line that begins with % is no field',
+  BAD_DIRECTIVE: 'a line that begins with % is not a field',
   BAD_DQ_ESCAPE: 'in "…" a backslash needs another one before it; in single quotes it does not',
   BAD_SCALAR_START: 'a value that begins with @, ` or % needs quotes',
   MULTIPLE_DOCS: 'a second document begins here (--- or ...), but the file must contain only one',
-  TAB_AS_INDENT: 'a tab stands in place of spaces',
+  TAB_AS_INDENT: 'a tab is used instead of spaces',
   TAG_RESOLVE_FAILED: 'a value that begins with ! needs quotes',
 };
 

@@ -1,5 +1,5 @@
 /**
- * Returns the text that shows a status screen on a console and keeps the messages of the kernel and systemd
+ * Produces the output that draws a status screen on a console. Messages of the kernel and systemd stay
  * readable. On a terminal the screen is in the upper rows, and messages scroll below it. A serial line shows
  * no screen: changed entries are written as ordinary lines. Pure.
  */
@@ -9,8 +9,8 @@ import { labelColumns, type ScreenSize } from './screen.ts';
 const maxColumns = 80;
 const maxRows = 24;
 /**
- * At least this many rows below the screen are left for the separating line and the messages, if the terminal
- * has more rows than this.
+ * The rows reserved below the screen for the separating line and the messages. They are reserved only if the
+ * terminal has more rows than this.
  */
 const messageRows = 8;
 

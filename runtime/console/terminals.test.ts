@@ -47,7 +47,7 @@ t.test('ConsoleTerminal does not wait for a blocked device, and continues later'
     if (all.endsWith('none any more\n')) break;
     all += read();
   }
-  t.match(all, 'warning:   1999', 'a text that was begun is completed');
+  t.match(all, 'warning:   1999', 'a partly written text is completed');
   t.match(all, 'status | role:      b\nstatus | warning:   none any more\n');
   t.notMatch(all, 'role:      a', 'outdated entries are left out');
   terminal.close();

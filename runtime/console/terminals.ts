@@ -12,7 +12,7 @@ const lineEveryMilliseconds = 10_000;
 
 /**
  * The devices of the kernel's consoles. `tty0`, the virtual console in the foreground, is replaced by the
- * first virtual console, which is shown after the start.
+ * first virtual console, which is the one visible after boot.
  */
 export function consoleDevices(active = readActive()): string[] {
   return active
@@ -89,8 +89,8 @@ export class ConsoleTerminal {
         this.#pending = this.#pending.subarray(written);
       }
     } catch (error) {
-      // EAGAIN: the device is full at the moment, so keep the rest. After any other error the device is lost,
-      // so drop the rest.
+      // EAGAIN: the device's buffer is full, so keep the unwritten text. After any other error the device is
+      // lost, so drop the rest.
       if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') this.#pending = Buffer.alloc(0);
     }
   }

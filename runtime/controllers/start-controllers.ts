@@ -104,8 +104,8 @@ export function startControllers(options: ControllersOptions): Controllers {
     const context = openContext({ ...tracked, clock, random, signal: held });
     const watchNodes = (): void => runNodeHealth(context, options.members ?? (() => null));
     try {
-      // Checking all defaults takes a slow machine many seconds. Meanwhile the pods of a lost node must be
-      // replaced, and the last leader may be that node.
+      // Checking all defaults takes many seconds on a slow machine. So if the defaults exist, start the node
+      // controller first: the previous leader may be a lost node whose pods must be replaced.
       const isEarly = await haveDefaults(defaults.client);
       if (isEarly) watchNodes();
       await createDefaults(defaults, held);

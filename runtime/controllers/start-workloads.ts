@@ -1,8 +1,7 @@
 /**
  * Starts the controllers that run workloads: they create pods, and record which pods serve each Service. One
- * node of the cluster runs them all. They have their own lease: a node with an older version of Trivet may
- * hold the lease of `start-controllers.ts`, but does not have these controllers.
- * (cmd/kube-controller-manager)
+ * node of the cluster runs them all. They have their own lease, because the lease of `start-controllers.ts`
+ * may be held by an older version of Trivet that lacks these controllers. (cmd/kube-controller-manager)
  */
 import type { QueueMeter } from '../apiserver/metrics/queue-measures.ts';
 import type { Log } from '../logging/log.ts';
@@ -70,8 +69,8 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       await untilRolesExist(client, clock, signal);
       if (signal.aborted) return;
       const context = openContext({ ...options, server, clock, random, signal });
-      // Start these controllers first, because they replace the pods of a lost node. The lost node may be the
-      // last leader.
+      // Start these controllers first, because they replace the pods of a lost node. That is urgent here,
+      // because the previous leader may be such a node.
       runEvictions(context);
       runReplicaSets(context);
       runMore?.(context, server);
@@ -116,7 +115,7 @@ async function informersOfUrgent({ informers }: ControllerContext, signal: Abort
 
 /**
  * In a new cluster, the leader of `start-controllers.ts` creates the roles of these controllers, and then the
- * priority classes. Resolves when these exist, or when `signal` aborts.
+ * priority classes. Resolves when the priority classes exist, or when `signal` aborts.
  */
 async function untilRolesExist(client: ApiClient, clock: Clock, signal: AbortSignal): Promise<void> {
   const place = { ...resources.priorityClasses, namespace: '', name: 'system-node-critical' };

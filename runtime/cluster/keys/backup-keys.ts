@@ -1,7 +1,7 @@
 /**
  * Seals the keys of the Kubernetes API for a backup, with a key that is derived from the enrolment secret. So
  * the backup file alone reveals no Secret. A machine with the enrolment secret of the old cluster can restore
- * the keys. The cluster's CA is in no backup.
+ * the keys. A backup never contains the cluster's CA.
  */
 import { hkdfSync } from 'node:crypto';
 import type { SecretKeys } from '../../peers/secret.ts';

@@ -35,17 +35,23 @@ function open(t: Test) {
 const rounds = (count: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, count * roundMilliseconds));
 
-t.test('a node that has got the key keeps it, even if the node becomes a voter much later', async (t) => {
-  const { keeper, state } = open(t);
-  await keeper.take(a, { key });
-  await rounds(60);
-  t.ok(keeper.key, 'the node keeps the key although it does not vote yet');
-  state.configuration = { voters: [b], outgoing: [], learners: [a] };
-  await rounds(5);
-  t.ok(keeper.key);
-  state.configuration = { voters: [a], outgoing: [], learners: [b] };
-  await until('the key is deleted after the vote is lost', async () => keeper.key === null);
-});
+t.test(
+  'a node that has received the key keeps it, even if the node becomes a voter much later',
+  async (t) => {
+    const { keeper, state } = open(t);
+    await keeper.take(a, { key });
+    await rounds(60);
+    t.ok(keeper.key, 'the node keeps the key although it does not vote yet');
+    state.configuration = { voters: [b], outgoing: [], learners: [a] };
+    await rounds(5);
+    t.ok(keeper.key);
+    state.configuration = { voters: [a], outgoing: [], learners: [b] };
+    await until(
+      'the key is deleted after the node has stopped being a voter',
+      async () => keeper.key === null,
+    );
+  },
+);
 
 t.test('a voter without the key also asks nodes that do not vote any more', async (t) => {
   const { keeper, state } = open(t);

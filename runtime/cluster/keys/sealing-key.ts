@@ -20,14 +20,14 @@ const keySchema = z.object({ key: z.string().regex(/^[0-9a-f]{64}$/) });
 const answerMilliseconds = 3_000;
 const everyMilliseconds = 1_000;
 /**
- * A node that has lost its vote deletes the key only after this many rounds. It may soon vote again, and a
- * new voter may still ask it for the key.
+ * A node that is no longer a voter deletes the key only after this many rounds. The node may soon vote again,
+ * and a new voter may still ask it for the key.
  */
 const roundsUntilForgotten = 20;
 /**
  * A node that was just given the key keeps it for this many rounds, even if it does not vote yet. A slow
- * machine may learn only after half a minute that it votes. If the only voter had deleted the key by then,
- * the key would be lost.
+ * machine may need half a minute to learn that it has become a voter. If it is then the only voter and has
+ * already deleted the key, the key is lost.
  */
 const roundsUntilVote = 600;
 /** For this long after `give`, the other node certainly has the key. */
@@ -104,7 +104,8 @@ export class SealingKeeper {
   }
 
   /**
-   * Whether these nodes may begin to vote: each was given the key a moment ago, or there is no key to give.
+   * Whether these nodes may become voters. True if each was given the key a moment ago, or if there is no key
+   * to give.
    */
   hasGiven(ids: readonly NodeId[]): boolean {
     const since = performance.now() - givenMilliseconds;
@@ -171,7 +172,7 @@ export class SealingKeeper {
   async #ask(): Promise<void> {
     const { configuration, self, request, log } = this.#options;
     const { voters, outgoing, learners } = configuration();
-    // A learner may have voted until a moment ago.
+    // Ask learners too, because a learner may have been a voter until a moment ago.
     for (const id of new Set([...voters, ...outgoing, ...learners])) {
       if (id === self) continue;
       const answer = await request(id, 'cluster.sealingKey', {}, answerMilliseconds).catch(() => null);

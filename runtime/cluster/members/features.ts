@@ -11,8 +11,8 @@ import type { ReportBook } from './reports.ts';
 import { ownPrefix, parseJson, readRoster } from './roster.ts';
 
 /**
- * The Kubernetes controllers elect their leader by a lease of the datastore, whose renewals are not written
- * to disk.
+ * The Kubernetes controllers elect their leader with a datastore lease. Renewals of such a lease are not
+ * written to disk.
  */
 export const leaderLeases = 'leader-leases';
 
@@ -51,7 +51,8 @@ export function planFeatures(
 }
 
 /**
- * Whether a member may hold data: it must know all features that are switched on, or have sent no report yet.
+ * Whether a member may hold data. True if it knows all features that are switched on, or if it has not
+ * reported yet.
  */
 export function knowsAll(enabled: readonly string[], report: FeatureReport | null): boolean {
   return report === null || enabled.every((feature) => report.features.includes(feature));

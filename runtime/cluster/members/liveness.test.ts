@@ -36,7 +36,7 @@ t.test('isLost is true after one election timeout for a replica that refuses con
   );
   t.ok(
     make(1000).liveness.isLost(voter, statusWith(0, 0), 0),
-    'a replica that has never answered this leader is lost after one election timeout without a connection',
+    'a replica that never answered this leader is lost once it has been unreachable for one election timeout',
   );
 });
 

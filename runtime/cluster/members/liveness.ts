@@ -17,8 +17,8 @@ export interface LivenessOptions {
   /** The present election timeout, which depends on the speed of the machine. */
   readonly electionMilliseconds: () => number;
   /**
-   * How long a node has been unreachable for consensus messages; null if there is a connection, or if none
-   * was tried.
+   * How long a node has been unreachable for consensus messages; null if there is a connection, or if no
+   * connection was attempted.
    */
   readonly unreachableMilliseconds: (id: NodeId) => number | null;
 }
@@ -61,8 +61,8 @@ export class Liveness {
   }
 
   /**
-   * Whether the node's seat should go to another node. A new leader has not heard from any node yet, so it
-   * gives each node time to answer: consensus counts the silence from the beginning of the leadership.
+   * Whether the node's seat should go to another node. A new leader has not heard from any node yet, so each
+   * node gets time to answer: its silence is counted only from the start of this leadership.
    */
   isLost(id: NodeId, status: RaftStatus, now: number): boolean {
     const { self, tickMilliseconds, unreachableMilliseconds } = this.#options;
@@ -75,9 +75,9 @@ export class Liveness {
     }
     const silence = progress.silentTicks * tickMilliseconds;
     if (silence >= 2 * electionMilliseconds) return true;
-    // If the replica cannot be reached, a shorter silence is enough: after its process was killed, its
-    // machine refuses connections at once. No silence is needed if the replica has never answered this leader
-    // (`match` is 0), because the silence may have begun under the previous leader.
+    // If the replica cannot be reached, a shorter silence is enough. This detects a killed process early,
+    // because its machine refuses connections at once. If the replica has never answered this leader (`match`
+    // is 0), being unreachable is enough, because it may already have been silent under the previous leader.
     const isSilent = silence >= electionMilliseconds || progress.match === 0;
     return isSilent && (unreachableMilliseconds(id) ?? 0) >= electionMilliseconds;
   }

@@ -12,7 +12,7 @@ export const loadSchema = z.object({
    * lately, such as a spare.
    */
   syncMilliseconds: z.number().min(0).nullable(),
-  /** The runnable processes for each processor, on average over the last minute; 1 is fully busy. */
+  /** The one-minute load average, divided by the number of processors; 1 is fully busy. */
   processorLoad: z.number().min(0),
   /** The fraction of the memory that is available without swapping. */
   freeMemory: z.number().min(0).max(1),

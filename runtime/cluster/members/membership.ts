@@ -19,14 +19,14 @@ export interface Membership {
   readonly credentials: Credentials;
   /**
    * The CA with its key, on the node that starts the cluster, until the datastore holds it. Otherwise null.
-   * A node with this value begins the consensus log if the log is still empty.
+   * If this is set and the consensus log is still empty, the node initializes the log.
    */
   readonly authority: CertificateAuthority | null;
   /** The charter of the cluster that this node has started, until the datastore holds it. Otherwise null. */
   readonly charter: OwnCharter | null;
   /**
-   * The sealing key that `saveMembership` must save, because this node has just started the cluster.
-   * Otherwise null: later, the key is in a file of its own (`loadSealingKey`).
+   * The sealing key for `saveMembership` to save. Set only when this node has just started the cluster. Later
+   * this is null, and the key is read from its own file (`loadSealingKey`).
    */
   readonly newSealingKey: Buffer | null;
 }
@@ -44,7 +44,10 @@ function pathsIn(dataDirectory: string) {
     directory,
     member: memberFile(dataDirectory),
     caCertificate: path.join(directory, 'ca.crt'),
-    /** Sealed from the beginning, because a deleted file can stay readable on the disk for a long time. */
+    /**
+     * The key is never written unsealed, because a deleted file can stay readable on the disk for a long
+     * time.
+     */
     caKey: path.join(directory, 'ca.key.sealed'),
     certificate: path.join(directory, 'node.crt'),
     charter: path.join(directory, 'charter.sealed'),

@@ -9,18 +9,18 @@ import type { NodeId } from '../../raft/types.ts';
 import type { HeardPeer } from '../forming/formation.ts';
 
 /**
- * A machine is ignored if it was not heard for this long. The time is longer for a machine that speaks seldom
- * because it is slow.
+ * A machine is ignored if it has sent no message for this long. A slow machine, whose messages come less
+ * often, gets more time.
  */
 const freshMilliseconds = 4_000;
 /** A slow machine is kept for this many times its longest recent pause. */
 const margin = 3;
 /**
- * With each message, the remembered pause of a machine is multiplied by this factor, unless the latest pause
- * is longer.
+ * With each message, a machine's remembered pause shrinks by this factor. If the latest pause is longer than
+ * the result, the latest pause is remembered instead.
  */
 const pauseDecay = 0.9;
-/** A longer pause does not mean that the machine is slow: it was off. */
+/** A longer pause is ignored, because it means that the machine was off, not slow. */
 const maxPauseMilliseconds = 60_000;
 
 export interface Heard extends HeardPeer {

@@ -3,7 +3,7 @@ import type { NodeId } from '../../raft/types.ts';
 import { objectToForce } from './removal.ts';
 
 t.test(
-  'objectToForce refuses to remove a voter at once if the online voters would then be no quorum',
+  'objectToForce refuses to remove a voter at once if the online voters would no longer form a quorum',
   async (t) => {
     const [a, b, c, d] = ['a', 'b', 'c', 'd'] as NodeId[];
     const status = { configuration: { voters: [a!, b!, c!], outgoing: [], learners: [d!] } };

@@ -1,8 +1,9 @@
 /**
- * Removes a node for good. First the node loses its seat as a voter or standby. A standby that has caught up
- * takes the place of a voter. A voter keeps its seat while another node is catching up. The last voter keeps
- * its seat until another node can vote. When the removed node has no seat any more, it is deleted from the
- * roster, and every member refuses its connections. With `force`, the node is deleted at once.
+ * Removes a node for good. First the node loses its seat as a voter or standby. If the node is a voter, a
+ * standby that has caught up takes its place. The voter keeps its seat while its replacement is still
+ * catching up. The last voter keeps its seat until another node can vote. When the removed node has no seat
+ * any more, it is deleted from the roster, and every member refuses its connections. With `force`, the node
+ * is deleted at once.
  */
 import * as z from 'zod';
 import { RpcError } from '../../peers/rpc.ts';

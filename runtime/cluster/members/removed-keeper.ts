@@ -1,6 +1,6 @@
 /**
- * Keeps the ids of removed nodes on disk. A spare has no copy of the datastore, but must know these ids from
- * its start.
+ * Keeps the ids of removed nodes on disk. A spare has no copy of the datastore, but must know these ids as
+ * soon as it starts.
  */
 import path from 'node:path';
 import * as z from 'zod';

@@ -19,7 +19,7 @@ const everyMilliseconds = 1_000;
 const answerMilliseconds = 2_000;
 /** The leader must answer "spare" this many times in a row before the node deletes its data. */
 const spareAnswers = 3;
-/** Maximum number of characters of `problem` in a report. `sayLastWords` cuts off the rest of its reason. */
+/** Maximum number of characters of `problem` in a report. `sayLastWords` truncates a longer reason. */
 const maxProblemCharacters = 500;
 /**
  * Maximum number of addresses in a report. Further ones are left out. A machine can have more, because each
@@ -65,9 +65,9 @@ export class Reporter {
   }
 
   /**
-   * The leader that consensus knows, or else the one named in the answers to reports. A spare knows the
-   * leader only from these answers. The same is true for a node that was removed while it was off, and still
-   * believes that it votes.
+   * The leader according to Raft, or else the leader named in the answers to this node's reports. A spare
+   * knows the leader only from these answers. So does a former voter that was removed while it was off, and
+   * has not noticed yet.
    */
   leader(): NodeId | null {
     return this.#context.replica.status().leader ?? this.#leaderHint;
@@ -178,7 +178,7 @@ export class Reporter {
     const others = readRoster(replica.machine.view).filter((member) => member.id !== identity.id);
     for (const member of others) addresses.learn(member.id, member.address);
     if (replica.status().role !== 'leader') await this.#reportTo(this.#target());
-    // Do not wait for the disk: if it does not answer, the next reports must tell the leader.
+    // Do not wait for the write. If the disk hangs, the next reports must still go out to tell the leader.
     void addresses.save();
     if (!this.#closed) this.#timer = setTimeout(() => void this.#round(), everyMilliseconds);
   }
@@ -221,8 +221,8 @@ export class Reporter {
 
   #noteRefusal(code: string): void {
     const { log, clusterName } = this.#context;
-    // The old CA is kept until every member has a certificate of the new one. So if this node does not know
-    // the CA of the others, it is no longer a member.
+    // The old CA is kept until every member has a certificate from the new CA. So the others can have
+    // switched to a CA that this node does not know only if this node is no longer a member.
     if ((code === 'removed' || code === 'otherAuthority') && !this.#isRemoved) {
       log.error(removedMessage(clusterName));
       this.#isRemoved = true;
@@ -249,8 +249,8 @@ export class Reporter {
     }
     if (answer.role !== this.#role) log.info({ role: answer.role }, 'this node has a new role');
     this.#role = answer.role;
-    // Do not count the answer "spare" if the leader's term is lower than this node's: an old leader perhaps
-    // does not know the new role.
+    // Do not count the answer "spare" if the leader's term is lower than this node's: a stale leader may not
+    // know this node's new role.
     const isSpare = answer.role === 'spare' && answer.settled && answer.term >= replica.status().term;
     this.#spareCount = isSpare ? this.#spareCount + 1 : 0;
     if (this.#spareCount >= spareAnswers && replica.machine.applied().index > 0) void this.#deleteData();

@@ -36,7 +36,7 @@ export const reportSchema = z.object({
   load: loadSchema.nullable().default(null),
   /** The node's wall clock, in milliseconds since 1970. */
   wallClock: z.number().nullable().default(null),
-  /** The beginning of the hash of the CA that has signed the node's certificate. */
+  /** A prefix of the hash of the CA that signed the node's certificate. */
   authority: z.string().max(64).default(''),
   /** The digest of the keys that the node has for the secrets of the Kubernetes API (`keysDigest`). */
   apiKeys: z.string().max(64).default(''),
@@ -60,14 +60,16 @@ export const reportSchema = z.object({
 export type Report = z.infer<typeof reportSchema>;
 
 export const reportAnswerSchema = z.object({
-  /** Whether the answering node leads. If not, `leader` is the node that it believes to lead. */
+  /** Whether the answering node leads. If not, `leader` is the node that it believes is the leader. */
   leading: z.boolean(),
   leader: nodeId.nullable(),
   term: z.int().min(0),
   role: z.enum(['voter', 'standby', 'spare']),
   /** False during a change of roles: `role` may then change soon. */
   settled: z.boolean(),
-  /** Whether a node that is leaving may stop now: its seat is taken, or nobody can take it. */
+  /**
+   * Whether a node that is leaving may stop now: its seat has been handed over, or no node can take the seat.
+   */
   mayLeave: z.boolean().default(true),
   members: z.array(z.object({ id: nodeId, address: z.string() })),
   /** The removed nodes. Spares need this list, because they have no copy of the datastore. */
@@ -89,7 +91,7 @@ export const reportAnswerSchema = z.object({
   /** The features that are switched on. */
   features: z.array(z.string().max(63)).max(100).default([]),
   /**
-   * The cluster's own settings, as text; null if the answering node does not lead, or is of an older version.
+   * The cluster's own settings, as text; null if the answering node does not lead, or runs an older version.
    */
   settings: z.string().max(longestSettingsCharacters).nullable().default(null),
   /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */

@@ -17,17 +17,14 @@ export const authorityKey = text.encode(`${ownPrefix}ca`);
 export const authoritySealedKey = text.encode(`${ownPrefix}ca-key`);
 export const authorityCrossKey = text.encode(`${ownPrefix}ca-cross`);
 /**
- * The cross certificates: each CA has signed the next one, for machines and operators that know only an old
- * CA.
+ * The cross certificates, in which each CA has signed its successor. They are for machines and operators that
+ * know only an old CA.
  */
 export const authorityHistoryKey = text.encode(`${ownPrefix}ca-history`);
 export const authorityPreviousKey = text.encode(`${ownPrefix}ca-previous`);
-/** This key exists from the moment when the CA must be replaced until the replacement begins. */
+/** Marks that the CA must be replaced. Deleted when the replacement begins. */
 export const rotationDueKey = text.encode(`${ownPrefix}ca-rotation-due`);
-/**
- * This key exists from the moment when the keys of the Kubernetes API must be replaced until the replacement
- * begins.
- */
+/** Marks that the keys of the Kubernetes API must be replaced. Deleted when the replacement begins. */
 export const apiKeysDueKey = text.encode(`${ownPrefix}api-keys-due`);
 /** The id of the new key that all members must know before it is used, and the reason for the change. */
 export const apiKeysPendingKey = text.encode(`${ownPrefix}api-keys-pending`);
@@ -178,8 +175,8 @@ export function readPredecessors(view: StateView): readonly string[] {
 export const userKeys = { key: new Uint8Array([0x20]), end: after(new Uint8Array(4096).fill(0xff)) };
 
 /**
- * Parsed members, so that each record is parsed only once. The key is the array with the record's bytes,
- * which is replaced when the record changes.
+ * Parsed members, so that each record is parsed only once. The cache key is the record's byte array. A
+ * changed record gets a new array, so the cache is never stale.
  */
 const parsedMembers = new WeakMap<Uint8Array, Member | null>();
 

@@ -53,7 +53,7 @@ t.test('composeStatus explains why two nodes are not highly available', async (t
 });
 
 t.test(
-  'composeStatus tells the operator what to do if waiting does not lead to high availability',
+  'composeStatus tells the operator what to do if the cluster will not become highly available by itself',
   async (t) => {
     const nodes = [node('a', 'voter'), node('b', 'spare'), node('c', 'spare')];
     t.match(composeStatus({ ...observe(nodes), mayVote: 1 }), {

@@ -63,7 +63,7 @@ export function composeBlankStatus(
   };
 }
 
-/** The status of a node that its cluster refuses. `own` is the status as far as this node knows it. */
+/** The status of a node that is refused by its cluster. `own` is the status as far as this node knows it. */
 export function fencedStatus(own: ClusterStatus, state: 'removed' | 'copy', reason: string): ClusterStatus {
   return {
     ...own,

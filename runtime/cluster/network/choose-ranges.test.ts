@@ -17,7 +17,7 @@ const choose = (networks: readonly string[], more: Partial<ObservedRanges> = {})
     ...more,
   });
 
-t.test('chooseRanges uses the usual ranges unless a machine’s network has their addresses', async (t) => {
+t.test('chooseRanges uses the usual ranges unless they overlap a machine’s network', async (t) => {
   const cases: readonly (readonly [networks: readonly string[], pods: string, services: string])[] = [
     [[], '10.42.0.0/16', '10.96.0.0/12'],
     [['10.42.7.0/24'], '10.43.0.0/16', '10.96.0.0/12'],
@@ -46,16 +46,19 @@ t.test('chooseRanges never replaces a range of the configuration', async (t) => 
   );
 });
 
-t.test('chooseRanges keeps the addresses that Services have already, and ranges chosen before', async (t) => {
-  const wanted = { services: '10.8.0.0/16' };
-  t.equal(choose(['10.100.0.0/16'], { wanted, hasUsualServices: true }).services, '10.96.0.0/12');
-  const chosen = { pods: null, services: '10.8.0.0/16' };
-  t.same(choose(['10.8.1.0/24'], { chosen, hasUsualServices: true }), {
-    pods: '10.42.0.0/16',
-    services: '10.8.0.0/16',
-    problem: '',
-  });
-});
+t.test(
+  'chooseRanges keeps the range that existing Services use, and ranges that were chosen earlier',
+  async (t) => {
+    const wanted = { services: '10.8.0.0/16' };
+    t.equal(choose(['10.100.0.0/16'], { wanted, hasUsualServices: true }).services, '10.96.0.0/12');
+    const chosen = { pods: null, services: '10.8.0.0/16' };
+    t.same(choose(['10.8.1.0/24'], { chosen, hasUsualServices: true }), {
+      pods: '10.42.0.0/16',
+      services: '10.8.0.0/16',
+      problem: '',
+    });
+  },
+);
 
 t.test('chooseRanges chooses ranges that overlap neither each other nor a network', async () => {
   const network = fc

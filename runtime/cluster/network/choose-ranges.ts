@@ -64,7 +64,7 @@ export function chooseRanges(observed: ObservedRanges): RangesPlan {
   return { pods: pods.range, services: services.range, problem };
 }
 
-/** Returns the first network of a member that has addresses of the range; null if there is none. */
+/** Returns the first network of a member that overlaps the range; null if there is none. */
 export function findOverlap(
   range: string,
   members: readonly MemberNetworks[],

@@ -1,7 +1,6 @@
 /**
  * The leader's duty to choose the cluster's ranges of addresses, and to store them. It waits until all
- * machines with which the cluster begins have reported their networks, because the ranges never change
- * afterwards.
+ * initial machines of the cluster have reported their networks, because the ranges never change afterwards.
  */
 import { usualRanges } from '../../cluster-network.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -61,7 +60,7 @@ export class RangesDuty {
     ];
   }
 
-  /** Forgets what is true only while this node leads. */
+  /** Clears the state that is valid only while this node leads. */
   clear(): void {
     this.#problem = '';
     this.#hasServices = null;

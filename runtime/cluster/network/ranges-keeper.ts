@@ -39,7 +39,8 @@ export function openRangesKeeper(
       return latest;
     },
     hear: (told) => {
-      // An earlier version can lead again for a while during an update. The ranges stay the same.
+      // During an update, a node with an earlier version can become leader again for a while. The ranges stay
+      // the same.
       if (told === undefined && latest !== null) return;
       const ranges = told ?? underEarlierVersion;
       // Without ranges and without a problem, the leader has not decided yet.

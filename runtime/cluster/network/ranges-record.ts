@@ -10,9 +10,9 @@ const recordSchema = z.object({
   pods: rangeSchema,
   services: rangeSchema,
   /**
-   * Whether a member's machine has a network with addresses of the range for Services. If so, nodes route
+   * Whether a member's machine has a network that overlaps the range for Services. If so, nodes route
    * only the addresses that Services have, and never the whole range. `isShared` never becomes false again,
-   * because a machine that no longer reports the network is perhaps switched off, and can return.
+   * because a machine that no longer reports the network may only be switched off, and may return.
    */
   isShared: z.boolean().default(false),
 });
@@ -39,7 +39,7 @@ export function encodeRanges({ pods, services, isShared }: RangesRecord): Uint8A
 }
 
 /**
- * The record that a new cluster keeps if it continues with the data of an earlier one
+ * Returns the record to carry over when a new cluster continues with the data of an earlier cluster
  * (`agent/member/renewal.ts`).
  */
 export function rangesToKeep(view: StateView): { readonly key: Uint8Array; readonly value: Uint8Array }[] {

@@ -55,7 +55,7 @@ t.test('judgeTicket refuses a voucher that is missing, stolen, refused or of ano
 });
 
 t.test(
-  'judgeTicket requires no voucher if no batch is trusted, but returns an unused voucher of this cluster to be marked as used',
+  'if no batch is trusted, judgeTicket requires no voucher, but still has an unused voucher of this cluster marked as used',
   async (t) => {
     const open = { ...known, keys: [] };
     t.same(judgeTicket({ ...entrant, proof: null }, null, open), {

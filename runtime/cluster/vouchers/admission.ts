@@ -1,6 +1,6 @@
 /**
- * Decides whether a machine's voucher admits the machine, from the proof that the machine shows and the
- * records that the cluster has.
+ * Decides whether a machine's voucher admits the machine. The inputs are the machine's proof and the
+ * cluster's records.
  */
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
@@ -12,15 +12,15 @@ import { encodeVoucher, readTrusted, readVoucher, type VoucherRecord, voucherKey
 
 export interface Ticket {
   /**
-   * Why the machine needs an operator's approval, judged only by its voucher: a clause without a full stop.
-   * Null if the voucher is no obstacle.
+   * Why the voucher is not enough, so that an operator must approve the machine. The text is a clause without
+   * a full stop. Null if there is no problem with the voucher.
    */
   readonly objection: string | null;
   /** The id of the voucher if vouchers are required and an operator has refused this one; otherwise null. */
   readonly refused: string | null;
   /**
-   * Whether the cluster requires vouchers and the machine has a valid one. Enrolment that was closed because
-   * of a removal is still open for such a machine.
+   * Whether the cluster requires vouchers and the machine has a valid one. Such a machine may join even if a
+   * node's removal has closed enrolment.
    */
   readonly admits: boolean;
   /**

@@ -69,7 +69,7 @@ async function refuse(context: MemberContext, voucherId: string): Promise<void> 
     throw new RpcError(
       'usedVoucher',
       name === undefined
-        ? `The voucher ${voucherId} was used by node ${record.usedBy}, which is no member any more. A used voucher admits no other machine, so it need not be refused.`
+        ? `The voucher ${voucherId} was used by node ${record.usedBy}, which is no longer a member. A used voucher admits no other machine, so it need not be refused.`
         : `The voucher ${voucherId} was used by ${name} (${record.usedBy}), which is a member. To take that machine out: trivet remove-node ${record.usedBy}`,
     );
   }
@@ -112,8 +112,8 @@ async function changeRecord(
 }
 
 /**
- * Claims a batch of machines. The list of devices is stored first. Then one transaction stores the key of the
- * batch as trusted, and the charter that proves to the devices that this cluster is theirs.
+ * Claims a batch of machines. The list of devices is stored first. Then one transaction marks the batch's key
+ * as trusted and stores the charter. The charter proves to the devices that this cluster is theirs.
  */
 async function claimBatch(context: MemberContext, text: string): Promise<string> {
   const { replica, store, clusterName, clusterId, sealing, log } = context;

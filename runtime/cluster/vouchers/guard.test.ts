@@ -120,7 +120,7 @@ t.test(
 );
 
 t.test(
-  'VoucherGuard follows a successor cluster only if a member of the present cluster has started it',
+  'VoucherGuard moves to a successor cluster only if the successor was started by a member of the present cluster',
   async (t) => {
     const cluster = { name: 'edge', id: clusterId, bundle: '' };
     const [mine, stolen] = [issue(), issue()];

@@ -96,9 +96,9 @@ export class VoucherGuard {
   }
 
   /**
-   * Whether this node may give up its data for the cluster `successor`. The charter of `successor` must be
-   * signed with a member's voucher. Any other valid voucher is not enough, because it could belong to a
-   * stolen machine that was never admitted. Always true if the configuration names no trusted batches.
+   * Whether this node may discard its data and move to the cluster `successor`. The charter of `successor`
+   * must be signed with a member's voucher. Any other valid voucher is not enough, because it could belong to
+   * a stolen machine that was never admitted. Always true if the configuration names no trusted batches.
    */
   mayFollow(successor: string, charter: Charter | null, isOfMember: (voucherId: string) => boolean): boolean {
     const { clusterName, keys } = this.#options;

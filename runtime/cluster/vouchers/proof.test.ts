@@ -46,27 +46,30 @@ t.test(
   },
 );
 
-t.test('readProof refuses every changed proof, and objectToCharter every random charter', async (t) => {
-  const mine = nodeKey();
-  const proof = proveVoucher(voucher, 'edge', mine);
-  const text = fc.oneof(fc.string(), fc.constantFrom(...Object.values(proof)));
-  fc.assert(
-    fc.property(fc.record({ publicKey: text, voucher: text, signature: text }), (sent) => {
-      const read = readProof(sent, 'edge', nodeIdOf(mine));
-      return JSON.stringify(sent) === JSON.stringify(proof) ? read !== null : read === null;
-    }),
-  );
-  const cluster = { name: 'edge', id: '0'.repeat(16), bundle: null };
-  const word = fc.oneof(text, fc.base64String());
-  const signatures = fc.array(fc.record({ voucher: text, signature: word }));
-  const authorities = fc.array(fc.record({ hash: fc.string(), signature: word }));
-  fc.assert(
-    fc.property(fc.record({ key: word, signatures, authorities }), (charter) => {
-      return objectToCharter(charter, cluster, keys) !== null;
-    }),
-  );
-  t.pass();
-});
+t.test(
+  'readProof refuses every changed proof, and objectToCharter refuses every random charter',
+  async (t) => {
+    const mine = nodeKey();
+    const proof = proveVoucher(voucher, 'edge', mine);
+    const text = fc.oneof(fc.string(), fc.constantFrom(...Object.values(proof)));
+    fc.assert(
+      fc.property(fc.record({ publicKey: text, voucher: text, signature: text }), (sent) => {
+        const read = readProof(sent, 'edge', nodeIdOf(mine));
+        return JSON.stringify(sent) === JSON.stringify(proof) ? read !== null : read === null;
+      }),
+    );
+    const cluster = { name: 'edge', id: '0'.repeat(16), bundle: null };
+    const word = fc.oneof(text, fc.base64String());
+    const signatures = fc.array(fc.record({ voucher: text, signature: word }));
+    const authorities = fc.array(fc.record({ hash: fc.string(), signature: word }));
+    fc.assert(
+      fc.property(fc.record({ key: word, signatures, authorities }), (charter) => {
+        return objectToCharter(charter, cluster, keys) !== null;
+      }),
+    );
+    t.pass();
+  },
+);
 
 t.test('objectToVoucher says why a voucher is not valid here', async (t) => {
   const here = { clusterName: 'edge', keys, serial: null };

@@ -58,8 +58,8 @@ export const ownCharterSchema = z.object({
   privateKey: z.string().length(43),
 });
 /**
- * The charter with its private key. The cluster needs this key to sign the hash of its next CA. Voters keep
- * it sealed.
+ * The charter with its private key. The cluster needs this key to sign the hash of its next CA. Voters store
+ * the key in sealed form.
  */
 export type OwnCharter = z.infer<typeof ownCharterSchema>;
 
@@ -118,9 +118,7 @@ export function createCharter(cluster: CharteredCluster): OwnCharter {
   };
 }
 
-/**
- * Adds a signature by a voucher: the voucher of the machine that starts the cluster, or of a claimed batch.
- */
+/** Adds a signature by a voucher: either the founder's voucher, or the voucher of a claimed batch. */
 export function signCharter(
   charter: Charter,
   voucher: Voucher,

@@ -82,7 +82,7 @@ export function readVouchers(view: StateView): VoucherRecord[] {
   });
 }
 
-/** The public keys of the trusted batches. If there is one, machines need a voucher. */
+/** The public keys of the trusted batches. If there is at least one key, machines need a voucher. */
 export function readTrusted(view: StateView): {
   readonly keys: readonly string[];
   readonly revision: number;

@@ -25,7 +25,7 @@ export interface Cloud {
   /**
    * A machine is in this cloud if its firmware has all fields of one entry. Case is ignored, and a value that
    * ends in `*` is a prefix. The unit `trivet-config.service` has its own patterns for these fields. A test
-   * checks that they match the machines of every cloud.
+   * checks that those patterns match the machines of every cloud.
    */
   readonly firmware: readonly Dmi[];
   /** The address of the metadata service. */
@@ -48,6 +48,6 @@ export interface PlatformData {
    * `#trivet`.
    */
   readonly isForTrivet?: boolean;
-  /** Null if the platform has no tags or refused to tell them. */
+  /** Null if the platform has no tags or refused to return them. */
   readonly tags: RawTags | null;
 }

@@ -7,7 +7,7 @@ import { cloudNames, clouds, findCloud } from './clouds.ts';
 import { commonMachine, simulatedClouds } from './testing/simulated-clouds.ts';
 
 /**
- * Returns the conditions for firmware fields in trivet-config.service. The unit starts if one of them
+ * Returns the conditions for firmware fields in trivet-config.service. The unit starts if any condition
  * matches.
  */
 function unitConditions(): readonly (readonly [field: keyof Dmi, pattern: string])[] {

@@ -95,8 +95,8 @@ const nothingFound: Collected = {
 };
 
 /**
- * Returns the configuration disk, or else the cloud. The disk comes first, because somebody attached it to
- * this very machine.
+ * Returns the configuration disk, or else the cloud. The disk takes precedence, because somebody attached it
+ * to this specific machine.
  */
 function findPlatform(places: CollectPlaces): Platform | null {
   const disk = findConfigDisk(places.labels);

@@ -102,8 +102,8 @@ export function readConfigDisk(kind: ConfigDisk['kind'], directory: string): Pla
 }
 
 /**
- * Throws `MetadataError` if the disk has the user data under a wrong name. Windows adds an extension, and a
- * CD that has no long file names has only a shortened name.
+ * Throws `MetadataError` if the disk has the user data under a wrong name. This happens if Windows adds an
+ * extension, or if a CD without long file names shortens the name.
  */
 function refuseMisnamed(directory: string): void {
   const names = listDirectory(directory);

@@ -9,7 +9,7 @@ import { MetadataError } from './metadata-error.ts';
 const requestMilliseconds = 5_000;
 /**
  * Time limit for opening a connection. It is short, because the server runs on the machine's own host. Also,
- * a connection that was opened before DHCP has finished never succeeds, so a new one is needed soon.
+ * an attempt that starts before DHCP has finished never succeeds, so it is better to retry soon.
  */
 const connectMilliseconds = 1_500;
 const headerLimitBytes = 8 * 1024;

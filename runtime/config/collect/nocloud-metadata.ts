@@ -1,5 +1,5 @@
 /**
- * Reads the names of the instance, which appear in messages, from the file `meta-data` of a NoCloud disk. The
+ * Reads the instance's names from the file `meta-data` of a NoCloud disk. The names are used in messages. The
  * file is YAML, and may have any other fields. Pure.
  */
 import { parseDocument } from 'yaml';

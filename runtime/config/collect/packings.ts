@@ -1,7 +1,7 @@
 /**
  * Unpacks user data that clouds and their tools have packed with gzip, zstd or base64. Up to `maxPackings`
- * packings are removed, in any order. Data in other formats, such as xz, stays packed, and the result names
- * the format. Pure.
+ * layers of packing are removed, in any order. Data in other formats, such as xz, stays packed, and the
+ * result names the format. Pure.
  */
 import { gunzipSync, zstdDecompressSync } from 'node:zlib';
 import { userDataLimitBytes } from './collected.ts';

@@ -30,8 +30,8 @@ export type Tags = Readonly<z.infer<typeof tagsSchema>>;
 const maxNamedProblems = 3;
 
 /**
- * Returns the valid peers, cluster name and zone. `problems` explains why other values are ignored, except an
- * invalid zone.
+ * Returns the valid peers, cluster name and zone. `problems` explains why invalid values are ignored. An
+ * invalid zone is ignored silently.
  */
 export function readTags(raw: RawTags, place: string): Tags {
   const words = (raw.peers ?? '').split(/[\s,;]+/).filter((word) => word !== '');

@@ -84,7 +84,7 @@ t.test('readUserData says why data has no configuration for Trivet', async (t) =
     t.match(
       userData,
       { isUnderstood: isExpected },
-      'only empty data and a #cloud-config without "trivet:" need no warning, because they are certainly not for Trivet',
+      'the warning is left out only for data that is certainly not for Trivet: empty data, and a #cloud-config without "trivet:"',
     );
   }
 });

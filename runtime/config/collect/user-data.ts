@@ -1,8 +1,8 @@
 /**
  * Finds the part of a machine's user data that is for Trivet: a text whose first line is the mark `#trivet`,
- * or the map `trivet:` of a text with the mark `#cloud-config`. Both may be packed, or a part of a MIME
- * multipart. Other user data is not an error. Messages quote only marks and MIME types, because the rest may
- * contain secrets. Pure.
+ * or the map `trivet:` of a text with the mark `#cloud-config`. Either form may be packed, or be one part of
+ * a MIME multipart. Other user data is not an error. Messages quote only marks and MIME types, because the
+ * rest may contain secrets. Pure.
  */
 import { isMap, isScalar, parseDocument } from 'yaml';
 import { decodeText } from '../decode-text.ts';

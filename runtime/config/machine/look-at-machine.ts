@@ -61,9 +61,9 @@ function lookWithoutState(bootPartition: string, keptFile: string): MachineLook 
 }
 
 /**
- * Returns the text of a configuration that names the node. The name is in the same line as in the file, for
- * `trivet config --explain`. A member keeps the name with which it has joined, because other machines and
- * objects refer to it.
+ * Returns the text of a configuration that names the node. The name has the same line number as in the
+ * original file, so that `trivet config --explain` shows the right line. A member keeps the name with which
+ * it has joined, because other machines and objects refer to that name.
  */
 function nodeText({ hostName }: MachineState, home: string, isMember: boolean): string {
   if (hostName === null || !dnsLabelSchema.safeParse(hostName.value).success) return '';

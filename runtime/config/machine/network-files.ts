@@ -18,7 +18,7 @@ export interface SettingsFile {
 export interface SettingsPlace {
   readonly systemd: string;
   /**
-   * The beginning of the names of the links' files. systemd-networkd uses the first file that matches a link,
+   * The file name prefix for the links' files. systemd-networkd uses the first file that matches a link,
    * so `05-machine` overrides `10-recipe`, and both override the image's file for all Ethernet links,
    * `20-ethernet.network`.
    */
@@ -119,8 +119,8 @@ function wifiFiles(wifi: Network['wifi'], place: SettingsPlace): readonly Settin
   const networks = wifi.networks.map(({ ssid, password }) => {
     // In hexadecimal the name needs no quoting.
     const name = `ssid=${Buffer.from(ssid).toString('hex')}`;
-    // A key of 64 hexadecimal digits has no quotes, but a password has. wpa_supplicant reads the password up
-    // to the last quote of the line, so nothing in it is escaped.
+    // A password is written in quotes, and a key of 64 hexadecimal digits without quotes. wpa_supplicant
+    // reads the password up to the last quote of the line, so nothing in it is escaped.
     const isKey = password !== undefined && /^[0-9a-fA-F]{64}$/.test(password);
     const quoted = isKey ? password : `"${password}"`;
     const key = password === undefined ? 'key_mgmt=NONE' : `psk=${quoted}`;

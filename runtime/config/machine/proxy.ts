@@ -1,7 +1,7 @@
 /**
  * The proxy for requests to servers outside of the site. systemd passes it to the container engine and to the
  * agent in the usual environment variables, with a list of servers for which it must not be used. The agent
- * reads them in `apiserver/outgoing/proxy-agent.ts`. Pure.
+ * reads these variables in `apiserver/outgoing/proxy-agent.ts`. Pure.
  */
 import { isIP } from 'node:net';
 import * as z from 'zod';

@@ -66,7 +66,7 @@ function stage(t: Test, isMounted: () => boolean = () => true): Machine {
 const warningsOf = (loaded: LoadedConfig): string => configWarnings(explainConfig(loaded)).join('\n');
 
 t.test(
-  'setUpMachine writes the files for systemd, sets the host name, and the agent takes its node name from it',
+  'setUpMachine writes the files for systemd, sets the host name, and the agent uses the host name as its node name',
   async (t) => {
     const machine = stage(t);
     machine.write('efi/machine.yaml', `${good}time: { servers: [time.example.net] }\n`);
@@ -184,7 +184,11 @@ t.test('a member keeps its node name if its host name changes', async (t) => {
   t.equal(machine.load().config.node.name, 'kitchen-1');
   machine.write('efi/machine.yaml', 'hostname: bar-{id}\n');
   t.match(await machine.setUp(), { hostName: { value: 'bar-01234567' } });
-  t.equal(machine.load().config.node.name, undefined, 'the identity has the name');
+  t.equal(
+    machine.load().config.node.name,
+    undefined,
+    'the configuration sets no name, so the node keeps its stored name',
+  );
 });
 
 t.test('setUpMachine ignores and reports unknown fields, and Wi-Fi that the image lacks', async (t) => {

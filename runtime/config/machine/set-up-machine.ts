@@ -1,8 +1,8 @@
 /**
  * Implements `trivet config machine`: gives the machine the settings in `machine.yaml` on its boot partition.
  * It runs as root before the network starts. The system's configuration is read-only, so the settings become
- * files below `/run`. A file with a fault must not cost the machine its network, so its last valid version is
- * used, or else the image's own settings.
+ * files below `/run`. An invalid file must not leave the machine without a network. So the file's last valid
+ * version is used, or, if there is none, the image's own settings.
  */
 import {
   chmodSync,
@@ -28,7 +28,7 @@ export interface MachinePlaces {
   readonly file: string;
   /** The file's last valid version. The agent writes it. */
   readonly kept: string;
-  /** Whether the data partition is mounted, which has the file above. */
+  /** Whether the data partition is mounted. The file `kept` is on that partition. */
   readonly isDataMounted: () => boolean;
   /** The directory with the system's files. */
   readonly root: string;
@@ -83,7 +83,8 @@ async function choose(sight: Sight, places: MachinePlaces, limitMilliseconds: nu
   const text = readIfPresent(places.kept);
   const kept = text === null ? null : tryRead(text, `${places.file}, as last read`);
   if (kept !== null && 'settings' in kept) return { serves: 'kept', problem, text: null, read: kept };
-  // If the boot partition is not mounted, nothing says that this machine has such a file.
+  // If the boot partition is not mounted, report no problem, because this machine may not have such a file at
+  // all.
   return { ...nothing, problem: isEmpty(path.dirname(places.file)) ? null : problem };
 }
 
@@ -97,8 +98,8 @@ function tryRead(text: string, place: string): ReadSettings | { readonly fault: 
 }
 
 /**
- * Waits until the data partition is mounted. This delays only the network, because the agent waits for the
- * partition too.
+ * Waits until the data partition is mounted. The wait delays only the network. It does not delay the agent,
+ * which has to wait for the partition anyway.
  */
 async function waitForData({ isDataMounted }: MachinePlaces, limitMilliseconds: number): Promise<void> {
   const deadline = performance.now() + limitMilliseconds;

@@ -33,7 +33,7 @@ import {
  */
 export type CheckApiService = (apiService: ApiObject) => Promise<string | null>;
 
-/** @param client its user must be allowed to change APIServices, which no controller's role allows */
+/** @param client must be allowed to change APIServices. No controller's default role allows that */
 export function runLocalApiServices(context: ControllerContext, client: ApiClient): void {
   const apiServices = context.informers.of(resources.apiServices);
   const definitions = context.informers.of(resources.customResourceDefinitions);
@@ -61,7 +61,7 @@ const repairMilliseconds = 60_000;
 const recheckAvailableMilliseconds = 30_000;
 const recheckUnavailableMilliseconds = 5_000;
 
-/** @param client its user must be allowed to change APIServices, which no controller's role allows */
+/** @param client must be allowed to change APIServices. No controller's default role allows that */
 export function runAvailability(context: ControllerContext, client: ApiClient, check: CheckApiService): void {
   const { informers, clock } = context;
   const apiServices = informers.of(resources.apiServices);

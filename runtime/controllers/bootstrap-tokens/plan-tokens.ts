@@ -1,7 +1,8 @@
 /**
  * Bootstrap tokens, with which machines request their first certificate. Expired tokens are deleted. The
- * ConfigMap `cluster-info` is signed with each valid token, because a joining machine reads it before it
- * trusts the server. (pkg/controller/bootstrap; k8s.io/cluster-bootstrap/token/jws) Pure.
+ * ConfigMap `cluster-info` is signed with each valid token, because a joining machine must verify this
+ * ConfigMap before it can trust the server. (pkg/controller/bootstrap; k8s.io/cluster-bootstrap/token/jws)
+ * Pure.
  */
 import { createHmac } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -25,8 +26,8 @@ export function planTokenRemoval(secret: ApiObject | null, nowMs: number): reado
 }
 
 /**
- * @param clusterInfo the ConfigMap `kube-public/cluster-info`; null if it does not exist, and then nothing is
- * signed
+ * @param clusterInfo the ConfigMap `kube-public/cluster-info`; null if it does not exist, in which case
+ * nothing is signed
  */
 export function planSignatures(
   clusterInfo: ApiObject | null,

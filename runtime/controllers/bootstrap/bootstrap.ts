@@ -45,8 +45,8 @@ const serviceMilliseconds = 10_000;
 const namespacesMilliseconds = 60_000;
 
 /**
- * Creates only the namespaces, because the controllers' lease needs one of them. Resolves when they exist, or
- * when `signal` aborts.
+ * Creates only the namespaces, because the controllers' lease is stored in one of them. Resolves when they
+ * exist, or when `signal` aborts.
  */
 export async function createNamespaces(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
   await untilDone(options, signal, () => installNamespaces(options.client));
@@ -81,7 +81,7 @@ export async function createDefaults(options: BootstrapOptions, signal: AbortSig
 
 /**
  * Repairs the default Services, the ConfigMap for extension API servers, the namespaces and the flow
- * control objects again and again, until `signal` aborts.
+ * control objects periodically, until `signal` aborts.
  */
 export async function keepDefaults(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
   const { clock, kubernetesService } = options;

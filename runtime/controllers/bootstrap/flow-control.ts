@@ -1,8 +1,8 @@
 /**
  * Repairs the default flow schemas and priority levels. Mandatory ones always get their default spec.
  * Suggested ones get it too, unless their annotation `autoUpdate` is `false`. If a suggested object lacks the
- * annotation, the server adds it, with the value `false` if somebody has changed the spec, otherwise `true`.
- * (pkg/registry/flowcontrol/ensurer) Pure.
+ * annotation, the server adds it. The value is then `false` if somebody has changed the spec, and `true`
+ * otherwise. (pkg/registry/flowcontrol/ensurer) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, numberAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
@@ -46,8 +46,8 @@ export function repairedDefault(
 }
 
 /**
- * Returns the default spec of an object. The priority level `exempt` keeps its field `exempt`, which belongs
- * to users.
+ * Returns the default spec of an object. The priority level `exempt` keeps its current `spec.exempt`, because
+ * users may change that field.
  */
 function withUsersFields({ kind, metadata, spec }: ApiObject, existing: ApiObject): unknown {
   if (kind !== 'PriorityLevelConfiguration' || metadata.name !== 'exempt') return spec;

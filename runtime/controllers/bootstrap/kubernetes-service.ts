@@ -22,7 +22,7 @@ export interface KubernetesService {
 
 export interface ObservedService {
   readonly wanted: KubernetesService;
-  /** This and the next two are null if the object does not exist. */
+  /** This field and the next two are null if their object does not exist. */
   readonly service: ApiObject | null;
   readonly endpoints: ApiObject | null;
   readonly slice: ApiObject | null;

@@ -25,14 +25,17 @@ const accessReviews = { group: 'authorization.k8s.io', version: 'v1', resource: 
 const maxValidSeconds = 365 * 24 * 3600;
 const cleaningMilliseconds = 600_000;
 /**
- * A request is approved if its sender has one of the permissions of `permissionsFor`. If the sender has none
- * of them, they are checked again after this time, because a role may have been added.
+ * A request is approved if its sender has one of the permissions of `permissionsFor`. Otherwise the
+ * permissions are checked again after this time, because a role may have been added.
  */
 const askAgainMilliseconds = 5_000;
 
 interface Decided {
   readonly writes: readonly Write[];
-  /** The sender has none of the permissions for an automatic approval. They are checked again later. */
+  /**
+   * The sender has none of the permissions for an automatic approval. The permissions are checked again
+   * later.
+   */
   readonly isUnanswered: boolean;
 }
 

@@ -7,7 +7,10 @@ export interface DiscoveredResource extends ResourceName {
   readonly kind: string;
   readonly namespaced: boolean;
   readonly verbs: readonly string[];
-  /** Whether this is the group's first version that has the resource. Clients should prefer that version. */
+  /**
+   * Whether this is the group's highest-priority version that has the resource. Clients should prefer that
+   * version.
+   */
   readonly isPreferred: boolean;
 }
 

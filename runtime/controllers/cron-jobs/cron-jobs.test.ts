@@ -55,7 +55,7 @@ t.test('planCronJob starts no job while the time is unknown or wrong, and says s
   });
   const early = { cronJob: cronJob({ schedule: '0 2 * * *' }), jobs: [], nowMs: 0 };
   t.match(planCronJob(early), { length: 1, 0: { event: { message: /is before 2026-01-10T11:58:00Z/ } } });
-  t.equal(nextStartInMs(early), 10_000, 'a corrected clock is noticed soon');
+  t.equal(nextStartInMs(early), 10_000, 'the cron job is checked again soon, in case the clock is corrected');
 });
 
 t.test('planCronJob follows the concurrency policy', async (t) => {

@@ -20,7 +20,10 @@ export interface ObservedCronJob {
   /** The jobs that the cron job owns. */
   readonly jobs: readonly ApiObject[];
   readonly nowMs: number;
-  /** False while `nowMs` is only this machine's time, not that of most members. Default: true. */
+  /**
+   * False while `nowMs` is only this machine's time, and not yet the time that the members agree on. Default:
+   * true.
+   */
   readonly isTimeAgreed?: boolean;
 }
 
@@ -30,7 +33,7 @@ export interface CronAction {
   readonly event?: EventText;
 }
 
-/** Above this number of missed times, upstream warns that a clock may be wrong. */
+/** Above this number of missed times, Kubernetes warns that a clock may be wrong. */
 const manyMissed = 100;
 /** The time counts as wrong if it is this much earlier than a time that the cron job has recorded. */
 const maxBehindMilliseconds = 60_000;
@@ -60,8 +63,8 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
     ...due.events.map((event) => ({ owner: cronJob, event })),
     ...finishedEvents(cronJob, before, jobs),
     ...(due.replaces ? active.map((job) => ({ owner: cronJob, write: removalWithPods(job) })) : []),
-    // Create the job before the status names its time. After a failure in between, the job has the same name,
-    // so it is not created twice.
+    // Create the job first, and then record its time in the status. If a failure comes in between, the retry
+    // uses the same job name, so the job is not created twice.
     ...(due.startMs === null ? [] : [createJob(cronJob, due.startMs)]),
     ...(isSameStatus(status, before)
       ? []
@@ -192,7 +195,7 @@ function finishedEvents(
     });
 }
 
-/** Deletes the oldest finished jobs above the two limits. */
+/** Deletes the oldest finished jobs that exceed the history limits for successful and failed jobs. */
 function oldJobs(cronJob: ApiObject, jobs: readonly ApiObject[]): readonly CronAction[] {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } =
     (cronJob as unknown as CronJob).spec ?? {};

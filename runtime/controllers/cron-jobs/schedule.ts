@@ -25,7 +25,7 @@ const descriptors: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
 };
 
-/** @param timeZone null for the zone in the schedule, or else UTC */
+/** @param timeZone if null, the zone in the schedule's text is used, or UTC if the text has none */
 export function readSchedule(text: string, timeZone: string | null): Schedule {
   const [, zone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/s.exec(text) ?? [null, 'UTC', text];
   const [, every] = /^@every (.*)$/s.exec(rest ?? '') ?? [];
@@ -81,7 +81,7 @@ function fieldSchedule(fields: readonly string[], offsetAt: (ms: number) => numb
       monthDays.values.includes(date.getUTCDate()),
       weekDays.values.includes(date.getUTCDay()),
     ];
-    // If both fields name days, one of them is enough.
+    // If both the day of the month and the day of the week are restricted, either one may match.
     return monthDays.isAny || weekDays.isAny ? inMonth && inWeek : inMonth || inWeek;
   };
   /** All times of a local day, in ascending order. */

@@ -18,8 +18,8 @@ interface Failures {
 
 export interface FailedPods {
   /**
-   * For each node on which pods of this DaemonSet failed recently: the time before which a failed pod is not
-   * replaced.
+   * For each node on which pods of this DaemonSet failed recently: the earliest time at which a failed pod
+   * may be replaced.
    */
   readonly waitUntilMs: (uid: string) => ReadonlyMap<string, number>;
   /** Counts the failures among these pods, which are being deleted. */

@@ -28,7 +28,7 @@ export interface ObservedDaemonSet {
   readonly pods: readonly ApiObject[];
   readonly revisions: readonly ApiObject[];
   readonly nodes: readonly ApiObject[];
-  /** For nodes whose last pods failed: the time before which a failed pod is not replaced. */
+  /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
   readonly waitUntilMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
 }

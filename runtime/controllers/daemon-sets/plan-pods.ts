@@ -18,7 +18,7 @@ export interface DaemonFacts {
   readonly fits: ReadonlyMap<string, Fit>;
   /** All pods of the DaemonSet, including those that have ended or are being deleted. */
   readonly pods: readonly ApiObject[];
-  /** For nodes whose last pods failed: the time before which a failed pod is not replaced. */
+  /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
   readonly waitUntilMs: ReadonlyMap<string, number>;
   readonly nowMs: number;
 }
@@ -31,7 +31,7 @@ export interface PodChanges {
 
 /**
  * Plans the missing and surplus pods, and then the replacement of old pods. Old pods are replaced only while
- * every node has its pod. Otherwise, missing and replaced pods together could exceed the limit.
+ * every node has its pod. Otherwise, missing and replaced pods together could exceed `maxUnavailable`.
  */
 export function planDaemonPods(facts: DaemonFacts): PodChanges {
   const { spec } = facts;
@@ -79,7 +79,7 @@ function planPlaces(facts: DaemonFacts): PodChanges {
 }
 
 /**
- * Returns the pods of a node to delete, because the node has too many. A node has one pod. With a surge, it
+ * Returns a node's surplus pods, which must be deleted. A node should have one pod. With a surge, it
  * may have an old and a new pod until the new one is available.
  */
 function surplusOn(facts: DaemonFacts, running: readonly ApiObject[]): readonly ApiObject[] {
@@ -108,15 +108,15 @@ function planReplacement(facts: DaemonFacts, maxUnavailable: number): PodChanges
 }
 
 /**
- * Creates new pods beside old ones: at once where the old pod is not available, and otherwise on at most
- * `maxSurge` nodes at a time. `surplusOn` deletes the old ones.
+ * Creates new pods beside old ones. A node whose old pod is not available gets its new pod at once. Among the
+ * other nodes, at most `maxSurge` get one at a time. `surplusOn` deletes the old pods.
  */
 function planSurge(facts: DaemonFacts, maxSurge: number): PodChanges {
   const broken: string[] = [];
   const working: string[] = [];
   let surging = 0;
   for (const { name, next, old } of livingByNode(facts)) {
-    // A node that keeps its old pod, for example because of a new taint, cannot get another one.
+    // Skip a node that may keep its old pod but must not get a new pod, for example because of a new taint.
     if (old[0] === undefined || facts.fits.get(name) !== 'run') continue;
     if (next.length > 0) surging += 1;
     else (isAvailable(facts, old[0]) ? working : broken).push(name);

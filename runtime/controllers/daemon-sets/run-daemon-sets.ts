@@ -114,7 +114,7 @@ export function runDaemonSets(context: ControllerContext): void {
 }
 
 /**
- * Whether the change of a node can decide where pods run. Nodes update their status often, but only their
+ * Whether a change of a node can affect where pods run. Nodes update their status often, but only their
  * labels and taints matter.
  */
 function isRelevant({ old, next }: Change): boolean {

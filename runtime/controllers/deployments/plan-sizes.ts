@@ -14,7 +14,7 @@ export interface SizedSet {
   readonly available: number;
   readonly createdAt: string;
   /**
-   * The largest number of pods that the Deployment could have when this ReplicaSet was last resized; null if
+   * The Deployment's `replicas` plus `maxSurge` at the time when this ReplicaSet was last resized; null if
    * it is unknown.
    */
   readonly maxBefore: number | null;
@@ -23,9 +23,9 @@ export interface SizedSet {
 export interface Limits {
   /** `spec.replicas` of the Deployment */
   readonly replicas: number;
-  /** How many pods more than `replicas` may exist. */
+  /** How far the number of pods may rise above `replicas`. */
   readonly maxSurge: number;
-  /** How many pods fewer than `replicas` may be available. */
+  /** How far the number of available pods may drop below `replicas`. */
   readonly maxUnavailable: number;
 }
 
@@ -92,7 +92,8 @@ function availableOf({ available, replicas }: SizedSet): number {
 }
 
 /**
- * Plans the sizes for the strategy Recreate: all old pods must have ended before the new ReplicaSet gets any.
+ * Plans the sizes for the strategy Recreate: all old pods must have ended before the new ReplicaSet gets any
+ * pods.
  */
 export function planRecreation(
   { replicas }: Limits,

@@ -1,5 +1,5 @@
 /**
- * The ReplicaSets of a Deployment are its revisions, each with another pod template. `kubectl rollout
+ * The ReplicaSets of a Deployment are its revisions, each with a different pod template. `kubectl rollout
  * history` and `undo` read them, and the annotations that this file defines. (pkg/controller/deployment/util)
  * Pure.
  */
@@ -16,7 +16,7 @@ export const annotationNames = {
   history: `${prefix}revision-history`,
   /** `spec.replicas` of the Deployment when it last resized the ReplicaSet. */
   desired: `${prefix}desired-replicas`,
-  /** The largest number of pods that the Deployment could have when it last resized the ReplicaSet. */
+  /** The Deployment's `replicas` plus `maxSurge` at the time when it last resized the ReplicaSet. */
   max: `${prefix}max-replicas`,
 } as const;
 
@@ -75,8 +75,8 @@ export function annotatedNumber(annotations: Annotations, name: string): number 
 }
 
 /**
- * Returns the annotations of the newest ReplicaSet: those of the Deployment, and a revision above all old
- * ones.
+ * Returns the annotations of the newest ReplicaSet: those of the Deployment, plus a revision number higher
+ * than all old ones.
  */
 export function newestAnnotations(
   deployment: Deployment,

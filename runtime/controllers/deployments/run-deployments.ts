@@ -33,8 +33,8 @@ export function runDeployments(context: ControllerContext): void {
     return owner.kind === 'Deployment' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
   };
   /**
-   * Returns the Deployment to check when a pod changes. There is one only if its strategy is Recreate, which
-   * waits until all old pods have ended.
+   * Returns the Deployment to check when a pod changes. Only a Deployment with the strategy Recreate is
+   * returned, because that strategy waits until all old pods have ended.
    */
   const keysOfPod = (pod: ApiObject): readonly string[] => {
     const owner = controllerOf(pod);

@@ -92,8 +92,8 @@ function neededOf(
 type Evicted = Readonly<Record<string, string>>;
 
 /**
- * The pods that were evicted a short time ago, and still exist. The server adds them when it allows an
- * eviction.
+ * The pods that were evicted a short time ago, and still exist. The API server adds a pod to this list in the
+ * budget's status when it allows the pod's eviction.
  */
 function evictedOf(before: unknown, pods: readonly ApiObject[], nowMs: number): Evicted {
   const existing = new Map(pods.map((pod) => [pod.metadata.name ?? '', pod]));

@@ -1,4 +1,4 @@
-/** The controller that keeps the status of disruption budgets, on which evictions depend. */
+/** The controller that keeps the status of disruption budgets up to date. Evictions depend on this status. */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { PodDisruptionBudget } from '../../apiserver/schemas/generated/types/api-policy-v1.ts';
 import { selects } from '../../resources/meta/selection.ts';

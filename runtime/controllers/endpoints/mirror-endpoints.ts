@@ -16,7 +16,7 @@ import type { Family } from './pod-endpoints.ts';
 import { planSliceWrites, type ServingEndpoint, serviceOfSlice } from './write-slices.ts';
 
 export interface ObservedMirror {
-  /** This and `endpoints` are null if the object does not exist. */
+  /** `service` and `endpoints` are each null if the object does not exist. */
   readonly service: ApiObject | null;
   readonly endpoints: ApiObject | null;
   /** The EndpointSlices in the namespace. */
@@ -29,8 +29,8 @@ const skipLabel = 'endpointslice.kubernetes.io/skip-mirror';
 const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 
 /**
- * Plans the EndpointSlices for the Endpoints of a user. Does nothing if the Endpoints were deleted: the
- * garbage collector then deletes their slices.
+ * Plans the EndpointSlices for Endpoints that a user has written. Does nothing if the Endpoints were deleted:
+ * the garbage collector then deletes their slices.
  */
 export function planMirror({ service, endpoints, slices }: ObservedMirror): readonly Write[] {
   if (endpoints === null) return [];

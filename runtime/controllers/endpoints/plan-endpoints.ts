@@ -1,6 +1,6 @@
 /**
- * Writes the addresses of a Service's pods into its Endpoints object. Older clients read it instead of
- * EndpointSlices. (pkg/controller/endpoint/endpoints_controller.go) Pure.
+ * Writes the addresses of a Service's pods into its Endpoints object. Older clients read that object instead
+ * of EndpointSlices. (pkg/controller/endpoint/endpoints_controller.go) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type {

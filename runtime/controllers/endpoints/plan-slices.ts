@@ -24,7 +24,8 @@ export interface ObservedSlices {
   /** The zones of nodes, by node name. Nodes without a zone are left out. */
   readonly zones: ReadonlyMap<string, string>;
   /**
-   * The number of CPUs in each zone, for a Service that wants zone hints in proportion to it. Default: none.
+   * The number of CPUs in each zone, for a Service that wants its zone hints in proportion to these numbers.
+   * Default: none.
    */
   readonly processors?: ReadonlyMap<string, number>;
 }

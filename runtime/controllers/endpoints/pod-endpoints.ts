@@ -1,5 +1,5 @@
 /**
- * Finds the pods behind a Service, and the address and ports at which they serve it. Both the EndpointSlices
+ * Finds the pods behind a Service, and the address and ports of each pod. Both the EndpointSlices
  * and the older Endpoints contain these addresses and ports. (pkg/controller/endpoint, k8s.io/endpointslice)
  * Pure.
  */
@@ -96,8 +96,8 @@ function addressesOf({ status }: Pod): readonly string[] {
 }
 
 /**
- * Returns the ports of the Service that this pod serves. A named target port can have another number in each
- * pod. A pod that lacks the name does not serve the port.
+ * Returns the ports of the Service that this pod serves. A named target port can have a different number in
+ * each pod. A pod that has no port of that name does not serve the Service's port.
  */
 function portsOf(service: ApiObject, pod: ApiObject): readonly PodPort[] {
   const { ports = [] } = (service as unknown as Service).spec ?? {};

@@ -18,8 +18,8 @@ import type { Family } from './pod-endpoints.ts';
 
 export interface SliceOwner {
   /**
-   * The Service, or its Endpoints, which have the same name. The slices are deleted together with this
-   * object.
+   * The owner of the slices: the Service, or the Endpoints object of the same name. The slices are deleted
+   * together with this object.
    */
   readonly object: ApiObject;
   /** The value of the label that names the controller of a slice. */

@@ -44,7 +44,7 @@ export function planDangling({ schema, hasLevel, now }: ObservedFlowSchema): rea
   return [{ kind: 'update', of: resources.flowSchemas, object, subresource: 'status' }];
 }
 
-/** @param client its user must be allowed to change FlowSchemas, which no controller's role allows */
+/** @param client must be allowed to change FlowSchemas. No controller's default role allows that */
 export function runDangling(context: ControllerContext, client: ApiClient): void {
   const { informers, clock } = context;
   const schemas = informers.of(resources.flowSchemas);

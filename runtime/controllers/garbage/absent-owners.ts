@@ -1,6 +1,6 @@
 /**
  * Remembers owners that do not exist, so that the server is not asked for the same owner again for each of
- * its dependents. UIDs are never used again, so an entry stays true.
+ * its dependents. UIDs are never reused, so an entry never becomes wrong.
  */
 import type { ObjectPlace } from '../client/places.ts';
 

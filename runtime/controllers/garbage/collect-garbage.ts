@@ -28,8 +28,8 @@ import { type ObservedItem, type OwnerState, planCollection } from './plan-colle
 
 const discoveryMilliseconds = 30_000;
 /**
- * If the server returned an owner that the informers do not know yet, check the dependent again after this
- * time: the owner may be deleted before an informer sees it.
+ * If the server has an owner that the informers do not know yet, the dependent is checked again after this
+ * time. If the owner is deleted before an informer sees it, no event would trigger that check.
  */
 const unseenOwnerMilliseconds = 5_000;
 
@@ -94,8 +94,8 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
   return async (uid: string): Promise<Observed> => {
     const node = graph.node(uid);
     if (node === null || !needsCheck(node, graph.node)) return nothing;
-    // Until all informers have synced, the graph lacks some dependents. They would count as deleted, or would
-    // be deleted instead of orphaned.
+    // Until all informers have synced, the graph lacks some dependents. Acting now would treat them as
+    // already deleted, or would get them deleted instead of orphaned.
     if (isDeleted(node.object) && !monitors.isComplete()) {
       throw new ApiError('ServiceUnavailable', 'not all dependents are known yet');
     }

@@ -1,6 +1,6 @@
 /**
  * Decides what to do with one object, from the state of its owners and dependents. The object is deleted
- * after its last owner. If it is being deleted in the foreground, it waits for its dependents. If its
+ * after its last owner. If the object is being deleted in the foreground, it waits for its dependents. If its
  * dependents are to be orphaned, their references to the object are removed.
  * (pkg/controller/garbagecollector) Pure.
  */
@@ -85,8 +85,8 @@ function awaitDependents(
 
 /**
  * Deletes the object after its dependents. If a dependent already waits for its own dependents, the two
- * objects may own each other. Then the object stops blocking the deletion of its owners, so that the two do
- * not wait for each other forever.
+ * objects may own each other in a cycle. In that case the object stops blocking the deletion of its owners,
+ * so that the two do not wait for each other forever.
  */
 function removeInForeground(
   of: ResourceName,

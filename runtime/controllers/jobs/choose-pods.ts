@@ -24,7 +24,7 @@ export interface ChoiceFacts {
 export interface PodChoice {
   readonly create: readonly ApiObject[];
   readonly remove: readonly ApiObject[];
-  /** Milliseconds until a failed pod may be replaced; null if none waits. */
+  /** Milliseconds until a failed pod may be replaced; null if no replacement is waiting. */
   readonly waitMs: number | null;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Counts the ended pods of a job exactly once, even if a controller fails in between. First the pod's UID is
- * written into the status, then the pod loses its finalizer, then the UID becomes a part of the counter. Only
- * then the pod may disappear. (pkg/controller/job/job_controller.go, trackJobStatusAndRemoveFinalizers) Pure.
+ * Counts the ended pods of a job exactly once, even if the controller crashes halfway. There are three steps:
+ * write the pod's UID into the status, remove the pod's finalizer, and replace the UID by an increment of the
+ * counter. So the pod can disappear only after the status has recorded it.
+ * (pkg/controller/job/job_controller.go, trackJobStatusAndRemoveFinalizers) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet } from '../../apiserver/objects/read-path.ts';
@@ -17,9 +18,9 @@ export interface PodCounts {
     JobStatus,
     'succeeded' | 'failed' | 'uncountedTerminatedPods' | 'completedIndexes' | 'failedIndexes'
   >;
-  /** Ended pods that lose their finalizer after the status was written. */
+  /** Ended pods whose finalizer must be removed after the status is written. */
   readonly counted: readonly ApiObject[];
-  /** All ended pods, also those that are not part of the counters yet. */
+  /** All ended pods, including those that the counters do not include yet. */
   readonly succeeded: number;
   readonly failed: number;
   readonly completedIndexes: ReadonlySet<number>;
@@ -55,7 +56,7 @@ export function countPods(spec: Partial<JobSpec>, before: JobStatus, pods: reado
       if (index !== null && index < (spec.completions ?? 0)) completed.add(index);
       if (!isIndexed) uncounted.succeeded.push(uid);
     } else if (isDropped && !hasEnded(pod) && isSet(pod.metadata, 'deletionTimestamp')) {
-      // The job itself has deleted the pod, so this is no failure.
+      // The job itself has deleted the pod, so this does not count as a failure.
     } else if (hasFailed(pod, spec)) {
       const { action } = judgeFailure(pod, spec);
       if (action !== 'Ignore') uncounted.failed.push(uid);

@@ -12,7 +12,7 @@ import { notReadySinceMs } from '../machinery/pod-state.ts';
 
 /** Keeps a pod until the job has counted it, even if somebody deletes the pod. */
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
-/** Both the annotation and the label with the index of a pod of an indexed job. */
+/** The key of the annotation and of the label that hold a pod's index in an indexed job. */
 const indexKey = 'batch.kubernetes.io/job-completion-index';
 /** How often a pod with this index has failed before. */
 const failureCountKey = 'batch.kubernetes.io/job-index-failure-count';
@@ -37,8 +37,8 @@ export function hasSucceeded(pod: ApiObject): boolean {
 }
 
 /**
- * Whether the pod counts as failed. A deleted pod does, because it may never reach the phase `Failed`, for
- * example if its node is lost. With `podReplacementPolicy: Failed`, only the phase counts.
+ * Whether the pod counts as failed. A deleted pod counts as failed, because it may never reach the phase
+ * `Failed`, for example if its node is lost. With `podReplacementPolicy: Failed`, only the phase counts.
  */
 export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobSpec>): boolean {
   if (stringAt(pod, 'status', 'phase') === 'Failed') return true;
@@ -47,9 +47,9 @@ export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobS
 }
 
 /**
- * When the pod ended, in milliseconds since 1970. If no container status tells the time, for example because
- * the node refused to run the pod, returns the first known of these times: when the pod was no longer ready,
- * was deleted, was created.
+ * When the pod ended, in milliseconds since 1970. The container statuses may have no time, for example if the
+ * node refused to run the pod. The fallbacks are then, in this order: when the pod stopped being ready, when
+ * it was deleted, and when it was created.
  */
 export function endedAtMs(pod: ApiObject): number {
   const statuses = listAt(pod, 'status', 'containerStatuses') as readonly ContainerStatus[];

@@ -88,38 +88,44 @@ t.test('a job runs its pods in parallel until enough have succeeded', async (t) 
   t.same(warnings, []);
 });
 
-t.test('an indexed job repeats the index that failed, and then fails by its limit', async (t) => {
-  const { client } = await start(t);
-  await create(client, 'b', { completions: 2, parallelism: 2, completionMode: 'Indexed', backoffLimit: 1 });
-  const first = await until('both indexes run', async () => {
-    const found = running(await podsOf(client, 'b'));
-    return found.length === 2 ? found : null;
-  });
-  t.same(first.map(indexOf).sort(), [0, 1]);
-  const [zero, one] = [0, 1].map((index) => first.find((pod) => indexOf(pod) === index)!) as [
-    ApiObject,
-    ApiObject,
-  ];
-  t.match(zero.spec, { hostname: 'b-0', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] });
-  await end(client, zero);
-  await end(client, one, 1);
-  const again = await until('index 1 runs again', async () => {
-    const [pod] = running(await podsOf(client, 'b'));
-    return pod === undefined || pod.metadata.uid === one.metadata.uid ? null : pod;
-  });
-  t.equal(indexOf(again), 1);
-  await until('the failure is counted', async () => (await statusOf(client, 'b')).failed === 1);
-  t.match(await statusOf(client, 'b'), { completedIndexes: '0', succeeded: 1 });
-  await end(client, again, 1);
-  const status = await until('the job has failed', async () => {
-    const found = await statusOf(client, 'b');
-    return found.conditions?.some(({ type }) => type === 'Failed') ? found : null;
-  });
-  t.match(status, { failed: 2, succeeded: 1 });
-  t.match(status.conditions, [{ type: 'FailureTarget' }, { type: 'Failed', reason: 'BackoffLimitExceeded' }]);
-});
+t.test(
+  'an indexed job repeats the index that failed, and fails when it reaches its backoff limit',
+  async (t) => {
+    const { client } = await start(t);
+    await create(client, 'b', { completions: 2, parallelism: 2, completionMode: 'Indexed', backoffLimit: 1 });
+    const first = await until('both indexes run', async () => {
+      const found = running(await podsOf(client, 'b'));
+      return found.length === 2 ? found : null;
+    });
+    t.same(first.map(indexOf).sort(), [0, 1]);
+    const [zero, one] = [0, 1].map((index) => first.find((pod) => indexOf(pod) === index)!) as [
+      ApiObject,
+      ApiObject,
+    ];
+    t.match(zero.spec, { hostname: 'b-0', containers: [{ env: [{ name: 'JOB_COMPLETION_INDEX' }] }] });
+    await end(client, zero);
+    await end(client, one, 1);
+    const again = await until('index 1 runs again', async () => {
+      const [pod] = running(await podsOf(client, 'b'));
+      return pod === undefined || pod.metadata.uid === one.metadata.uid ? null : pod;
+    });
+    t.equal(indexOf(again), 1);
+    await until('the failure is counted', async () => (await statusOf(client, 'b')).failed === 1);
+    t.match(await statusOf(client, 'b'), { completedIndexes: '0', succeeded: 1 });
+    await end(client, again, 1);
+    const status = await until('the job has failed', async () => {
+      const found = await statusOf(client, 'b');
+      return found.conditions?.some(({ type }) => type === 'Failed') ? found : null;
+    });
+    t.match(status, { failed: 2, succeeded: 1 });
+    t.match(status.conditions, [
+      { type: 'FailureTarget' },
+      { type: 'Failed', reason: 'BackoffLimitExceeded' },
+    ]);
+  },
+);
 
-t.test('a suspended job deletes its pods, and a deleted one leaves none behind', async (t) => {
+t.test('a suspended job deletes its pods, and a deleted job leaves no pods behind', async (t) => {
   const { client } = await start(t);
   await create(client, 'c', { parallelism: 2, completions: 2 });
   const place = { ...resources.jobs, namespace: 'd', name: 'c' };

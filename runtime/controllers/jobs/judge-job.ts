@@ -91,7 +91,7 @@ function findSuccess({ spec, counts, active }: JudgedJob): JobVerdict | null {
       return met('SuccessPolicy', `Matched rules at index ${index}`);
   }
   const completions = spec.completions ?? null;
-  // Without `completions`, the first success ends the job when all its pods have ended.
+  // Without `completions`, the job is complete when one pod has succeeded and all pods have ended.
   const isDone =
     completions === null ? counts.succeeded > 0 && active.length === 0 : counts.succeeded >= completions;
   return isDone && (completions === null || active.length === 0)

@@ -36,7 +36,7 @@ export type JobAction =
 
 /** At most this many pods are created or deleted before the controller observes the state again. */
 const maxPodsAtOnce = 500;
-/** Another controller manages a job with another name in `managedBy`. */
+/** The name of this controller. A job with a different name in `managedBy` belongs to another controller. */
 const ownName = 'kubernetes.io/job-controller';
 
 export function planJob({ job, pods, nowMs }: ObservedJob): readonly JobAction[] {
@@ -73,7 +73,7 @@ export function isFinished({ conditions }: JobStatus): boolean {
   );
 }
 
-/** Sets the start time if the job has none and may run pods, or if it was suspended and continues. */
+/** Sets the start time when the job is first allowed to run pods, and again when a suspended job resumes. */
 function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMs: number): JobStatus {
   const wasSuspended = conditionOf(status, 'Suspended')?.status === 'True';
   if (suspend === true || (status.startTime && !wasSuspended)) return status;
@@ -153,7 +153,10 @@ function statusOf(job: ApiObject, status: JobStatus): Write {
   return { kind: 'update', of: resources.jobs, object: { ...job, status }, subresource: 'status' };
 }
 
-/** Lets the API delete the pod, which the status counts from now on. */
+/**
+ * Removes the pod's finalizer, so that the pod can be deleted. From now on, the job's status accounts for the
+ * pod.
+ */
 export function releaseOf({ metadata }: ApiObject): Write {
   const finalizers = { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] };
   const body = { metadata: { uid: metadata.uid, ...finalizers } };

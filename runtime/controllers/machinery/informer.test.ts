@@ -63,7 +63,7 @@ function unreliable(client: ApiClient, random: () => number): ApiClient {
 }
 
 t.test(
-  'openInformer finally has the current objects of the server, although lists and watches fail at random',
+  'openInformer eventually has the current objects of the server, although lists and watches fail at random',
   async (t) => {
     const { client } = await openCluster(t);
     const log = createLog(() => {});

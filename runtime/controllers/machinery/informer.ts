@@ -13,7 +13,7 @@ import { keyOf } from '../client/places.ts';
 import { type Clock, pause } from './clock.ts';
 import { type Lister, objectIndex } from './object-index.ts';
 
-/** A new object has only `next`, a deleted one only `old`, and a changed one both. */
+/** A creation has only `next`, a deletion has only `old`, and an update has both. */
 export interface Change {
   readonly old: ApiObject | null;
   readonly next: ApiObject | null;
@@ -24,7 +24,10 @@ export interface Informer {
   /** Resolves when the first list is complete. Never resolves if the informer is stopped before that. */
   readonly synced: Promise<void>;
   readonly hasSynced: () => boolean;
-  /** Whether the copy contains all changes up to this resource version, which another request returned. */
+  /**
+   * Whether the copy contains all changes up to this resource version. The version comes from another
+   * request, such as a write.
+   */
   readonly hasReached: (resourceVersion: string) => boolean;
   /** The listener first gets all known objects, as new ones. It must not throw. */
   readonly listen: (listener: (change: Change) => void) => void;

@@ -1,6 +1,6 @@
 /**
- * Lets the writes of a leader end before another node takes over. Otherwise a late write could undo the work
- * of the next leader.
+ * Lets a leader's running writes finish before another node takes over. Otherwise a late write could undo the
+ * work of the next leader.
  */
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { ApiError } from '../../apiserver/status.ts';

@@ -136,7 +136,7 @@ t.test('standForLeader replaces a leader that cannot renew its datastore lease',
   const first = candidates.findIndex(({ leads }) => leads());
   lost = 'ab'.charAt(first);
   await passTime(t, clock, candidates, 18);
-  t.ok(candidates[first]?.leads(), 'a leader that cannot renew its lease for a short time keeps its work');
+  t.ok(candidates[first]?.leads(), 'a leader that cannot renew its lease for a short time stays leader');
   await passTime(t, clock, candidates, 20);
   t.notOk(candidates[first]?.leads());
   t.ok(candidates[1 - first]?.leads(), 'the other candidate leads before the Lease object expires');

@@ -1,7 +1,8 @@
 /**
  * Elects one leader among several candidates, and replaces a failed leader within seconds. A leader that
- * cannot renew its lease stops writing after a few seconds, and stops completely before the lease expires. So
- * a busy leader keeps its work: a new one would first have to read all objects.
+ * cannot renew its lease first pauses its writes, after a few seconds. It stops completely only later, but
+ * before the lease expires. The two steps let a briefly overloaded leader stay in place, which is cheaper
+ * than a new leader that must read all objects.
  */
 import type { Log } from '../../logging/log.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -13,7 +14,7 @@ import { type Outcome, openLeaseObject } from './lease-object.ts';
  * or when the cluster has lost the holder's machine. A renewal is not written to disk.
  */
 export interface Claim {
-  /** Takes or renews the lease. Rejects if the holder is unknown. */
+  /** Takes or renews the lease. Rejects if it cannot be determined who holds the lease. */
   readonly hold: () => Promise<'held' | 'taken'>;
   readonly release: () => Promise<void>;
 }
@@ -41,8 +42,9 @@ export interface LeaderOptions {
 export interface Term {
   readonly signal: AbortSignal;
   /**
-   * Call this before each write. Resolves when the lease was renewed a short time ago, or when `signal`
-   * aborts. Without this, a machine that was cut off could write after another candidate has taken over.
+   * Call this before each write. Resolves as soon as the last renewal of the lease is recent enough, or when
+   * `signal` aborts. Without this wait, a machine that was cut off could write after another candidate has
+   * taken over.
    */
   readonly renewed: () => Promise<void>;
 }
@@ -79,7 +81,8 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
 
 /**
  * Leads until the lease is lost or `signal` aborts. Returns false if the leader's work has not ended in time.
- * @param heldSinceMs when the lease was requested: its time may have started then, before the answer arrived
+ * @param heldSinceMs when the lease was requested. Its lifetime may have started at that moment, before the
+ * answer arrived
  */
 async function leadWhileHeld(
   { clock, log, lead, signal, identity }: LeaderOptions,
@@ -124,7 +127,8 @@ async function leadWhileHeld(
 }
 
 /**
- * Waits for the leader's work without a time limit. After `signal` has aborted, waits only for a short time.
+ * Waits for the leader's work to end. There is no time limit until `signal` aborts, and a short one after
+ * that.
  */
 async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSignal): Promise<boolean> {
   const ended = new AbortController();

@@ -44,7 +44,7 @@ export function decideLease(
     return { kind: 'update', object: marked({ ...lease, spec }, holding) };
   }
   const validMs = numberAt(lease, 'spec', 'leaseDurationSeconds') * 1000;
-  // Whether the object names an earlier holder of the datastore lease, which this candidate holds now.
+  // True if this candidate holds the datastore lease now, but the object still names a previous holder.
   const isOutdated = holding.byDatastore === true && isMarked(lease);
   if (holder !== '' && unchangedMs <= validMs && !isOutdated) return { kind: 'wait' };
   const spec = specOf(holding, holding.now, transitions + 1);

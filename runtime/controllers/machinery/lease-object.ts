@@ -1,7 +1,7 @@
 /**
- * The Lease object of an election. While the cluster has members of an older Trivet version, which know only
- * this object, the object decides the election and is renewed every second. Without such members, a datastore
- * lease decides. The object then only shows who leads, and is written once a minute.
+ * The Lease object of an election. Members of older Trivet versions know only this object. While the cluster
+ * has such members, the object decides the election and is renewed every second. Without such members, a
+ * datastore lease decides. The object then only shows who leads, and is written once a minute.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';

@@ -30,8 +30,8 @@ export type PodAction =
 
 export interface PodMaker {
   /**
-   * Creates and deletes pods in batches that double in size. So there are few requests if the server refuses
-   * the pods. Rejects after the first batch with a failure.
+   * Creates and deletes pods in batches that double in size. This way, only a few requests are wasted if the
+   * server refuses the pods. Rejects after the first batch with a failure.
    */
   readonly act: (action: PodAction) => Promise<void>;
   /** The last failure for the owner with this key; null if its last pods could be created or deleted. */

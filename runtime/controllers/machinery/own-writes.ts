@@ -1,6 +1,6 @@
 /**
- * Sends a controller's writes, and remembers each until the informers show it. A plan that is made
- * before they show it would repeat the write, for example create the same pods twice.
+ * Sends a controller's writes, and remembers each write until the informers show it. A plan made before that
+ * would repeat the write, for example create the same pods twice.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet } from '../../apiserver/objects/read-path.ts';
@@ -12,8 +12,8 @@ import type { Informers } from './informers.ts';
 
 export interface OwnWrites {
   /**
-   * Sends a write for a key of the controller's work queue. A missing object is no error for a patch or
-   * deletion.
+   * Sends a write for a key of the controller's work queue. For a patch or a deletion, a missing object is
+   * not an error.
    * @returns the server's answer; null after a deletion, and for a missing object
    * @throws ApiError
    */

@@ -1,5 +1,5 @@
 /**
- * Decides which objects belong to a controller's object, such as the pods of a ReplicaSet. A matching object
+ * Decides which objects belong to an owner, for example which pods belong to a ReplicaSet. A matching object
  * without an owner is adopted. An owned object that no longer matches the selector is released.
  * (pkg/controller/controller_ref_manager.go) Pure.
  */
@@ -82,7 +82,8 @@ export function matcherOf(selector: LabelSelector | undefined): (object: ApiObje
   if (isEmptySelector(selector)) return () => false;
   if ((selector?.matchExpressions ?? []).length > 0)
     return ({ metadata }) => selects(selector, metadata.labels) === true;
-  // `selects` checks the selector each time, which is slow for thousands of pods.
+  // Avoid `selects` where possible: it examines the selector again for each object, which is slow for
+  // thousands of pods.
   const wanted = Object.entries(selector?.matchLabels ?? {});
   return ({ metadata: { labels = {} } }) => wanted.every(([key, value]) => labels[key] === value);
 }

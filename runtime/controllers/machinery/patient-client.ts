@@ -1,6 +1,6 @@
 /**
- * A client that repeats a request if the server cannot answer it now. Use it for work of many requests:
- * without it, a busy or slow cluster would make the whole work start again after each failure.
+ * A client that repeats a request if the server cannot answer it now. Use it for tasks that need many
+ * requests. Otherwise, on a busy or slow cluster, each failure would restart the whole task.
  */
 import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient } from '../client/api-client.ts';

@@ -12,9 +12,9 @@ const letters = 'bcdfghjklmnpqrstvwxz2456789';
 const hashLength = 10;
 
 /**
- * Returns the hash of a template. Only a new revision gets one: existing revisions are found by comparing
- * templates, so a later version of Trivet may compute the hash in another way.
- * @param collisions how often another object already had the name with the hash
+ * Returns the hash of a template. The hash is computed only for a new revision. Existing revisions are found
+ * by comparing templates, so a later version of Trivet may compute the hash in another way.
+ * @param collisions the number of name collisions so far (`status.collisionCount`)
  */
 export function templateHash(template: PodTemplateSpec, collisions: number): string {
   const bytes = createHash('sha256')

@@ -1,6 +1,6 @@
 /**
- * Writes events about objects, which `kubectl describe` shows. An event that repeats is counted, not written
- * anew. Events only inform people, so a failed write is logged and not repeated.
+ * Writes the events that `kubectl describe` shows for an object. A repeated event increases the count of the
+ * existing one. Events only inform people, so a failed write is logged and not repeated.
  * (k8s.io/client-go/tools/record)
  */
 import { randomBytes } from 'node:crypto';

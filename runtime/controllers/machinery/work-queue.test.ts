@@ -6,7 +6,7 @@ import { openWorkQueue } from './work-queue.ts';
 
 t.test('retryDelays doubles the delay from 5 ms to 1000 s, and starts again after a success', async (t) => {
   const delays = retryDelays();
-  // The failures are far apart, so that the common limit has no effect.
+  // The failures are far apart, so that the rate limit for all keys has no effect.
   const waits = Array.from({ length: 20 }, (_, index) => delays.next('a', index * 1e6));
   t.same(waits.slice(0, 5), [5, 10, 20, 40, 80]);
   t.equal(waits.at(-1), 1_000_000);

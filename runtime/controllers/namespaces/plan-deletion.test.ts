@@ -94,7 +94,7 @@ t.test('planNamespaceDeletion keeps the finalizer while another API server does 
   t.same(
     planNamespaceDeletion({ ...observed, namespace: object }),
     [],
-    'planNamespaceDeletion waits after it has reported the silent server',
+    'planNamespaceDeletion waits after it has reported the unresponsive server',
   );
   t.equal(nextLookMilliseconds(observed, Date.parse(now)), 2000);
   t.match(

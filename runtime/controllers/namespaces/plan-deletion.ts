@@ -47,12 +47,14 @@ export function planNamespaceDeletion(observed: ObservedNamespace): readonly Nam
   const removals = contents
     .filter(isToRemove)
     .map(({ of }): NamespaceAction => ({ kind: 'removeAll', of, namespace: name }));
-  // Write no status yet: it reports only the objects that remain after the first deletion.
+  // Write no status yet. The status should report only the objects that remain after the first round of
+  // deletions.
   if (isFirstAttempt(observed)) return removals;
   const status = withConditions(namespace, observed, now);
   const told: readonly NamespaceAction[] = status === null ? [] : [{ kind: 'status', object: status }];
   if (contents.length > 0 || stale.length > 0) return [...removals, ...told];
-  // Writing the status changes the resource version. The finalizer is removed when that change arrives here.
+  // Writing the status changes the resource version. So the finalizer is removed in a later plan, after the
+  // informer has shown that change.
   return status === null ? finalize(namespace) : told;
 }
 
@@ -97,8 +99,8 @@ function withConditions(namespace: ApiObject, observed: ObservedNamespace, now: 
 type Words = readonly [reason: string, message: string];
 
 /**
- * Reason and message of each condition: first without a problem, then with one. The details are appended to
- * the second message.
+ * Two pairs of reason and message for each condition: the first for success, the second for a problem. The
+ * details are appended to the second message.
  */
 const words: Readonly<Record<string, readonly [well: Words, ill: Words]>> = {
   NamespaceDeletionDiscoveryFailure: [

@@ -6,7 +6,7 @@ import { fakeClock } from '../testing/fake-clock.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
 import { findOutages } from './find-outages.ts';
 
-/** @param zones a text for each zone, with `x` for a lost node and `o` for another node */
+/** @param zones a text for each zone, with `x` for a lost node and `o` for a healthy node */
 function outagesOf(zones: Readonly<Record<string, string>>): readonly string[] {
   const nodes = Object.entries(zones).flatMap(([zone, text]) =>
     [...text].map((one) => ({ zone, isLost: one === 'x' })),
@@ -15,7 +15,7 @@ function outagesOf(zones: Readonly<Record<string, string>>): readonly string[] {
 }
 
 t.test('findOutages finds the zones in which most nodes are lost', async (t) => {
-  t.same(outagesOf({ a: 'xxo' }), [], 'two lost nodes are no outage');
+  t.same(outagesOf({ a: 'xxo' }), [], 'two lost nodes are not an outage');
   t.same(outagesOf({ a: 'xxxooo' }), []);
   t.same(outagesOf({ a: 'xxxoo', b: 'xoo' }), ['a']);
   t.same(outagesOf({ a: 'xxx', b: 'oo' }), [], 'the pods of a lost zone move to another one');

@@ -12,15 +12,15 @@ export interface NodeInZone {
 }
 
 /**
- * A zone has an outage if more than `maxLostNodes` of its nodes are lost, and these are at least the fraction
- * `lostPart` of its nodes.
+ * A zone has an outage if its lost nodes number more than `maxLostNodes`, and make up at least the fraction
+ * `lostPart` of the zone.
  */
 const maxLostNodes = 2;
 const lostPart = 0.55;
 
 /**
- * Returns the zones with an outage. A zone that is lost completely is not among them, because its pods should
- * move to other zones. But if all nodes of the cluster are lost, all zones are returned.
+ * Returns the zones with an outage. A zone that is lost completely does not count as an outage, because its
+ * pods should move to other zones. But if all nodes of the cluster are lost, all zones are returned.
  */
 export function findOutages(nodes: readonly NodeInZone[]): ReadonlySet<string> {
   const isAllLost = nodes.every(({ isLost }) => isLost);

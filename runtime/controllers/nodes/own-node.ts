@@ -28,8 +28,9 @@ export interface NodeAgentOptions {
 const everyMilliseconds = 10_000;
 const firstRetryMilliseconds = 200;
 /**
- * For this time after the start, a node that is not ready checks itself every second, because pods wait for
- * it. Some nodes never become ready, for example without a container engine.
+ * For this time after the start, a node that is not ready checks itself every second, because pods are
+ * waiting for the node. The time is limited, because some nodes never become ready, for example without a
+ * container engine.
  */
 const startMilliseconds = 600_000;
 const startEveryMilliseconds = 1_000;

@@ -75,9 +75,9 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
 
 /**
  * Returns a function that tells whether a node's zone has an outage. An offline member counts as lost even
- * before its Node says so, because the Nodes of machines that were lost together change one after the other.
- * The result is cached for a whole round of checks, so that all nodes are not scanned again for each lost
- * one.
+ * before its Node says so. Node objects are updated one at a time, so they alone would not show at first that
+ * many machines were lost together. The result is cached for a whole round of checks, to avoid scanning all
+ * nodes again for each lost node.
  */
 function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
   let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;
@@ -100,8 +100,8 @@ function zoneOf({ metadata }: ApiObject): string {
 }
 
 /**
- * Returns the times that only the node itself writes. Changes by others, such as a taint or a label, do not
- * show that the node is alive.
+ * Returns the heartbeat timestamps, which only the node itself writes. Changes by others, such as a taint or
+ * a label, do not show that the node is alive.
  */
 function heartbeatsOf(object: ApiObject | null): string {
   if (object === null) return '';

@@ -36,7 +36,7 @@ function hasRanges(node: ApiObject): boolean {
   return stringsAt(node, 'spec', 'podCIDRs').length > 0;
 }
 
-/** Returns the ranges that no node has. The range with the number 0 is used last, because people avoid it. */
+/** Returns the unassigned ranges. The range with the number 0 is used last, because people avoid it. */
 function* freeRanges(
   { ipv4, ipv6 }: PodNetwork,
   used: ReadonlySet<string>,

@@ -1,6 +1,6 @@
 /**
- * Deletes pods that no node takes care of: all pods of missing nodes, and terminating pods without a node or
- * with a node that is out of service. It also deletes the oldest finished pods if there are more than
+ * Deletes pods that no node takes care of. These are all pods of missing nodes, and terminating pods that are
+ * unscheduled or on an out-of-service node. Also deletes the oldest finished pods if there are more than
  * `maxFinishedPods`. (pkg/controller/podgc) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';

@@ -14,8 +14,8 @@ import { limitsOf, type ObservedQuota, planQuota } from './plan-quota.ts';
 /** Wait this long after a change, because objects often change together. */
 const gatherMilliseconds = 200;
 /**
- * Count again at this interval: a pod stops counting when its deletion deadline passes, which causes no
- * event.
+ * Count again at this interval: a pod stops counting against the quota when its deletion deadline passes, and
+ * no event announces that moment.
  */
 const everyMilliseconds = 60_000;
 
@@ -62,8 +62,8 @@ export function runQuotas(context: ControllerContext): void {
             objects: (await follow(of))?.lister.inNamespace(namespace) ?? [],
           })),
         );
-        // Use the quota from before the count. If the API server has changed the usage meanwhile, it refuses
-        // this write as outdated, and the count is repeated.
+        // Use the quota from before the count. If admission has changed the usage meanwhile, the write then
+        // fails with a conflict, and the count is repeated.
         return { quota, counted, nowMs: clock.wallNow() };
       },
       plan: planQuota,
@@ -80,7 +80,7 @@ export function runQuotas(context: ControllerContext): void {
 }
 
 /**
- * Whether the usage depends on the contents of the objects. Objects of other resources are only counted, so
+ * Whether the usage depends on the contents of the objects. If not, the objects are only counted, so
  * their metadata is enough.
  */
 function isRead({ group, resource }: GroupResource): boolean {

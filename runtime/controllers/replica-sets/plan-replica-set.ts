@@ -94,8 +94,9 @@ function statusOf(
 }
 
 /**
- * Returns the conditions for the status, with `ReplicaFailure` if pods could not be created or deleted. A
- * condition with the same reason stays as it is: its message names a pod, and would change each time.
+ * Returns the conditions for the status, with `ReplicaFailure` if pods could not be created or deleted. An
+ * existing condition with the same reason is not updated, because its message names a pod and would change
+ * with every attempt.
  */
 function conditionsOf(
   before: readonly ReplicaSetCondition[],

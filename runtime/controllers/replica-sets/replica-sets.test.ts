@@ -1,4 +1,4 @@
-/** Tests the controller with informers that are late, and with a server that refuses pods. */
+/** Tests the controller with lagging informers, and with a server that refuses pods. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
@@ -75,38 +75,41 @@ t.test('a ReplicaSet creates no pod twice if the informers are late', async (t) 
   t.same(warnings, []);
 });
 
-t.test('a ReplicaSet asks for few pods if the server refuses them, and reports the reason', async (t) => {
-  const cluster = await openCluster(t);
-  const { client, server } = cluster;
-  runControllers(t, cluster);
-  let refused: number | null = 0;
-  const strict: Server = {
-    handleAs: async (user, request) => {
-      if (refused === null || request.method !== 'POST' || !request.path.endsWith('/d/pods'))
-        return await server.handleAs(user, request);
-      refused += 1;
-      const status = new ApiError('Forbidden', 'pods "web-" is forbidden: exceeded quota: q').toStatus();
-      return { code: 403, headers: {}, body: [Buffer.from(JSON.stringify(status))] };
-    },
-  };
-  runWorkloads(t, { server: strict });
-  await client.create(resources.namespaces, namespaceOf('d'));
-  await client.create(resources.replicaSets, replicaSet(100));
-  const failed = await until('the status has the reason', async () => {
-    const { status } = await client.get(place);
-    return objectAt(status).conditions !== undefined && status;
-  });
-  const message = 'pods "web-" is forbidden: exceeded quota: q';
-  t.match(failed, {
-    conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }],
-  });
-  t.ok((refused ?? 0) < 30, `${refused} requests were refused`);
-  refused = null;
-  await until('all pods exist, and the reason is gone', async () => {
-    const { status } = await client.get(place);
-    return numberAt(status, 'replicas') === 100 && objectAt(status).conditions === undefined;
-  });
-});
+t.test(
+  'a ReplicaSet sends only a few create requests if the server refuses its pods, and reports the reason',
+  async (t) => {
+    const cluster = await openCluster(t);
+    const { client, server } = cluster;
+    runControllers(t, cluster);
+    let refused: number | null = 0;
+    const strict: Server = {
+      handleAs: async (user, request) => {
+        if (refused === null || request.method !== 'POST' || !request.path.endsWith('/d/pods'))
+          return await server.handleAs(user, request);
+        refused += 1;
+        const status = new ApiError('Forbidden', 'pods "web-" is forbidden: exceeded quota: q').toStatus();
+        return { code: 403, headers: {}, body: [Buffer.from(JSON.stringify(status))] };
+      },
+    };
+    runWorkloads(t, { server: strict });
+    await client.create(resources.namespaces, namespaceOf('d'));
+    await client.create(resources.replicaSets, replicaSet(100));
+    const failed = await until('the status has the reason', async () => {
+      const { status } = await client.get(place);
+      return objectAt(status).conditions !== undefined && status;
+    });
+    const message = 'pods "web-" is forbidden: exceeded quota: q';
+    t.match(failed, {
+      conditions: [{ type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message }],
+    });
+    t.ok((refused ?? 0) < 30, `${refused} requests were refused`);
+    refused = null;
+    await until('all pods exist, and the reason is gone', async () => {
+      const { status } = await client.get(place);
+      return numberAt(status, 'replicas') === 100 && objectAt(status).conditions === undefined;
+    });
+  },
+);
 
 t.test(
   'a ReplicationController adopts a matching pod, creates the missing pods, and replaces a relabelled pod',

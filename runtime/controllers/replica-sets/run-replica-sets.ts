@@ -1,6 +1,6 @@
 /**
- * The controllers that create and delete the pods of ReplicaSets and of ReplicationControllers, their
- * predecessors. `plan-replica-set.ts` decides which pods to create and delete.
+ * The controllers that create and delete the pods of ReplicaSets and of the older ReplicationControllers.
+ * `plan-replica-set.ts` decides which pods to create and delete.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
@@ -19,7 +19,7 @@ interface Variant {
   readonly resource: ResourceName;
   /** The controller's name on the work queue's metrics. */
   readonly name: string;
-  /** The name of its service account, and in events. */
+  /** The name of the controller's service account. Events show it as their source. */
   readonly component: string;
 }
 

@@ -86,8 +86,8 @@ export function runTokenSecrets(
           namespace,
           name: secret === null ? '' : accountOf(secret),
         });
-        // Ask the server, not the informer: an outdated copy may miss a new account, and its Secret would be
-        // deleted.
+        // Ask the server, not the informer: an outdated copy may miss a new account, and the account's Secret
+        // would then be deleted by mistake.
         const account = secret === null || place.name === '' ? null : await manager.find(place);
         return { secret, account, certificate: certificate(), tokens };
       },

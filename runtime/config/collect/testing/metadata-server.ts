@@ -16,8 +16,8 @@ export interface MetadataServerOptions {
   readonly address?: string;
   readonly port?: number;
   /**
-   * Each fault is the answer to requests whose path begins with `path`: to the first `times` of them, or to
-   * all of them if `times` is not set.
+   * Each fault applies to requests whose path begins with `path`. It applies to the first `times` such
+   * requests, or to all if `times` is not set.
    */
   readonly faults?: readonly { readonly path: string; readonly fault: Fault; readonly times?: number }[];
 }
