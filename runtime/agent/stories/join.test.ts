@@ -33,8 +33,8 @@ async function createToken(node: TestNode, more: object = {}): Promise<string> {
 }
 
 /**
- * Starts two clusters of one node each, and machines whose configuration names neither a cluster nor
- * addresses.
+ * Starts two clusters of one node each. Also starts machines with no cluster and no addresses in their
+ * configuration.
  */
 async function stage(t: Test, blanks: number) {
   const nodes = await makeNodes(t, {
@@ -116,7 +116,7 @@ t.test('a machine that cannot join says why and what to do, and does not change'
     [
       'a revoked token',
       [member.address, '--token', revoked],
-      /does not know this token: it is of another cluster, was revoked/,
+      /does not know this token: it belongs to another cluster, was revoked/,
     ],
     ['a token of another cluster', [other.address, '--token', good], /does not know this token/],
     [
@@ -172,7 +172,7 @@ t.test('a machine whose configuration names a cluster does not join another one'
   );
 });
 
-t.test('after a power cut, a machine continues to join its cluster by itself', async (t) => {
+t.test('after a power cut, a machine resumes its attempt to join by itself', async (t) => {
   const { member, machines } = await stage(t, 1);
   const [machine] = machines as [TestNode];
   const client = await connectAdmin(machine.socket);
@@ -194,7 +194,7 @@ t.test('after a power cut, a machine continues to join its cluster by itself', a
   await until('the cluster knows the machine', async () => (await member.status()).nodes.length === 2);
 });
 
-t.test('a machine continues to join after a timeout, and accepts another "trivet join"', async (t) => {
+t.test('a machine keeps trying to join after a timeout, and accepts another "trivet join"', async (t) => {
   const { member, other, machines } = await stage(t, 1);
   const [machine] = machines as [TestNode];
   const token = await createToken(member);
@@ -226,7 +226,7 @@ t.test('trivet join reports wrong arguments before it sends a request', async (t
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [['--token', token], /Usage: trivet join ADDRESS/],
     [['192.0.2.1'], /join needs --token TOKEN/],
-    [['192.0.2.1:a', '--token', token], /"192\.0\.2\.1:a" is no address of a node: it must be HOST/],
+    [['192.0.2.1:a', '--token', token], /"192\.0\.2\.1:a" is not a valid node address: it must be HOST/],
     [['192.0.2.1', '--token', 'a secret'], /--token: it must be a token as/],
     [['192.0.2.1', '--token', token, '--timeout', '0'], /--timeout must be a whole number/],
   ];
