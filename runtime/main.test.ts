@@ -69,7 +69,7 @@ t.test('trivet exits with 1 if the agent is unreachable, and says what to check'
 });
 
 t.test(
-  'in a checkout, trivet licenses says that only the built executable has the licences, and refuses NAME with --all',
+  'trivet licenses explains that a checkout has no licence file, and refuses NAME together with --all',
   async (t) => {
     const { code, err } = run('licenses');
     t.equal(code, 1);

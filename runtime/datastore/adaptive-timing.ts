@@ -32,9 +32,9 @@ export class AdaptiveTiming {
 
   /**
    * Length of one tick of the Raft core. It equals the interval between heartbeats, because shorter ticks
-   * would wake an idle machine more often. Such long ticks do not cause split votes: two nodes that draw the
-   * same random number of ticks still time out at different moments, because their ticks do not start
-   * together.
+   * would wake an idle machine more often. Such long ticks do not cause split votes, because the ticks of
+   * different nodes do not start together. Two nodes that draw the same random number of ticks therefore
+   * still time out at different moments.
    */
   get tickMilliseconds(): number {
     return this.#options.heartbeatMilliseconds;

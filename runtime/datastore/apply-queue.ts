@@ -1,7 +1,7 @@
 /**
  * Applies committed entries to the state as soon as they are also durable on this node, so that the state is
- * never ahead of the log. If the disk is full, it retries until there is space: the entries are still in the
- * log.
+ * never ahead of the log. If the disk is full, the queue retries until there is space. Nothing is lost
+ * meanwhile, because the entries are still in the log.
  */
 import { decodeConfiguration } from '../raft/configuration.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../raft/types.ts';
@@ -31,8 +31,8 @@ export interface ApplyQueueOptions {
 
 const retryMilliseconds = 1_000;
 /**
- * How often the state's file is updated with the applied entries. The log has these entries too, so this only
- * limits how many of them a restart has to apply again.
+ * How often the state's file is updated with the applied entries. The log has these entries too, so the
+ * interval only limits how many entries must be applied again after a restart.
  */
 const commitMilliseconds = 300_000;
 

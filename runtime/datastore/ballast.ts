@@ -1,7 +1,7 @@
 /**
- * A file that only takes up space and is deleted when the disk is full. A node with a full disk must still
- * start, serve reads, and accept the deletions that free space. SQLite needs a little free space even to open
- * a database.
+ * The ballast file reserves disk space. It is deleted when the disk is full. A node with a full disk must
+ * still start, serve reads, and accept the deletions that free space. SQLite needs a little free space even
+ * to open a database.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

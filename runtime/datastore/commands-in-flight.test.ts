@@ -220,47 +220,44 @@ t.test(
   },
 );
 
-t.test(
-  'a failed write reports OutcomeUnknownError if a node may have accepted it, else a plain error',
-  async (t) => {
-    const started = quickClock.now();
-    const never = new Promise<CommandResult>(() => {});
-    const lost = () => Promise.reject(new LostError('the node stops'));
-    const unknown: readonly NodeOptions[] = [
-      { leader: self, propose: () => ({ kind: 'proposed', result: never }) },
-      { leader: self, propose: () => ({ kind: 'proposed', result: lost() }) },
-      { leader: other, request: () => Promise.reject(Object.assign(new Error('x'), { code: 'closed' })) },
-    ];
-    for (const options of unknown) {
-      const error = await nodeWith(options)
-        .store.compact(1)
-        .catch((reason: unknown) => reason);
-      t.ok(error instanceof OutcomeUnknownError);
-      t.match(error, { code: 'unavailable', message: /may still be carried out/ });
-    }
-    t.ok(quickClock.now() - started > 3 * 60_000);
-    const waiting: NodeOptions = { leader: self, propose: () => ({ kind: 'proposed', result: never }) };
-    const onFullDisk = nodeWith({ ...waiting, obstacle: 'The disk is full.' }).store.compact(1);
-    await t.rejects(onFullDisk, { message: /may still be carried out.* The disk is full\.$/ });
-    const forgotten: CommandResult = { ...expired, revision: 0 };
-    const answer = { kind: 'proposed', result: Promise.resolve(forgotten) } as const;
-    const refused = nodeWith({ leader: self, propose: () => answer }).store.compact(1);
-    t.ok((await refused.catch((reason: unknown) => reason)) instanceof OutcomeUnknownError);
-    const full = nodeWith({ leader: self, obstacle: 'The disk is full.' });
-    const notTaken: readonly NodeOptions[] = [
-      { leader: self, propose: () => ({ kind: 'busy', reason: '' }) },
-      {
-        leader: other,
-        request: () => Promise.reject(Object.assign(new Error('x'), { code: 'unreachable' })),
-      },
-      { leader: other, request: async (method, params) => full.core.serve(method, params, follower) },
-    ];
-    for (const options of notTaken) {
-      const error = await nodeWith(options)
-        .store.compact(1)
-        .catch((reason: unknown) => reason);
-      t.notOk(error instanceof OutcomeUnknownError);
-      t.match(error, { code: 'unavailable', message: 'no quorum' });
-    }
-  },
-);
+t.test('a failed write reports OutcomeUnknownError only if a node may have accepted the write', async (t) => {
+  const started = quickClock.now();
+  const never = new Promise<CommandResult>(() => {});
+  const lost = () => Promise.reject(new LostError('the node stops'));
+  const unknown: readonly NodeOptions[] = [
+    { leader: self, propose: () => ({ kind: 'proposed', result: never }) },
+    { leader: self, propose: () => ({ kind: 'proposed', result: lost() }) },
+    { leader: other, request: () => Promise.reject(Object.assign(new Error('x'), { code: 'closed' })) },
+  ];
+  for (const options of unknown) {
+    const error = await nodeWith(options)
+      .store.compact(1)
+      .catch((reason: unknown) => reason);
+    t.ok(error instanceof OutcomeUnknownError);
+    t.match(error, { code: 'unavailable', message: /may still be carried out/ });
+  }
+  t.ok(quickClock.now() - started > 3 * 60_000);
+  const waiting: NodeOptions = { leader: self, propose: () => ({ kind: 'proposed', result: never }) };
+  const onFullDisk = nodeWith({ ...waiting, obstacle: 'The disk is full.' }).store.compact(1);
+  await t.rejects(onFullDisk, { message: /may still be carried out.* The disk is full\.$/ });
+  const forgotten: CommandResult = { ...expired, revision: 0 };
+  const answer = { kind: 'proposed', result: Promise.resolve(forgotten) } as const;
+  const refused = nodeWith({ leader: self, propose: () => answer }).store.compact(1);
+  t.ok((await refused.catch((reason: unknown) => reason)) instanceof OutcomeUnknownError);
+  const full = nodeWith({ leader: self, obstacle: 'The disk is full.' });
+  const notTaken: readonly NodeOptions[] = [
+    { leader: self, propose: () => ({ kind: 'busy', reason: '' }) },
+    {
+      leader: other,
+      request: () => Promise.reject(Object.assign(new Error('x'), { code: 'unreachable' })),
+    },
+    { leader: other, request: async (method, params) => full.core.serve(method, params, follower) },
+  ];
+  for (const options of notTaken) {
+    const error = await nodeWith(options)
+      .store.compact(1)
+      .catch((reason: unknown) => reason);
+    t.notOk(error instanceof OutcomeUnknownError);
+    t.match(error, { code: 'unavailable', message: 'no quorum' });
+  }
+});

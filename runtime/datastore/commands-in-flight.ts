@@ -11,7 +11,7 @@ import { StoreError } from './store.ts';
 
 /**
  * A write was submitted, but its result did not arrive in time. The write may still be carried out, so
- * clients must not simply repeat it. After a plain 'unavailable' they may.
+ * clients must not simply repeat it. After any other 'unavailable' error, repeating is safe.
  */
 export class OutcomeUnknownError extends StoreError {
   constructor(message: string) {
@@ -43,8 +43,8 @@ export class Commands {
    * Adds a session and a sequence number to an encoded body. Propose `data` until there is a result. Then
    * call `end` with the result, or with null if nobody waits for it any more. The command also acknowledges
    * all commands before the oldest one without a result, so that the replicas can forget their results.
-   * Nothing is acknowledged before the first result of a session, because replicas that do not know the
-   * session yet would refuse a command that acknowledges others.
+   * Nothing is acknowledged before the first result of a session. Until then the replicas may not know the
+   * session, and they refuse a command of an unknown session if it acknowledges other commands.
    */
   begin(body: Uint8Array): {
     readonly data: Uint8Array;
@@ -84,8 +84,8 @@ export class Proposals {
   readonly #pending = new Map<string, { readonly term: Term; readonly result: Promise<CommandResult> }>();
 
   /**
-   * Returns the result of the same command if it is already pending in this term, else proposes the command.
-   * Returns null if the command was not accepted.
+   * Proposes the command and returns its result. If the same command is already pending in this term, returns
+   * the result of that proposal instead. Returns null if the command was not accepted.
    * @param data an encoded command
    */
   join(

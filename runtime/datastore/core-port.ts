@@ -169,7 +169,7 @@ export class RemoteCore implements StoreCore {
   }
 
   #hearRecord(type: RecordType, id: number, reader: ByteReader): void {
-    // Read the record even if nobody waits for it, because the next one follows it.
+    // Read the record even if nobody waits for it, so that the reader advances to the next record.
     if (type === 'live') {
       const live = readLive(reader);
       this.#listeners.get(id)?.(live);

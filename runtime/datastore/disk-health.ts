@@ -3,7 +3,7 @@
 export interface DiskObservation {
   /** Whether a write to the log or the state failed because the disk is full. */
   readonly isFull: boolean;
-  /** Whether so little space is left that commands that make the data larger are refused. */
+  /** Whether free space is so low that commands are refused if they would make the data larger. */
   readonly isLow: boolean;
   /** How long the current write to the log has been waiting; 0 if there is none. */
   readonly waitingMilliseconds: number;

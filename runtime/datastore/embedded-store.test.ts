@@ -139,7 +139,7 @@ t.test('the keys of a lease are deleted when it expires, and not while it is kep
   t.equal(
     (await store.range({ key: bytes('k') })).items.length,
     1,
-    'the key exists longer than the time of its lease, because the lease was kept alive',
+    'the key outlives the TTL of its lease, because the lease was kept alive',
   );
   await until(
     'the key is deleted with its lease',

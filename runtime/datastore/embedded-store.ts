@@ -1,6 +1,6 @@
 /**
- * The replicated store of this node, over a `StoreCore` on this thread or another one. It validates requests
- * before they reach the core, reads ranges page by page, and feeds watches.
+ * The replicated store of this node. It is built on a `StoreCore`, which may run on another thread. The store
+ * validates requests before they reach the core, reads ranges page by page, and feeds watches.
  */
 import { OutcomeUnknownError } from './commands-in-flight.ts';
 import {
@@ -148,7 +148,7 @@ export class EmbeddedStore implements Store {
   }
 
   /**
-   * Reads up to `most` items, page by page. All pages are read at the revision of the first one, so that the
+   * Reads up to `most` items, page by page. All pages are read at the revision of the first page, so that the
    * items belong to one state.
    */
   async #readPages(

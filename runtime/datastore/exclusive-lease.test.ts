@@ -35,7 +35,7 @@ t.test(
   },
 );
 
-t.test('a candidate takes an exclusive lease from a lost holder at once', async (t) => {
+t.test('a candidate takes over an exclusive lease at once if its holder is known to be gone', async (t) => {
   const { store } = await openSoloStore(t, t.testdir());
   const lost = new Set<string>();
   const isLost = (identity: string): boolean => lost.has(identity);

@@ -13,8 +13,8 @@ export interface ExclusiveLeaseOptions {
   readonly identity: string;
   /**
    * Returns true if the candidate with this identity has certainly stopped, or cannot reach the datastore.
-   * Another candidate then takes the lock from it at once. By default, the lock becomes free only when its
-   * lease expires.
+   * Another candidate then takes over the lock at once. By default, the lock becomes free only when its lease
+   * expires.
    */
   readonly isLost?: (identity: string) => boolean;
 }
@@ -32,8 +32,9 @@ export interface ExclusiveLease {
 
 const text = new TextEncoder();
 /**
- * The lock becomes free after this time if its holder disappears, and `isLost` does not notice it. The time
- * is long, because the holder may run on a machine that is too busy to renew the lease every few seconds.
+ * The lock becomes free after this time if its holder disappears and `isLost` does not detect the loss. The
+ * time is long, because the holder may run on a machine that is too busy to renew the lease every few
+ * seconds.
  */
 const leaseSeconds = 30;
 
@@ -56,7 +57,7 @@ export function openExclusiveLease(options: ExclusiveLeaseOptions): ExclusiveLea
   const take = async (): Promise<'held' | 'taken'> => {
     const [present] = (await store.range({ key }, { serializable: true })).items;
     if (present !== undefined) {
-      // The holder may be this candidate: it created the key, but the response was lost.
+      // The holder may be this candidate itself, if it created the key earlier and the response was lost.
       const holder = Buffer.from(present.value).toString('utf8');
       if (holder === identity) {
         lease = present.lease;

@@ -27,13 +27,13 @@ export interface HousekeepingSurroundings {
 }
 
 const leaseCheckMilliseconds = 250;
-/** The leases are checked this many times as often as the history and the space. */
+/** The number of lease checks for each check of the history and the disk space. */
 const leaseChecksPerSpaceCheck = 4;
 const sweepPauseMilliseconds = 5;
 const changesInASweep = 100;
 const pagesReleasedAtOnce = 256;
 /**
- * The leader records the newest revision this many times in the period for which history is kept. These
+ * How many times the leader records the newest revision during one retention period of the history. These
  * records show which revisions are old enough to be compacted.
  */
 const marksInHistory = 10;

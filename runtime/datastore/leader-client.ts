@@ -1,6 +1,6 @@
 /**
- * Sends requests to the current leader, and repeats them during elections and after lost connections or
- * failed machines, up to a time limit.
+ * Sends requests to the current leader. A request is retried until a time limit if an election is in
+ * progress, a connection is lost, or a machine fails.
  */
 import type { NodeId } from '../raft/types.ts';
 import { type Cancel, type Clock, pause } from './clock.ts';
@@ -148,8 +148,8 @@ export class LeaderClient {
   }
 
   /**
-   * Like `ask`, but also returns which node answered. If the result is null although the leader may have
-   * carried out the request, calls `onTaken` first.
+   * Like `ask`, but also returns which node answered. Calls `onTaken` before returning null if the leader may
+   * have carried out the request.
    */
   async askWhom<Result>(
     method: string,

@@ -10,7 +10,7 @@ import { openStateMachine } from './state-machine/state-machine.ts';
 const id = '00000000000000aa' as NodeId;
 
 /**
- * A core whose replica claims to be the leader. `confirms` returns whether a majority confirms that it is.
+ * A core whose replica claims to be the leader. `confirms` returns whether a majority confirms this claim.
  */
 function coreThatLeads(confirms: () => Promise<boolean>): ReplicatedCore {
   const machine = openStateMachine(':memory:');
@@ -53,32 +53,29 @@ t.test('a leader renews a lease only after a quorum has confirmed its leadership
   await t.rejects(unsure.serve('store.keepLeaseAlive', { id: 5 }, follower)!, { code: 'notLeader' });
 });
 
-t.test(
-  'a renewed lease ends when its full time has passed since the moment that was given to `renew`',
-  async (t) => {
-    let now = 0;
-    let term: number | null = 1;
-    const ended: number[] = [];
-    const leases = new Leases({
-      clock: { ...realSurroundings.clock, now: () => now },
-      leadingTerm: () => term,
-      changes: () => 1,
-      stored: () => [{ id: 5, seconds: 10, granted: 1 }],
-      revoke: async (lease) => ended.push(lease.id),
-    });
-    leases.check();
-    now = 9_000;
-    t.equal(leases.renew(5, 8_000), 10);
-    now = 17_900;
-    leases.check();
-    t.same(ended, []);
-    now = 18_000;
-    leases.check();
-    t.same(ended, [5]);
-    t.equal(leases.renew(5, now), null, 'a lease that is ending is not renewed');
-    term = null;
-    t.equal(leases.renew(5, now), null, 'a node that does not lead renews no lease');
-    term = 2;
-    t.equal(leases.remaining(5), 10, 'the lease has its full time again in a new term');
-  },
-);
+t.test('a renewed lease expires one full TTL after the time passed to `renew`', async (t) => {
+  let now = 0;
+  let term: number | null = 1;
+  const ended: number[] = [];
+  const leases = new Leases({
+    clock: { ...realSurroundings.clock, now: () => now },
+    leadingTerm: () => term,
+    changes: () => 1,
+    stored: () => [{ id: 5, seconds: 10, granted: 1 }],
+    revoke: async (lease) => ended.push(lease.id),
+  });
+  leases.check();
+  now = 9_000;
+  t.equal(leases.renew(5, 8_000), 10);
+  now = 17_900;
+  leases.check();
+  t.same(ended, []);
+  now = 18_000;
+  leases.check();
+  t.same(ended, [5]);
+  t.equal(leases.renew(5, now), null, 'a lease that is ending is not renewed');
+  term = null;
+  t.equal(leases.renew(5, now), null, 'a node that does not lead renews no lease');
+  term = 2;
+  t.equal(leases.remaining(5), 10, 'the lease has its full TTL again in a new term');
+});

@@ -1,7 +1,7 @@
 /**
- * Decides when leases expire. Only the leader measures their time, with its own monotonic clock, and a lease
- * ends only through the leader's proposal, so that all replicas agree. A new leader gives every lease its
- * full time again: a lease may live longer than granted, but never shorter.
+ * Decides when leases expire. Only the leader measures their time, with its own monotonic clock. A lease ends
+ * only when the leader proposes its end, so all replicas agree. A new leader restarts the TTL of every lease,
+ * so a lease may live longer than granted, but never shorter.
  */
 import type { Clock } from './clock.ts';
 import type { StoredLease } from './state-machine/reading.ts';
@@ -52,8 +52,8 @@ export class Leases {
   }
 
   /**
-   * Renews a lease for its full time from `since` on. Returns null if this node is not the leader, or if the
-   * lease does not exist or is being ended. Between `since` and this call, the caller must have confirmed
+   * Renews a lease for its full TTL, counted from `since`. Returns null if this node is not the leader, or if
+   * the lease does not exist or is being ended. Between `since` and this call, the caller must have confirmed
    * that this node is still the leader.
    */
   renew(id: number, since: number): number | null {
@@ -73,7 +73,10 @@ export class Leases {
     return this.#isCounting() ? (this.#counted.get(id) ?? null) : null;
   }
 
-  /** Updates the measured leases from the stored ones. Returns false if this node is not the leader. */
+  /**
+   * Brings the expiry times in memory up to date with the stored leases. Returns false if this node is not
+   * the leader.
+   */
   #isCounting(): boolean {
     const term = this.#around.leadingTerm();
     if (term !== this.#term) {

@@ -9,7 +9,7 @@ import type { LiveChanges } from './store-core.ts';
 
 export interface LiveSurroundings {
   readonly clock: Clock;
-  /** The local state, or null if it does not follow the leader's. */
+  /** The local state, or null if it is not being replicated from the leader. */
   local(): StateView | null;
   /**
    * Asks the leader for the changes from revision `from` on, and waits until there are some. Returns null if
@@ -27,8 +27,8 @@ const revisionsAtOnce = 500;
 /** Pause between two requests to the leader. */
 const remotePauseMilliseconds = 50;
 /**
- * Pause between two checks whether the local state follows the leader's. Changes do not wait for this check:
- * `applied` passes them on at once.
+ * Pause between two checks whether the local state is being replicated from the leader. Changes do not wait
+ * for this check: `applied` passes them on at once.
  */
 const localPauseMilliseconds = 500;
 const noChanges: readonly Change[] = [];
@@ -85,7 +85,7 @@ export class LiveStream {
 
   /**
    * Resolves when revision `from` has been applied on this node, or after the time limit. Resolves at once if
-   * the local state does not follow the leader's.
+   * the local state is not being replicated from the leader.
    */
   reached(from: number, milliseconds: number): Promise<void> {
     return new Promise((resolve) => {
@@ -135,8 +135,8 @@ export class LiveStream {
   }
 
   /**
-   * Runs while there are listeners. Asks the leader for changes whenever the local state does not follow the
-   * leader's.
+   * Runs while there are listeners. Asks the leader for changes whenever the local state is not being
+   * replicated.
    */
   async #poll(): Promise<void> {
     if (this.#polling) return;

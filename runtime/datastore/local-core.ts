@@ -1,6 +1,7 @@
 /**
- * The operations that this node can do itself, as the leader or as a follower. Each returns null if this node
- * cannot do it now. The caller then tries again, or reports that another node must be asked.
+ * The operations that this node can do itself, as the leader or as a follower. Each method returns null if
+ * this node cannot perform the operation now. The caller then tries again, or reports that another node must
+ * be asked.
  */
 import type { Surroundings } from './clock.ts';
 import type { Commands } from './commands-in-flight.ts';
@@ -45,8 +46,8 @@ export class LocalCore {
   }
 
   /**
-   * Whether the local state follows the leader's. False on a spare and on a node that has lost contact with
-   * the leader.
+   * Whether the local state is being replicated from the leader. False on a spare and on a node that has lost
+   * contact with the leader.
    */
   get followsLog(): boolean {
     const { id, configuration, leader } = this.#replica.status();
@@ -94,9 +95,9 @@ export class LocalCore {
   }
 
   /**
-   * Renews a lease, and returns its full time in seconds. The lease's time starts again at the moment of this
-   * call. The node then confirms that it is still the leader. If another node becomes the leader after that,
-   * it gives the lease its full time from a later moment, so the lease never ends too early.
+   * Renews a lease, and returns its TTL in seconds. The TTL restarts at the moment of this call, and the node
+   * then confirms that it is still the leader. A later leader restarts the TTL at an even later moment, so
+   * the lease never ends too early.
    */
   async renewLease(id: number): Promise<number | null> {
     const since = this.#surroundings.clock.now();
@@ -132,8 +133,8 @@ export class LocalCore {
 
   /**
    * Proposes the end of a lease if this node is still the leader. If another node has become the leader, that
-   * node gives the lease its full time again. `granted` identifies the lease, so that a later lease with the
-   * same id is not ended.
+   * node restarts the lease's TTL. `granted` identifies the lease, so that a later lease with the same id is
+   * not ended.
    */
   async #endLease(lease: StoredLease): Promise<void> {
     const command = this.#commands.begin(

@@ -4,8 +4,8 @@ import type { Surroundings } from './clock.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 
 /**
- * The result of a proposal is lost, for example because its entry was replaced or the node stops. The command
- * may have been applied or not: propose it again with the same id.
+ * The error for a proposal whose result is unknown, for example because its entry was replaced or the node
+ * stops. The command may or may not have been applied: propose it again with the same id.
  */
 export class LostError extends Error {
   override readonly name = 'LostError';
@@ -76,7 +76,8 @@ export class PendingWork {
   }
 
   /**
-   * Resolves the reads that wait for the index `applied` or a lower one. The state has reached this index.
+   * Called when the state has reached the index `applied`. Resolves the reads that wait for this index or a
+   * lower one.
    */
   servable(applied: LogIndex): void {
     for (const [context, read] of this.#reads) {
@@ -88,7 +89,8 @@ export class PendingWork {
 
   /**
    * Resolves the proposals of the applied entries. Rejects a proposal if an entry of another term took its
-   * place, or if the entry was applied as part of a snapshot, because its result is then unknown.
+   * place. Also rejects a proposal whose entry was applied as part of a snapshot, because the result is then
+   * unknown.
    */
   applied(index: LogIndex, results: ReadonlyMap<LogIndex, CommandResult>, entries: readonly Entry[]): void {
     const terms = new Map(entries.map((entry) => [entry.index, entry.term]));

@@ -136,8 +136,8 @@ interface Batch {
 }
 
 /**
- * Combines several Readys into one batch. The entries of a later Ready replace all earlier entries that have
- * its first index or a higher one.
+ * Combines several Readys into one batch. If a later Ready has entries from index N on, they replace all
+ * earlier entries from index N on.
  */
 export function mergeReadies(readies: readonly Ready[]): Batch {
   let hardState: HardState | null = null;

@@ -33,7 +33,7 @@ t.test('planSpace compacts history with too many revisions, even if it is young'
 });
 
 t.test(
-  'near the space limit, planSpace keeps only seconds of history; above the limit or on a nearly full disk, none',
+  'planSpace keeps seconds of history near the space limit, and no history above it or on a nearly full disk',
   async (t) => {
     t.same(plan({ inUseBytes: 850 }), { kind: 'compact', revision: 480 });
     t.same(plan({ inUseBytes: 1_001 }), { kind: 'compact', revision: 500 });

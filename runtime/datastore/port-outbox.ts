@@ -12,7 +12,7 @@ export type RecordType = (typeof recordTypes)[number];
 /** A message without objects is only the buffer, which is the fastest to send. */
 type Batch<Message> = ArrayBuffer | readonly [objects: readonly Message[], records: ArrayBuffer];
 
-/** The writer's memory is used again for the next message, unless a message was larger than this. */
+/** The writer's buffer is reused for the next message, unless the last message was larger than this limit. */
 const maxKeptBytes = 256 * 1024;
 
 export class Outbox<Message> {

@@ -1,6 +1,6 @@
 /**
  * Opens a node's log and state when the node starts, and checks whether they can be trusted and fit together.
- * A node that has lost data which it had confirmed must not continue under its old identity.
+ * If a node has lost acknowledged data, it must not continue under its old identity.
  */
 import type { Configuration, LogIndex, NodeId, SnapshotMeta, Term } from '../raft/types.ts';
 import { type LogStorage, type LogStorageOptions, openLogStorage } from './log/log-storage.ts';
@@ -23,8 +23,8 @@ export interface RecoveredStorage {
   readonly log: LogStorage;
   readonly machine: StateMachine;
   /**
-   * The position after which `entries` begin. Usually this is the base of the log. If the log lacks the last
-   * entry that the state has applied, this is the position of that entry.
+   * The position after which `entries` begin. Usually this is the base of the log. If the state's last
+   * applied entry is missing from the log, the position of that entry is used instead.
    */
   readonly base: SnapshotMeta;
   readonly entries: LogStorage['recovered']['entries'];

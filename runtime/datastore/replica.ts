@@ -61,9 +61,11 @@ export interface ReplicaOptions extends Omit<CompactionBounds, 'keepBytes'> {
   readonly onFatal: (message: string) => void;
 }
 
-/** If a write to the log takes longer than this, the state is not committed to the disk meanwhile. */
+/** While a write to the log has been pending for longer than this, the state is not committed to the disk. */
 const silentMilliseconds = 1_000;
-/** After a process has ended, all nodes that were connected to it notice that within this time. */
+/**
+ * After a process has ended, all nodes that were connected to it notice the lost connection within this time.
+ */
 const noticeMilliseconds = 10;
 const defaultKeepBytes = 32 * 1024 * 1024;
 
@@ -221,9 +223,9 @@ export class Replica {
   }
 
   /**
-   * Must be called when the connection on which a node's messages arrived has ended, whether or not the
-   * node's process has ended too. If that node was the leader, this node stands for election long before the
-   * timeout. The voters stand for election one after the other, so that the votes are not split.
+   * Must be called when the incoming connection from node `id` has closed, whether or not that node's process
+   * has ended too. If node `id` was the leader, this node stands for election long before the timeout. The
+   * voters stand for election one after the other, so that the votes are not split.
    */
   lostTouch(id: NodeId): void {
     if (this.#closed || this.#paused || !this.#raft.lostTouch(id)) return;

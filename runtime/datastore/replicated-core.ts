@@ -1,7 +1,8 @@
 /**
  * The core of the store on this node's replica. A leader serves requests itself. A follower forwards writes
- * and requests for a lease, and asks the leader for the commit index before it serves a linearizable read. A
- * spare also forwards reads, because it has no data. During elections, requests wait up to a time limit.
+ * and lease requests to the leader. It also asks the leader for the commit index before it serves a
+ * linearizable read. A spare also forwards reads, because it has no data. During elections, requests wait up
+ * to a time limit.
  */
 import type { NodeId } from '../raft/types.ts';
 import { pause, type Surroundings } from './clock.ts';
@@ -51,8 +52,9 @@ const pollMilliseconds = 10_000;
 const appliedHereMilliseconds = 1_000;
 const pagesInADefragmentStep = 64;
 /**
- * A forwarded write whose answer is lost is sent again after this time: etcd's clients wait only five
- * seconds. The leader does not propose it again, but waits for the first proposal.
+ * A forwarded write is sent again if there is no answer within this time. The time is short, because etcd's
+ * clients wait only five seconds. The leader does not propose a repeated write again, but waits for the first
+ * proposal.
  */
 const forwardMilliseconds = 2_000;
 
@@ -295,9 +297,8 @@ export class ReplicatedCore implements StoreCore {
 
   /**
    * Waits until this node has applied a write that a client made through it. The client's next read on this
-   * node then sees the write, even a serializable read, a watch or a checksum. An etcd member also answers a
-   * write only after the member has applied the write. A node that lags far behind does not delay the
-   * response longer than the time limit.
+   * node then sees the write, even if the read is a serializable read, a watch or a checksum. etcd behaves in
+   * the same way. If this node lags far behind, the wait ends at the time limit.
    */
   async #untilAppliedHere(result: CommandResult): Promise<void> {
     if (!this.#local.followsLog) return;

@@ -62,7 +62,7 @@ function deliverTo(
 }
 
 t.test(
-  'shipSnapshot delivers a state that can replace the state of the receiver, and `take` returns true for it only once',
+  'shipSnapshot delivers a state that the receiver can install, and `take` returns true only once',
   async (t) => {
     const made = await makeSnapshot(t);
     const storage = openStorage(t);
@@ -202,7 +202,7 @@ t.test('OutgoingSnapshots reuses a snapshot until a node needs one with a higher
   t.not(shipped[3], shipped[0]);
 });
 
-t.test('OutgoingSnapshots closes a snapshot that is being sent as soon as it was sent', async (t) => {
+t.test('OutgoingSnapshots waits for a running transfer before it closes the snapshot', async (t) => {
   const storage = openStorage(t);
   fill(storage, 9);
   let closed = 0;

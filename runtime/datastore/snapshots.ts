@@ -34,8 +34,8 @@ interface KeptSnapshot {
 }
 
 /**
- * The sending side. It makes one snapshot at a time, and reuses it for all nodes that need one while it is
- * new enough.
+ * The sending side. It makes one snapshot at a time, and sends the same snapshot to several nodes for as long
+ * as the snapshot is new enough.
  */
 export class OutgoingSnapshots {
   readonly #makeCopy: () => Promise<StateCopy>;
@@ -64,8 +64,8 @@ export class OutgoingSnapshots {
   }
 
   /**
-   * Closes the snapshot, if necessary after it was sent. From now on, snapshots are closed as soon as they
-   * were sent.
+   * Closes the snapshot. A running transfer is completed first. Any later snapshot is closed as soon as it
+   * has been sent.
    */
   close(): void {
     this.#closed = true;

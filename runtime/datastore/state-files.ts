@@ -44,13 +44,13 @@ export function storagePaths(dataDirectory: string): StoragePaths {
 }
 
 /**
- * Interval between measurements of the free space. During this time, a node can write only a small part of
- * the reserve.
+ * Interval between measurements of the free space. The interval is so short that a node can use up only a
+ * small part of the reserved space in it.
  */
 const lookEveryMilliseconds = 20;
 /**
- * After the free space has fallen below the reserve, it counts as low until it is this many times the
- * reserve.
+ * After the free space has fallen below the reserve, it counts as low until it has risen to this multiple of
+ * the reserve.
  */
 const enoughReserves = 1.25;
 const lookAtWriteAheadMilliseconds = 100;
@@ -98,8 +98,8 @@ export class StateFiles implements StateStorage {
     const now = performance.now();
     if (now - this.#lookedAtWriteAhead < lookAtWriteAheadMilliseconds) return false;
     this.#lookedAtWriteAhead = now;
-    // Check the file first, because that is cheap: the write-ahead log is never longer than its file. To
-    // measure the log itself, SQLite must open the database.
+    // Check the size of the file first, because that is cheap, and the write-ahead log is never longer than
+    // its file. Measuring the log itself is expensive, because SQLite must open the database.
     const file = statSync(`${this.#paths.state}-wal`, { throwIfNoEntry: false });
     if (file === undefined || file.size <= this.#budget.writeAheadBytes) return false;
     return measureWriteAhead(this.#paths.state).bytes > this.#budget.writeAheadBytes;
@@ -136,8 +136,8 @@ export class StateFiles implements StateStorage {
   }
 
   /**
-   * The directory for a copy. A backup must work on a full disk too. So if the copy fits only into the
-   * system's temporary directory, which is in memory, returns that directory.
+   * The directory for a copy. A backup must work on a full disk too. So the system's temporary directory,
+   * which is in memory, is used if the copy fits only there.
    */
   #placeForCopy(): string {
     const { state, snapshots } = this.#paths;

@@ -67,14 +67,15 @@ export interface StateStorage {
   /** A consistent copy of the committed state. */
   copy(): Promise<StateCopy>;
   /**
-   * Marks the received state, which must be complete and checked, as the next state. This survives a crash.
+   * Marks the received state as the replacement for the current state. The received state must be complete
+   * and checked. The mark survives a crash.
    */
   beginReplacing(): void;
   /**
    * Completes the replacement that `beginReplacing` started, if there is one. The old state must be closed.
    */
   finishReplacing(): void;
-  /** Whether so little disk space is left that commands that make the data larger must be refused. */
+  /** Whether free disk space is so low that commands must be refused if they would make the data larger. */
   isSpaceLow(): boolean;
   /** Frees the disk space that is reserved for emergencies. Returns false if there was none. */
   makeRoom(): boolean;

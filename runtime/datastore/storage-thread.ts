@@ -1,6 +1,6 @@
 /**
  * Does slow work on the state's files on a separate thread with its own connections: it syncs the state
- * (checkpoints) and copies it (snapshots). A slow SD card then delays nothing else.
+ * (checkpoints) and copies it (snapshots). This way, a slow SD card delays no other work.
  */
 import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from 'node:fs';

@@ -49,7 +49,8 @@ export interface StoreCore
   /** The newest revision of the cluster; if serializable, the newest one that this node has. */
   revision(query: Pick<CorePageQuery, 'serializable'>): Promise<number>;
   /**
-   * Calls `listener` with the current revision, then with new changes. Returns a function that stops this.
+   * Calls `listener` with the current revision, then with new changes. Returns a function that removes the
+   * listener.
    */
   listen(previous: boolean, listener: (live: LiveChanges) => void): () => void;
   /** Makes a copy of the state. Read its pieces with `snapshotPiece`, then call `closeSnapshot`. */

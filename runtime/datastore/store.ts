@@ -178,7 +178,7 @@ export interface Store {
   grantLease(id: number, seconds: number): Promise<{ readonly id: number; readonly seconds: number }>;
   /** Deletes the lease and the keys attached to it. */
   revokeLease(id: number): Promise<{ readonly revision: number }>;
-  /** Renews the lease for its full time, and resolves with that time in seconds. */
+  /** Renews the lease for its full TTL, and resolves with the TTL in seconds. */
   keepLeaseAlive(id: number): Promise<number>;
   lease(id: number, withKeys: boolean): Promise<LeaseInfo>;
   /** Ids of all leases, sorted. */

@@ -1,8 +1,8 @@
 /**
  * Runs many watches over one stream of live changes. A watcher reads history until it has caught up, and is
- * then fed from the stream. A watcher that is too slow for the stream, or behind after a gap in the stream,
- * reads history again. Nothing is queued for slow watchers, so they cannot fill the memory. No change is
- * missed or repeated.
+ * then fed from the stream. A watcher reads history again if it is too slow for the stream, or if the stream
+ * had a gap. Nothing is queued for slow watchers, so they cannot fill the memory. No change is missed or
+ * repeated.
  */
 import { after, type Change } from './state-machine/model.ts';
 import { StoreError, type WatchHandlers, type WatchRequest } from './store.ts';
@@ -72,9 +72,9 @@ export class WatchHub {
     while (!signal.aborted) {
       const before = watcher.next;
       if (!this.#isCaughtUp(watcher)) await this.#readHistory(watcher, signal);
-      // If the read has delivered something, read on. Otherwise, wait for the stream: either the watcher has
-      // caught up, or this node has just become a replica again and its state is behind the stream. To repeat
-      // the read at once would block the thread.
+      // If the read has delivered changes, continue reading. Otherwise, wait for the stream: either the
+      // watcher has caught up, or this node has just become a replica again and its state is behind the
+      // stream. Repeating the read at once would be a busy loop that blocks the thread.
       if (watcher.next !== before || signal.aborted) continue;
       watcher.live = true;
       await new Promise<void>((resolve, reject) => {

@@ -1,7 +1,7 @@
 /**
  * Keeps the write-ahead log of the state's file short. SQLite restarts the log only when all its pages are in
- * the database and no transaction is open. Under steady writes that never happens by itself, so the log
- * would grow until the disk is full.
+ * the database and no transaction is open. Under steady writes this condition is never met by itself, so the
+ * log would grow until the disk is full.
  */
 import { existsSync } from 'node:fs';
 import { openForReading } from './state-machine/tables.ts';
@@ -18,8 +18,9 @@ export interface WriteAhead {
 const empty: WriteAhead = { bytes: 0, pendingBytes: 0 };
 
 /**
- * Asks SQLite for the size of the write-ahead log. Do not read the log's index instead: to close that file
- * anywhere in the process would release SQLite's locks on it (sqlite.org/howtocorrupt.html, section 2.2).
+ * Asks SQLite for the size of the write-ahead log. Do not read the log's index file directly: closing that
+ * file anywhere in the process would release SQLite's locks on it (sqlite.org/howtocorrupt.html, section
+ * 2.2).
  */
 export function measureWriteAhead(stateFile: string): WriteAhead {
   // The file does not exist before the first transaction.
@@ -54,7 +55,7 @@ export interface WriteAheadParts {
    * meanwhile.
    */
   readonly checkpoint: () => Promise<boolean>;
-  /** Commits the open transaction, then prevents new ones until the returned function is called. */
+  /** Commits the open transaction, then prevents new transactions until the returned function is called. */
   readonly hold: () => () => void;
   readonly onFailed: (error: unknown) => void;
 }
@@ -78,8 +79,8 @@ export class WriteAheadLimit {
   }
 
   /**
-   * The first checkpoint moves most pages while writes continue. Writes wait only during the second one,
-   * which moves the few new pages and takes two syncs.
+   * The first checkpoint moves most pages while writes continue. Writes wait only during the second
+   * checkpoint, which moves the few new pages and takes two syncs.
    */
   async #shorten(): Promise<void> {
     const { checkpoint, hold, onFailed } = this.#parts;

@@ -5,8 +5,8 @@
  */
 
 /**
- * `ByteReader` found bytes that are not valid, because their sender is hostile or broken, or has another
- * version. `ByteWriter` throws this error for a value that it cannot write.
+ * `ByteReader` throws this error for invalid bytes, whose sender is hostile, broken or of another version.
+ * `ByteWriter` throws it for a value that it cannot write.
  */
 export class BytesError extends Error {
   override readonly name = 'BytesError';
@@ -74,10 +74,7 @@ export class ByteWriter {
     return this;
   }
 
-  /**
-   * Returns a copy of the written bytes. A caller can keep it for long without keeping the larger buffer of
-   * the writer.
-   */
+  /** Returns a copy of the written bytes. Keeping the copy does not keep the writer's larger buffer alive. */
   finish(): Uint8Array {
     return Buffer.from(this.#buffer.subarray(0, this.#length));
   }
@@ -87,7 +84,7 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Forgets all but the first bytes. The writer keeps its memory for the next ones. */
+  /** Discards all but the first `length` bytes. The writer keeps its buffer for later writes. */
   truncate(length: number): void {
     this.#length = Math.min(length, this.#length);
   }

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { decodeEnvelope, EnvelopeError, encodeEnvelope } from './envelope.ts';
 
-t.test('decodeEnvelope returns the value that encodeEnvelope got', async (t) => {
+t.test('decodeEnvelope returns the value that was passed to encodeEnvelope', async (t) => {
   const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.constant(null), fc.uint8Array());
   const value = fc.dictionary(
     fc.string().filter((key) => key !== '$bytes' && key !== '__proto__'),

@@ -19,8 +19,8 @@ export class BackgroundFiles {
   }
 
   /**
-   * Starts `work` when all earlier work has ended. So a file that is deleted and then written exists at the
-   * end.
+   * Starts `work` when all earlier work has ended. This keeps the order: if a file is deleted and then
+   * written, it exists at the end.
    */
   #afterLast(work: () => Promise<void>): Promise<void> {
     const done = this.#last.then(work);

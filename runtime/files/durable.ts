@@ -34,7 +34,10 @@ export function writeFileDurably(file: string, content: string | Uint8Array, mod
   syncDirectory(path.dirname(file));
 }
 
-/** Like `writeFileDurably`, but does not block the thread. Wait before you write the same file again. */
+/**
+ * Like `writeFileDurably`, but does not block the thread. Await the result before you write the same file
+ * again.
+ */
 export async function writeFileDurablySoon(file: string, content: string, mode = 0o600): Promise<void> {
   const temporary = `${file}.new`;
   await syncedHandle(temporary, 'w', mode, (handle) => handle.writeFile(content));

@@ -38,8 +38,8 @@ export function chooseUpdate(
         (pin === null || compareVersions(version, pin) <= 0),
     )
     .toSorted((a, b) => compareVersions(b.version, a.version));
-  // Each version has its own share. If only the newest version had one, then publishing a repaired version
-  // would release the faulty version before it to all clusters.
+  // Each version has its own share of clusters. If only the newest version had a share, publishing a fix
+  // would release the previous, faulty version to all clusters.
   return (
     sorted.find(
       ({ version, share }) =>

@@ -55,7 +55,7 @@ t.test('readIndex refuses an index with a wrong signature, channel, path or form
   t.throws(() => parseSignedDocument('{}', 'stable.json'), { message: /proxy/ });
 });
 
-t.test('a root document replaces the keys if the previous root keys have signed it', async (t) => {
+t.test('a new root document replaces the keys if it is signed with the previous root keys', async (t) => {
   const next: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
   const changed = readNextRoot(root, makeRoot(2, next, [...keys.root, ...next.root]));
   t.throws(

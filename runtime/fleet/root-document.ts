@@ -1,7 +1,7 @@
 /**
  * The root document of an update source names the keys that may sign indexes and images. Only a document with
- * the next number can replace it, and the root keys of both the old and the new document must have signed the
- * new one. So a lost or stolen key can be replaced without a visit to the machines. Pure.
+ * the next number can replace the current document. The new document must be signed with both the old and the
+ * new root keys. So a lost or stolen key can be replaced without a visit to the machines. Pure.
  */
 import * as z from 'zod';
 import { FleetError } from './fleet-error.ts';

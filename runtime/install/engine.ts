@@ -19,7 +19,9 @@ export function checkEngine(machine: Machine, archive: string): void {
   const words = ['--extract', '--to-stdout', '--occurrence=1', '--file', path.resolve(archive), description];
   const { status, output } = machine.run('tar', words);
   if (status !== 0)
-    throw new InstallError(`${archive} is no archive of "trivet binary --engine": ${output.trim()}`);
+    throw new InstallError(
+      `${archive} is not an archive written by "trivet binary --engine": ${output.trim()}`,
+    );
   const { architecture } = JSON.parse(output) as { readonly architecture: string };
   if (architecture !== machine.architecture)
     throw new InstallError(
@@ -53,8 +55,8 @@ export function unpackEngine(machine: Machine, archive: string): void {
 }
 
 /**
- * @param hasArchive whether the engine of `trivet binary --engine` is unpacked, or will be. It is preferred
- *   to the distribution's programs.
+ * @param hasArchive whether the engine of `trivet binary --engine` is unpacked, or will be. That engine is
+ * preferred to the distribution's programs.
  * @throws InstallError if there is no engine
  */
 export function chooseEngine(hasArchive: boolean, programs: MachineFacts['programs']): Engine {

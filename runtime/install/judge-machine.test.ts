@@ -41,17 +41,17 @@ t.test('a machine on which a node cannot run is refused, with the reason and the
   }
 });
 
-t.test('a unit that was only installed, but neither runs nor is enabled, is no obstacle', async (t) => {
+t.test('a unit that is neither running nor enabled does not prevent the installation', async (t) => {
   const kubelet = 'Id=kubelet.service\nActiveState=inactive\nUnitFileState=disabled\n';
   const machine = fakeMachine(t, { answers: { 'systemctl show': { output: kubelet } } });
   t.same(judgeMachine(observeMachine(machine), wishes).refusals, []);
 });
 
-t.test('a program on a port of the node is named', async (t) => {
+t.test('the refusal names the program that listens on a port that the node needs', async (t) => {
   const machine = fakeMachine(t);
   const line = (port: string, state: string): string =>
     `   0: 00000000:${port} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000     0        0 4711 1\n`;
-  // 0x192B is 6443, and state 01 is a connection.
+  // 0x192B is 6443, and state 01 is an established connection.
   machine.write('/proc/net/tcp', `  sl  local_address\n${line('192B', '0A')}${line('1D13', '01')}`);
   const { refusals } = judgeMachine(observeMachine(machine), wishes);
   t.equal(refusals.length, 1);
@@ -62,7 +62,7 @@ t.test('a program on a port of the node is named', async (t) => {
   t.match(named.refusals[0], /The program \/usr\/bin\/etcd listens on TCP port 7443/);
 });
 
-t.test('an installed agent on the ports of the node is no obstacle to an upgrade', async (t) => {
+t.test('an upgrade is allowed while the installed agent listens on the ports of the node', async (t) => {
   const machine = fakeMachine(t);
   const socket = '0: 0:192B 0:0000 0A 0:0 0:0 0 0 0 4711 1';
   machine.write('/proc/net/tcp6', `header\n${socket}\n`);

@@ -58,7 +58,7 @@ function refuse(facts: MachineFacts, ports: readonly number[]): readonly string[
 function refuseSystemd(version: number | null): readonly string[] {
   if (version === null)
     return [
-      'systemd does not run this machine, but Trivet needs it to start and protect its services. Install Trivet on a machine or virtual machine with systemd.',
+      'systemd is not the init system of this machine, but Trivet needs it to start and protect its services. Install Trivet on a machine or virtual machine with systemd.',
     ];
   if (version >= leastSystemdVersion) return [];
   return [
@@ -71,7 +71,7 @@ function refusePort({ port, program }: Listener): string {
   return `${who} listens on TCP port ${port}, which the node needs: stop the program, or choose another port with --config (peers.port, api.port).`;
 }
 
-/** Each entry lists programs of which one is enough. */
+/** Each entry lists alternatives: one of the programs in it is enough. */
 const neededPrograms: readonly (readonly ProgramName[])[] = [
   ['containerd'],
   ['containerd-shim-runc-v2'],

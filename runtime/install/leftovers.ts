@@ -1,5 +1,5 @@
 /**
- * Removes what a node has left in the kernel after its services have stopped: processes of pods, mounts,
+ * Cleans up the kernel state that remains after a node's services have stopped: processes of pods, mounts,
  * control groups, links, addresses, routes, firewall tables and changed settings. Finds all of them by names
  * and paths that only Trivet uses.
  */
@@ -19,8 +19,8 @@ const podLink = /^pod[0-9a-f]{11}$/;
 /** The address of the cluster's DNS server on every node. */
 const dnsAddress = '169.254.0.53';
 /**
- * How often a group's processes are listed and killed. One time is not enough, because a process can start
- * others before it ends.
+ * How many times a group's processes are listed and killed. Once is not enough, because a process can start
+ * new processes before it ends.
  */
 const rounds = 20;
 const pauseMilliseconds = 100;

@@ -8,7 +8,7 @@ export interface ConfigOptions {
   readonly secret: string | undefined;
   readonly token: string | undefined;
   readonly name: string | undefined;
-  /** Addresses of members, in addition to those that are found on the link. */
+  /** Addresses of members, in addition to those that are discovered on the local network. */
   readonly addresses: readonly string[];
   /** Public keys of operators, as in `operator.pub`. */
   readonly operators: readonly string[];

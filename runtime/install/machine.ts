@@ -11,8 +11,8 @@ export interface ProgramResult {
 
 export interface Machine {
   /**
-   * Returns the path under which this program finds a file of the machine. Differs from `absolute` in tests
-   * only.
+   * Returns the real path of a file of the machine. The result equals `absolute`, except in tests, where the
+   * machine's root is a directory.
    */
   at(absolute: string): string;
   /** Runs a program and waits for its end. `output` has standard output and standard error. */
@@ -27,7 +27,7 @@ export function machineAt(root: string, facts: Omit<Machine, 'at'>): Machine {
   return { ...facts, at: (absolute) => path.join(root, absolute) };
 }
 
-/** Runs programs without the user's language, because some of the output is parsed. */
+/** Runs programs without the user's locale, because some of the output is parsed. */
 export function runProgram(program: string, words: readonly string[]): ProgramResult {
   const directories = [process.env.PATH ?? '', '/usr/sbin:/usr/bin:/sbin:/bin', `${places.engine}/bin`];
   const env = { ...process.env, LC_ALL: 'C', PATH: directories.join(':') };

@@ -8,7 +8,7 @@ import { places } from './places.ts';
 export interface MachineFacts {
   readonly isRoot: boolean;
   readonly architecture: string;
-  /** Null if systemd does not run this machine. */
+  /** Null if systemd is not the init system of this machine. */
   readonly systemdVersion: number | null;
   readonly isAppliance: boolean;
   readonly otherKubernetes: OtherKubernetes | null;

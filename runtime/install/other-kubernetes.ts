@@ -1,6 +1,6 @@
 /**
  * Finds other Kubernetes distributions on a machine. Two of them cannot share a machine: both want the ports
- * of the API, and both change the rules for packets.
+ * of the API, and both change the packet filter rules.
  */
 import { existsSync } from 'node:fs';
 import type { Machine } from './machine.ts';

@@ -1,11 +1,11 @@
 /**
- * Changes the image's units for a foreign system. The units of an image are the only source, so that an
- * installed node runs with the same protection as an appliance. These things differ:
+ * Adapts the image's systemd units to an ordinary Linux system. All units are derived from the image's units,
+ * so that an installed node runs with the same protection as an appliance. These things differ:
  * - Programs are below /usr/local, and there is no busybox.
  * - There is no boot partition, and no configuration from a cloud or hypervisor.
  * - Messages go only to the journal, because the console belongs to the machine's user.
- * - The container engine has its own unit and its own data, beside an engine of the distribution.
- * Pure.
+ * - The container engine has its own unit and its own data, so it can run beside the distribution's engine.
+ *   Pure.
  */
 import type { UnitName } from './packed-files.ts';
 import { places } from './places.ts';
@@ -24,7 +24,7 @@ export interface Engine {
 export interface OwnUnit {
   readonly name: string;
   readonly text: string;
-  /** Null if another unit starts it. */
+  /** Null if this unit is started by another unit. */
   readonly wantedBy: 'multi-user.target' | 'sockets.target' | null;
 }
 
@@ -48,12 +48,12 @@ const agent: readonly Change[] = [
     `ExecStart=${places.program} agent --config ${places.ownConfig} --over ${places.config}`,
   ],
   [/^#.*\nImportCredential=.*\n/m, ''],
-  // The agent must be able to write its configuration: it removes the enrolment secret from it when the
+  // The agent must be able to write its configuration: the enrolment secret is removed from the file when the
   // machine has become a member.
   [/^#.*\nReadWritePaths=.*$/m, `ReadWritePaths=/var/log ${places.configDirectory}`],
 ];
 
-/** Returns a unit of the image as it is on a foreign system. `engine` is null without containers. */
+/** Returns a unit of the image, adapted to an ordinary Linux system. `engine` is null without containers. */
 export function ownUnit(name: UnitName, text: string, engine: Engine | null): OwnUnit {
   switch (name) {
     case 'trivet.service':

@@ -12,8 +12,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 export type PackedFiles = ReadonlyMap<string, Uint8Array>;
 
 /**
- * The units that a foreign system needs. The image's other units are for its disk, its updates and its
- * consoles.
+ * The units that an installation on an ordinary Linux system needs. The image's other units are for its disk,
+ * its updates and its consoles.
  */
 export const unitNames = [
   'trivet.service',
@@ -39,7 +39,7 @@ export function decodePackedFiles(bytes: Uint8Array): PackedFiles {
   return new Map(entries.map(([name, text]) => [name, Buffer.from(text, 'base64')]));
 }
 
-/** Returns null if this executable does not have them. */
+/** Returns null if this executable does not contain the packed files. */
 export function readPackedFiles(): PackedFiles | null {
   if (isSea()) {
     try {

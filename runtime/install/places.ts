@@ -1,11 +1,11 @@
 /**
- * The paths of an installation on a foreign system. Nothing is written to /usr/bin or /usr/lib, which belong
- * to the distribution's packages.
+ * The paths of an installation on an ordinary Linux system. Nothing is written to /usr/bin or /usr/lib, which
+ * belong to the distribution's packages.
  */
 export const places = {
   library: '/usr/local/lib/trivet',
   program: '/usr/local/lib/trivet/trivet',
-  /** A link to `program`, for people. */
+  /** A link to `program`, so that users can run it as `trivet`. */
   command: '/usr/local/bin/trivet',
   /** Lists everything that `trivet install` has created. */
   record: '/usr/local/lib/trivet/installed.json',
@@ -25,5 +25,5 @@ export const places = {
   imageFacts: '/usr/lib/trivet/image.json',
 } as const;
 
-/** The socket of an installation's own container engine. The distribution may run another one. */
+/** The socket of an installation's own container engine. The distribution may run its own engine too. */
 export const engineSocket = `${places.runtime}/containerd/containerd.sock`;

@@ -22,8 +22,8 @@ export interface InstallationPlan {
 }
 
 /**
- * Links at the short paths where the programs of the engine's archive look for their libraries
- * (image/binary/engine/relocate.ts).
+ * The programs in the engine's archive look for their libraries at short, fixed paths. These links provide
+ * the paths (image/binary/engine/relocate.ts).
  */
 const ownLibraries: readonly PlannedLink[] = [
   { path: `${places.library}/ld`, target: 'engine/ld' },

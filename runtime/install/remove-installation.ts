@@ -11,7 +11,10 @@ import type { InstallationRecord } from './record.ts';
 /** Files that the services create while they run. */
 const runtimeFiles = [places.runtime, '/run/trivet-emulation.env'];
 
-/** @returns a sentence for each thing that could not be removed. If there is one, repeat the command. */
+/**
+ * @returns a sentence for each thing that could not be removed. If the list is not empty, the user should
+ * repeat the command.
+ */
 export function removeInstallation(
   machine: Machine,
   record: InstallationRecord,
@@ -23,7 +26,7 @@ export function removeInstallation(
   const data = [places.data, places.podLogs];
   for (const file of [...runtimeFiles, ...(deleteData ? data : []), ...record.files])
     problems.push(...remove(machine, file));
-  // The record is the last file, so that an interrupted removal can be repeated.
+  // The record is deleted last, so that an interrupted removal can be repeated.
   problems.push(...(problems.length === 0 ? remove(machine, places.record) : []));
   for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
   machine.run('systemctl', ['daemon-reload']);

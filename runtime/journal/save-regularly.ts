@@ -23,11 +23,14 @@ export interface SavingOptions {
 }
 
 const regularMilliseconds = 600_000;
-/** The time from a warning to its save. Messages often come in groups, so one save gets them all. */
+/**
+ * The time from a warning to its save. Messages often come in bursts, and this delay lets one save cover the
+ * whole burst.
+ */
 const hurryMilliseconds = 5_000;
 /**
- * Each time this period passes, warnings may cause one more save. Unused saves add up to at most
- * `maxHurriedSaves`.
+ * Saves after warnings are limited by a token bucket. It gains one token in this period, and holds at most
+ * `maxHurriedSaves` tokens.
  */
 const refillMilliseconds = 600_000;
 const maxHurriedSaves = 10;

@@ -10,7 +10,7 @@ import path from 'node:path';
 import { cursorPattern, importantMessages, type ReadJournal } from './read-journal.ts';
 
 const fileBytes = 512 * 1024;
-/** The maximum size of one save, because a program may log without pause. Older messages are dropped. */
+/** The maximum size of one save, because a program may flood the log. Older messages are dropped. */
 const saveBytes = 16 * 1024;
 const cursorLines = /^-- cursor: (.*)\n/gm;
 

@@ -1,6 +1,6 @@
 /** The order in which objects of different kinds are applied. Deletions use the opposite order. Pure. */
 
-/** Kinds that others need come first. Kinds that are not listed come after all of these. */
+/** Kinds that other objects depend on come first. Kinds that are not listed come after all of these. */
 const first: readonly (readonly string[])[] = [
   ['CustomResourceDefinition', 'Namespace'],
   ['StorageClass', 'PriorityClass', 'RuntimeClass', 'IngressClass', 'ResourceQuota', 'LimitRange'],
@@ -8,7 +8,8 @@ const first: readonly (readonly string[])[] = [
   ['ClusterRoleBinding', 'RoleBinding', 'Secret', 'ConfigMap', 'PersistentVolumeClaim', 'Service'],
 ];
 /**
- * Kinds that make the API server call pods or refuse requests come last, because those pods must run first.
+ * These kinds come last, because they make the API server call pods or refuse requests. The pods that it
+ * calls must be running first.
  */
 const last = [
   'APIService',

@@ -26,7 +26,7 @@ t.test('chooseList chooses the list of the highest version that has passed its t
     ['a newer machine without manifests', [machine('1.10')], undefined],
     ['a newer machine on trial', [machine('1.10', { state: 'trial', manifests: 'a' })], 'b'],
     ['a newer image without manifests', [machine('2', { name: 'storage' })], 'b'],
-    ['a newer image with others', [machine('2', { name: 'storage', manifests: 'a' })], 'a'],
+    ['a newer image with different manifests', [machine('2', { name: 'storage', manifests: 'a' })], 'a'],
     ['another list with the same version', [machine('1.2', { name: 'bath', manifests: 'c' })], 'c'],
   ];
   for (const [name, others, expected] of cases) {

@@ -18,6 +18,6 @@ function replaces(other: SystemFacts, one: SystemFacts): boolean {
   if (other.name !== one.name && other.manifests === undefined) return false;
   const order = compareVersions(other.version, one.version);
   // If two images have the same version but different manifests, the higher hash wins. Any fixed rule would
-  // do. Without one, each new leader would delete the objects of the other image.
+  // do. Without a fixed rule, each new leader would delete the objects of the other image.
   return order > 0 || (order === 0 && (other.manifests ?? '') > (one.manifests ?? ''));
 }

@@ -1,7 +1,6 @@
 /**
- * Polls one source, and keeps the manifests that were last accepted from it applied. New manifests are stored
- * in the cluster before they are applied. So the next leader can finish the work, and knows which revisions
- * are old.
+ * Polls one source, and keeps its last accepted manifests applied. New manifests are stored in the cluster
+ * before they are applied. This lets the next leader finish the work, and recognize outdated revisions.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -68,7 +67,7 @@ function problemOf(error: unknown): string {
   const text = messageOf(error).slice(0, maxProblemLength);
   return error instanceof SourceError
     ? text
-    : `The cluster cannot read or store the list, and tries again: ${text}`;
+    : `The cluster cannot read or store its copy of the manifests, and will try again: ${text}`;
 }
 
 class SourceFollower {
@@ -104,7 +103,10 @@ class SourceFollower {
     await this.keep(await this.#store.read());
   }
 
-  /** Keeps these manifests applied from now on, instead of the previous ones. Null only stops applying. */
+  /**
+   * Keeps these manifests applied from now on, instead of the previous ones. With null, nothing is applied
+   * any more.
+   */
   async keep(stored: Stored<About> | null): Promise<void> {
     if (stored === (this.#kept?.stored ?? null)) return;
     await this.#kept?.task.stop();

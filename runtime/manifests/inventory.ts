@@ -76,7 +76,7 @@ function statusOf(count: number, problems: readonly Problem[] | null): string {
   if (problems === null) return 'The objects are being applied.';
   if (problems.length === 0) return `All ${count} objects are applied.`;
   const lines = problems.map(({ what, reason }) => `${what}: ${reason}`);
-  return [`Not everything is applied. ${count} objects are in the list. Problems:`, ...lines].join('\n');
+  return [`Not everything is applied. The manifests have ${count} objects. Problems:`, ...lines].join('\n');
 }
 
 function listOf(words: readonly string[]): string {

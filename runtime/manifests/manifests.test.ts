@@ -17,7 +17,9 @@ const object = (kind: string, name: string, more: object = {}, apiVersion = 'v1'
 };
 const map = (name: string, data: object = {}): ApiObject => object('ConfigMap', name, { data });
 
-/** A cluster whose controller follows `apply`. Time passes 200 times faster. */
+/**
+ * A cluster whose controller applies the list that the test passes to `apply`. Time passes 200 times faster.
+ */
 async function openSite(t: Test) {
   const { client, server } = await openCluster(t);
   for (const name of ['default', 'kube-system'])
@@ -53,7 +55,7 @@ async function openSite(t: Test) {
     lead,
     status,
     find,
-    /** Resolves when the controller has checked the present list once completely. */
+    /** Resolves when the controller has completed one full check of the current list. */
     checked: async () => {
       const before = checks;
       await until('the controller has checked the list', () => checks >= before + 2);
@@ -167,35 +169,38 @@ t.test('a refused object does not stop the others, and the inventory says why', 
   await until('the old object is deleted', async () => (await find(resources.configMaps, 'old')) === null);
 });
 
-t.test('custom objects wait for their definition, which stays while it has objects', async (t) => {
-  const { client, lead, apply, allApplied, find, status, checked } = await openSite(t);
-  const [group, names] = ['example.com', { plural: 'widgets', singular: 'widget', kind: 'Widget' }];
-  const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
-  const versions = [{ name: 'v1', served: true, storage: true, schema }];
-  const definition = object(
-    'CustomResourceDefinition',
-    'widgets.example.com',
-    { spec: { group, names: { ...names, listKind: 'WidgetList' }, scope: 'Namespaced', versions } },
-    'apiextensions.k8s.io/v1',
-  );
-  const widgets = { group, version: 'v1', resource: 'widgets' };
-  const widget = (name: string): ApiObject => object('Widget', name, {}, 'example.com/v1');
-  apply(widget('a'), map('b'));
-  lead();
-  await until('the missing kind is reported', async () =>
-    /Widget.example.com a: .* no kind/.test(await status()),
-  );
-  apply(widget('a'), map('b'), definition);
-  await allApplied(3);
-  const mine = { ...widget('mine'), metadata: { name: 'mine', namespace: 'default' } };
-  await client.create(widgets, mine);
-  apply(map('b'));
-  await until('the object is deleted', async () => (await find(widgets, 'a')) === null);
-  await checked();
-  await checked();
-  t.ok(await find(widgets, 'mine'));
-  await client.remove({ ...widgets, namespace: 'default', name: 'mine' });
-  await until('the definition is deleted', async () => {
-    return (await find(resources.customResourceDefinitions, 'widgets.example.com', '')) === null;
-  });
-});
+t.test(
+  'custom objects wait for their CRD, and the CRD is not deleted while objects of its kind exist',
+  async (t) => {
+    const { client, lead, apply, allApplied, find, status, checked } = await openSite(t);
+    const [group, names] = ['example.com', { plural: 'widgets', singular: 'widget', kind: 'Widget' }];
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    const versions = [{ name: 'v1', served: true, storage: true, schema }];
+    const definition = object(
+      'CustomResourceDefinition',
+      'widgets.example.com',
+      { spec: { group, names: { ...names, listKind: 'WidgetList' }, scope: 'Namespaced', versions } },
+      'apiextensions.k8s.io/v1',
+    );
+    const widgets = { group, version: 'v1', resource: 'widgets' };
+    const widget = (name: string): ApiObject => object('Widget', name, {}, 'example.com/v1');
+    apply(widget('a'), map('b'));
+    lead();
+    await until('the missing kind is reported', async () =>
+      /Widget.example.com a: .* no kind/.test(await status()),
+    );
+    apply(widget('a'), map('b'), definition);
+    await allApplied(3);
+    const mine = { ...widget('mine'), metadata: { name: 'mine', namespace: 'default' } };
+    await client.create(widgets, mine);
+    apply(map('b'));
+    await until('the object is deleted', async () => (await find(widgets, 'a')) === null);
+    await checked();
+    await checked();
+    t.ok(await find(widgets, 'mine'));
+    await client.remove({ ...widgets, namespace: 'default', name: 'mine' });
+    await until('the definition is deleted', async () => {
+      return (await find(resources.customResourceDefinitions, 'widgets.example.com', '')) === null;
+    });
+  },
+);

@@ -24,7 +24,7 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   term.abort();
   const linux = await openMachine('n3', null);
   linux.lead();
-  // The updated machine falls back.
+  // The updated machine falls back to the old version.
   await updated.publish('1', old.hash);
   await has('shop=old v1');
   set(...sourcesOf('set'));
@@ -68,13 +68,13 @@ t.test('the cluster follows a private branch, and a failure changes nothing', as
   t.equal(await revision(), failed, 'a failure that repeats writes nothing');
   state.isFull = true;
   const second = commit({ 'a.yaml': mapOf('a', '2') }, key);
-  await one.warns(/cannot read or store the list.*no space/);
+  await one.warns(/cannot read or store its copy of the manifests.*no space/);
   t.equal(await maps(), 'a=1 b=1');
   state.isFull = false;
   await has('a=2');
   t.match(await inventory(), { data: { origin: `commit ${second}` } });
 
-  // The next leader has no network, and then gets an old copy of the repository.
+  // The next leader first has no network. Later the server offers it an old copy of the repository.
   term.abort();
   web.instead = (request) => request.destroy();
   await client.remove({ ...resources.configMaps, namespace: 'default', name: 'a' });

@@ -20,7 +20,10 @@ export interface OpenManifestsOptions extends Pick<OwnManifests, 'isImage' | 'so
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly clock: Clock;
   readonly log: Log;
-  /** Returns the sources from `trivet config set`, which replace the machines' own; null if none are set. */
+  /**
+   * Returns the sources from `trivet config set`; null if none are set. They replace the sources in the
+   * machines' own configuration.
+   */
   readonly clusterSources: () => readonly ManifestSource[] | null;
   readonly fetchSource: FetchSource;
   /** The file with the image's manifests. Default: `manifestsFile`. */

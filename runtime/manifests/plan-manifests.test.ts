@@ -51,29 +51,32 @@ function objectOf(
   return { key, manifest, place, live, isInUse, appliedVersion } satisfies WantedObject & LeftObject;
 }
 
-t.test('planManifests deletes no user data, nothing of others, and nothing for an empty list', async () => {
-  const lists = fc.array(traits, { maxLength: 8 });
-  fc.assert(
-    fc.property(lists, lists, (first, second) => {
-      const wanted = first.map((one, index) => objectOf(one, `w${index}`));
-      const left = second.map((one, index) => ({ ...objectOf(one, `l${index}`), traits: one }));
-      const plan = planManifests('set', wanted, left);
-      const removed = new Set(plan.removals.map(({ key }) => key));
-      for (const { key, traits } of left) {
-        const { kind, isServed, isThere, isOwn, isDisposable, isInUse } = traits;
-        const isData = ['Namespace', 'PersistentVolumeClaim'].includes(kind) && !isDisposable;
-        const mayGo = wanted.length > 0 && isServed && isThere && isOwn && !isData && !isInUse;
-        if (removed.has(key) !== mayGo) return false;
-      }
-      // The inventory records an object as long as it exists, so that a later step can delete it.
-      const isListed = [...removed].every((key) => plan.keys.includes(key));
-      const changed = wanted.filter(({ place, live, appliedVersion }) => {
-        return place !== null && (live === null || appliedVersion !== '7');
-      });
-      return isListed && plan.applies.length === changed.length;
-    }),
-  );
-});
+t.test(
+  'planManifests never deletes user data or objects that it did not create, and deletes nothing if the list is empty',
+  async () => {
+    const lists = fc.array(traits, { maxLength: 8 });
+    fc.assert(
+      fc.property(lists, lists, (first, second) => {
+        const wanted = first.map((one, index) => objectOf(one, `w${index}`));
+        const left = second.map((one, index) => ({ ...objectOf(one, `l${index}`), traits: one }));
+        const plan = planManifests('set', wanted, left);
+        const removed = new Set(plan.removals.map(({ key }) => key));
+        for (const { key, traits } of left) {
+          const { kind, isServed, isThere, isOwn, isDisposable, isInUse } = traits;
+          const isData = ['Namespace', 'PersistentVolumeClaim'].includes(kind) && !isDisposable;
+          const mayGo = wanted.length > 0 && isServed && isThere && isOwn && !isData && !isInUse;
+          if (removed.has(key) !== mayGo) return false;
+        }
+        // The inventory records an object as long as it exists, so that a later step can delete it.
+        const isListed = [...removed].every((key) => plan.keys.includes(key));
+        const changed = wanted.filter(({ place, live, appliedVersion }) => {
+          return place !== null && (live === null || appliedVersion !== '7');
+        });
+        return isListed && plan.applies.length === changed.length;
+      }),
+    );
+  },
+);
 
 t.test('planManifests applies definitions and namespaces first, and webhooks last', async (t) => {
   const all = { isServed: true, isThere: false, isOwn: false, isDisposable: false, isInUse: false };
@@ -85,7 +88,7 @@ t.test('planManifests applies definitions and namespaces first, and webhooks las
   );
 });
 
-t.test('planManifests labels new objects, and leaves those of others without the label', async (t) => {
+t.test('planManifests labels new objects, but not objects that somebody else created', async (t) => {
   const served = {
     kind: 'ConfigMap',
     isServed: true,

@@ -1,7 +1,7 @@
 /**
  * Applies the objects of one list of manifests, and restores them if they change. This controller runs on one
- * node, beside the scheduler. `plan-manifests.ts` decides what to apply and delete. An idle cluster gets no
- * writes, because an object is applied only if it has changed since the last apply.
+ * node, beside the scheduler. `plan-manifests.ts` decides what to apply and delete. An object is applied only
+ * if it has changed since the last apply, so nothing is written to an idle cluster.
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
@@ -27,7 +27,7 @@ import { type Apply, type ManifestsPlan, planManifests, type Removal } from './p
 export interface ManifestsOptions {
   /** The name of the inventory. Each source of manifests needs its own. */
   readonly inventory: string;
-  /** Returns the names of the inventories in use: that of the image, and those of all current sources. */
+  /** Returns the names of the inventories of the image and of all current sources. */
   readonly inventories: () => Promise<readonly string[]>;
   /** Returns the manifests to apply now; null if this node must not apply any. */
   readonly list: () => Promise<ManifestList | null>;
@@ -68,8 +68,8 @@ class ManifestsKeeper {
   readonly #options: ManifestsOptions;
   readonly #record: RecordEvent;
   /**
-   * For each manifest, the resource version after its last apply. The keys are compared by identity, so all
-   * manifests of a new list are applied again.
+   * For each manifest, the resource version after its last apply. The map's keys are compared by object
+   * identity, so all manifests of a new list are applied again.
    */
   readonly #appliedVersions = new WeakMap<ApiObject, string>();
   /** The last reason why an object was refused, by key, so that each event is written only once. */
@@ -103,7 +103,7 @@ class ManifestsKeeper {
 
   async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
     const before = await this.#options.client.find(inventoryPlace(this.#options.inventory));
-    const problems = [{ what: 'The list cannot be compared with the cluster', reason: reasonOf(error) }];
+    const problems = [{ what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) }];
     await this.#write(before, { origin, keys: keysIn(before), count: objects.length, problems });
   }
 
@@ -182,11 +182,14 @@ class ManifestsKeeper {
       return null;
     } catch (error) {
       if (error instanceof ApiError && error.reason === 'NotFound') return null;
-      return { what: key, reason: `It left the manifests, but cannot be deleted: ${reasonOf(error)}` };
+      return {
+        what: key,
+        reason: `It was removed from the manifests, but cannot be deleted: ${reasonOf(error)}`,
+      };
     }
   }
 
-  /** Writes the inventory if it differs. Returns the stored one. */
+  /** Writes the inventory if its content has changed. Returns the stored inventory. */
   async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
     const { client, inventory } = this.#options;
     const body = makeInventory(inventory, content);

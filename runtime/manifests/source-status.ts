@@ -12,7 +12,7 @@ const sourceLabel = 'trivet/manifests-source';
 const upToDate = 'The source is up to date.';
 const removed = 'The source is no longer configured. Its objects stay.';
 /**
- * `trivet status` shows at most this many objects of a source that are not applied. The inventory has all.
+ * `trivet status` shows at most this many unapplied objects for each source. The inventory lists all of them.
  */
 const maxWarnings = 5;
 

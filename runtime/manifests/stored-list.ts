@@ -1,7 +1,6 @@
 /**
- * Keeps a list of manifests in a Secret, so that every node can apply the list, whichever image the node
- * runs, and even if it cannot reach the source. A ConfigMap would not do, because manifests can contain
- * Secrets.
+ * Keeps a list of manifests in a Secret, so that every node can apply the list. That includes nodes that run
+ * another image or cannot reach the source. A ConfigMap would not do, because manifests can contain Secrets.
  */
 import { gunzipSync } from 'node:zlib';
 import type * as z from 'zod';

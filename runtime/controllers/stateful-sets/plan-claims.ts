@@ -46,8 +46,8 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
 }
 
 /**
- * Whether the claim of a missing pod is about to disappear. The new pod must wait for this, or it would start
- * with data that is then deleted.
+ * Whether the claim of a missing pod is about to disappear. The new pod must wait until the claim is gone.
+ * Otherwise the pod would start with data that is then deleted.
  */
 export function isDoomed(claim: ApiObject, podName: string): boolean {
   const isOfOldPod = ownersOf(claim).some(({ kind, name }) => kind === 'Pod' && name === podName);

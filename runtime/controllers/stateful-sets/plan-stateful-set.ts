@@ -1,6 +1,6 @@
 /**
- * Keeps the pods of a StatefulSet: created from the lowest ordinal up, deleted and updated from the highest
- * one down. (pkg/controller/statefulset/stateful_set_control.go) Pure.
+ * Plans the pods of a StatefulSet. Pods are created from the lowest ordinal up. They are deleted and updated
+ * from the highest ordinal down. (pkg/controller/statefulset/stateful_set_control.go) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';
@@ -56,7 +56,8 @@ export function planStatefulSet(observed: ObservedStatefulSet): readonly SetActi
   const revisions = findRevisions(set, owned.owned);
   const writes = [...pods.writes, ...owned.writes, ...planRevision(set, revisions)];
   const claimed = writes.map((write) => ({ owner: set, write }));
-  // The pods need the name of the revision. If this plan only creates it, the pods wait for the next plan.
+  // The pods need the name of the revision. If the revision does not exist yet, this plan creates it, and the
+  // next plan creates the pods.
   if (revisions.current === null) return claimed;
   const facts = factsOf({ ...observed, set, pods: pods.owned }, revisions.current, owned.owned);
   const status = statusOf(facts);
@@ -119,8 +120,8 @@ function planPods(facts: Facts): readonly SetAction[] {
   }
   const lowestUnhealthy = facts.surplus.findLast((pod) => !isAvailable(facts, pod));
   for (const pod of facts.surplus) {
-    // In an ordered set, an unhealthy pod stays while another one below it is unhealthy too: the application
-    // may have only these copies of its data.
+    // In an ordered set, an unhealthy pod is not deleted while a pod with a lower ordinal is unhealthy too.
+    // The unhealthy pods may have the only copies of the application's data.
     if (isOrdered && !isAvailable(facts, pod) && pod !== lowestUnhealthy) return actions;
     if (!isSet(pod.metadata, 'deletionTimestamp')) actions.push(deletionOf(set, pod));
     if (isOrdered) return actions;
@@ -128,9 +129,7 @@ function planPods(facts: Facts): readonly SetAction[] {
   return actions.length > 0 ? actions : planUpdate(facts);
 }
 
-/**
- * Creates a missing pod with its claims, and deletes one that has ended, so that the next plan replaces it.
- */
+/** Creates a missing pod with its claims. Deletes a pod that has ended, so that the next plan replaces it. */
 function planReplica(facts: Facts, ordinal: number, pod: ApiObject | null): readonly SetAction[] {
   const { set, claims } = facts;
   if (pod !== null) {
@@ -176,7 +175,8 @@ function deletionOf(set: ApiObject, pod: ApiObject): SetAction {
 }
 
 /**
- * Returns the revision from which a missing pod is created. Below the partition, this is the old template.
+ * Returns the revision from which a missing pod is created. Pods with an ordinal below `partition` get the
+ * old revision.
  */
 function revisionFor({ set, start, current, update }: Facts, ordinal: number): ApiObject {
   const { updateStrategy } = specOf(set);
@@ -184,7 +184,7 @@ function revisionFor({ set, start, current, update }: Facts, ordinal: number): A
   return updateStrategy?.type !== 'OnDelete' && ordinal < start + partition ? current : update;
 }
 
-/** Deletes the pod with the highest ordinal that has an old template, if all pods above it are available. */
+/** Deletes the outdated pod with the highest ordinal, if all pods with higher ordinals are available. */
 function planUpdate(facts: Facts): readonly SetAction[] {
   const { set, wanted, update } = facts;
   const { updateStrategy } = specOf(set);

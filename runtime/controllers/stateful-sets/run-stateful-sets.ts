@@ -46,8 +46,8 @@ export function runStatefulSets(context: ControllerContext): void {
       revisions: revisions.lister.inNamespace(namespace).filter(mayOwn),
       claims: new Map(claims.lister.inNamespace(namespace).map((one) => [one.metadata.name ?? '', one])),
     };
-    // Before objects are adopted, ask the server whether the StatefulSet still exists. If it was deleted, the
-    // objects may have been orphaned on purpose.
+    // Before objects are adopted, ask the server whether the StatefulSet still exists. If the StatefulSet was
+    // deleted, the objects may have been orphaned on purpose.
     const isAdopting = hasOrphans(known, [...found.pods, ...found.revisions]);
     const set = isAdopting ? await client.get(placeIn(resources.statefulSets, known.metadata)) : known;
     return { ...found, set, nowMs };

@@ -78,7 +78,9 @@ export function claimsOf(set: ApiObject, podName: string): readonly ApiObject[] 
   });
 }
 
-/** Returns the owner reference for a claim. The garbage collector deletes the claim after this owner. */
+/**
+ * Returns the owner reference for a claim. The garbage collector deletes the claim when this owner is gone.
+ */
 export function ownerOfClaim(owner: ApiObject): object {
   const { apiVersion, kind, name, uid } = referenceTo(owner);
   return { apiVersion, kind, name, uid };

@@ -21,14 +21,14 @@ export interface ObservedPods {
   readonly node: ApiObject | null;
   readonly pods: readonly ApiObject[];
   /**
-   * For pods that tolerate the node only for a limited time: how long ago this machine noticed them on the
-   * tainted node, by the pod's UID.
+   * How long ago this machine first noticed each pod on the tainted node, by the pod's UID. Contains only
+   * pods that tolerate the taints for a limited time.
    */
   readonly limitedMs: ReadonlyMap<string, number>;
   /**
-   * UIDs of pods that were not ready at some time since the node stopped responding. They are marked as not
-   * ready only once: if such a pod is ready again, its node still writes statuses and would overwrite the
-   * mark.
+   * UIDs of pods that were not ready at some time since the node stopped responding. Each pod is marked as
+   * not ready only once. If the pod becomes ready again, its node evidently still writes statuses, and would
+   * overwrite a second mark too.
    */
   readonly marked: ReadonlySet<string>;
   /** As `metav1.Time`. */
@@ -57,8 +57,8 @@ export function nextEvictionInMs(observed: ObservedPods): number | null {
 }
 
 /**
- * How long the pod may stay on a node with these taints. Null: without a limit. 0: it does not tolerate one
- * of them.
+ * How long the pod may stay on a node with these taints. Null means no limit. 0 means that the pod does not
+ * tolerate one of the taints.
  */
 export function toleratedMs(pod: ApiObject, node: ApiObject): number | null {
   const tolerations = listAt(pod, 'spec', 'tolerations') as readonly Toleration[];

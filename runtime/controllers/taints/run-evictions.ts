@@ -16,11 +16,11 @@ import {
   toleratedMs,
 } from './plan-evictions.ts';
 
-/** The controller's memory about a node with taints. */
+/** The state that the controller keeps for a node with taints. */
 interface Tainted {
   /**
    * For each pod that tolerates the node only for a limited time: when this machine first noticed it on the
-   * tainted node. Another leader starts to measure again, so a pod may stay longer than its limit, but never
+   * tainted node. A new leader starts measuring from zero, so a pod may stay longer than its limit, but never
    * shorter.
    */
   readonly sinceMs: ReadonlyMap<string, number>;
@@ -38,8 +38,8 @@ export function runEvictions(context: ControllerContext): void {
   const observe = (name: string): ObservedPods => {
     const node = nodes.lister.byKey(name);
     const now = timeOf(clock.wallNow());
-    // Most nodes respond and have no NoExecute taint. Skip the slow search for their pods, because these can
-    // stay.
+    // Most nodes respond and have no NoExecute taint. No pod is evicted from such a node, so skip the slow
+    // search for its pods.
     if (node === null || (evictingTaints(node).length === 0 && !isSilent(node))) {
       tainted.delete(name);
       return { node, pods: [], limitedMs: new Map(), marked: new Set(), now };

@@ -1,6 +1,6 @@
 /**
- * Replaces the datastore's leases in tests: one candidate holds the lease as long as it renews the lease in
- * time, measured by the test's clock.
+ * Replaces the datastore's leases in tests. A candidate holds the lease for as long as it renews the lease in
+ * time. Time is measured by the test's clock.
  */
 import type { Clock } from '../machinery/clock.ts';
 import type { Claim } from '../machinery/leader.ts';

@@ -39,7 +39,7 @@ export function runClaimBinding(context: ControllerContext): void {
   runController<ObservedBinding, { readonly key: string; readonly write: Write }>(
     {
       name: 'claims',
-      // One after the other, so that two claims never choose the same volume.
+      // Bind one claim at a time, so that two claims never choose the same volume.
       workers: 1,
       sources: [
         { informer: claims, keysOf: (claim) => [keyOf(claim)] },

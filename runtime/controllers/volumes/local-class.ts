@@ -7,7 +7,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 export const localProvisioner = 'trivet.local/directory';
 /** Keeps a deleted PersistentVolume until its node has removed the directory. */
 export const directoryFinalizer = 'trivet.local/directory';
-/** The names of the directories are those of the PersistentVolumes. */
+/** Each directory has the name of its PersistentVolume. */
 export const provisionerAnnotation = 'pv.kubernetes.io/provisioned-by';
 
 export const localClass: ApiObject = {

@@ -64,7 +64,7 @@ export function planBinding({ claim, volumes, storageClass, node }: ObservedBind
   return node === null ? [] : [localVolume(claim, storageClass, node.name)];
 }
 
-/** Shows in a volume whether its claim exists, and deletes it when the claim is gone. */
+/** Sets the phase of a volume to show whether its claim exists. Deletes the volume when the claim is gone. */
 export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | null): readonly Write[] {
   if (volume === null) return [];
   const owner = claimOf(volume);
@@ -106,7 +106,7 @@ function referenceOf({ metadata }: ApiObject): ClaimReference {
 }
 
 /**
- * Writes the name of the claim into the volume. Only after this write does the claim name the volume, so that
+ * Writes the name of the claim into the volume. The claim refers to the volume only after this write, so that
  * no volume gets two claims.
  */
 function reserve(volume: ApiObject, claim: ApiObject): Write {
@@ -156,7 +156,7 @@ function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string
       accessModes,
       capacity: { storage: wanted?.requests?.storage },
       claimRef: referenceOf(claim),
-      // The node knows where its directories are. The API requires a path.
+      // This path is set only because the API requires one. The node itself knows where its directories are.
       local: { path: `/var/lib/trivet/pods/claims/${name}` },
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } },
       persistentVolumeReclaimPolicy: reclaimPolicy ?? 'Delete',

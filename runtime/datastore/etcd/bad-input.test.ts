@@ -171,8 +171,8 @@ t.test(
   async (t) => {
     const socket = await startServer(t as Test);
     const refused: number[] = [];
-    // Use one client for each request. Node's client buffers little unsent data, so the requests of a single
-    // client would not reach the server's limit.
+    // Use one client for each request. Node's HTTP/2 client buffers only a little unsent data, so the
+    // requests of a single client would not reach the server's limit.
     const clients = Array.from({ length: 60 }, () => new RawClient(socket));
     for (const client of clients) {
       const stream = client.open('KV/Put');

@@ -67,7 +67,7 @@ export function clusterServices(
 }
 
 /**
- * Gives the same answers as an etcd without users. Clients that send a name and a password learn from them
+ * Gives the same answers as an etcd without users. These answers tell a client with a name and a password
  * that no login is needed.
  */
 function authAsWithoutUsers(headers: HeaderSource): readonly (readonly [string, UnaryMethod])[] {

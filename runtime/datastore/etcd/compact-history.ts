@@ -1,6 +1,7 @@
 /**
  * Compacts the history of an external etcd every five minutes, as kube-apiserver does. It uses the same key
- * as kube-apiserver, so that several API servers on one etcd, Trivet's or others, do not compact twice.
+ * as kube-apiserver, so that only one API server compacts in each round, even if Trivet shares the etcd with
+ * other API servers.
  * (k8s.io/apiserver/pkg/storage/etcd3/compact.go)
  */
 import type { Clock } from '../clock.ts';

@@ -88,7 +88,10 @@ export class EtcdMaintenance {
     };
   }
 
-  /** The last piece that etcd sends is the SHA-256 of all others. It is checked here and not passed on. */
+  /**
+   * The last piece that etcd sends is the SHA-256 of all earlier pieces. This hash is checked here and not
+   * passed on.
+   */
   async snapshot(onPiece: (piece: Uint8Array, remainingBytes: number) => Promise<void>): Promise<void> {
     const stream = await this.#client.stream(snapshotMethod);
     const hash = createHash('sha256');

@@ -111,7 +111,7 @@ function encodeValue(item: KeyValue): Uint8Array {
 
 /**
  * Sizes of an additional last entry: the deletion of a key that never existed. This entry has the newest
- * revision, so that the restored store continues from there.
+ * revision, so that the restored store continues from that revision.
  */
 const endMark = { keyBytes: revisionBytes + 1, valueBytes: 0 };
 

@@ -1,7 +1,7 @@
 /**
  * A `Store` on an external etcd cluster, for users who already run one or outgrow the embedded store. Unlike
- * the embedded store, it never repeats a write whose response was lost, but rejects with
- * `OutcomeUnknownError`.
+ * the embedded store, this store never repeats a write whose response was lost. The write rejects with
+ * `OutcomeUnknownError` instead.
  */
 import type { Surroundings } from '../clock.ts';
 import type { RangeQuery } from '../state-machine/model.ts';
@@ -165,7 +165,8 @@ export class EtcdStore implements Store {
   }
 
   /**
-   * Finds the oldest revision that is kept: etcd names it when it refuses a watch from the first revision.
+   * Finds the oldest revision that etcd still has, by asking for a watch from the first revision. etcd
+   * refuses the watch, and the refusal contains the oldest revision.
    */
   async #compactedError(): Promise<StoreError> {
     const enough = new AbortController();

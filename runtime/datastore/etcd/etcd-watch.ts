@@ -1,6 +1,6 @@
 /**
- * A watch on an external etcd that survives lost connections. After each loss, it continues after the last
- * revision that was delivered completely, so that no change is missing or delivered twice.
+ * A watch on an external etcd that survives lost connections. After a reconnection, the watch resumes after
+ * the last completely delivered revision, so that no change is missing or delivered twice.
  */
 import { type Clock, pause } from '../clock.ts';
 import type { Change } from '../state-machine/model.ts';

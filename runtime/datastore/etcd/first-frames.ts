@@ -31,8 +31,8 @@ export function readFirstFrames(socket: Socket): Promise<void> {
       const piece = socket.read() as Buffer | null;
       if (piece !== null) seen = Buffer.concat([seen, piece]);
       const { answered, call } = findFrames(seen);
-      // Wait for the acknowledgement of our SETTINGS, because it must be removed: Node would take it for the
-      // acknowledgement of its own.
+      // Wait until the client has acknowledged our SETTINGS. That acknowledgement must be removed, or Node
+      // would mistake it for the answer to Node's own SETTINGS frame.
       if (answered === null || (call === null && !isLate)) return;
       clearTimeout(timer);
       socket.off('readable', look);

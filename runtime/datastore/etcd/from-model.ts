@@ -26,7 +26,7 @@ export const relations = ['equal', 'greater', 'less', 'notEqual'] as const;
 export const comparisonTargets = ['version', 'createRevision', 'modifyRevision', 'value', 'lease'] as const;
 export const sortOrder = { none: 0, ascending: 1, descending: 2 } as const;
 
-/** The range end with which etcd means "every key from here on". */
+/** In etcd, this range end means "every key from the start key on". */
 export const openEnd = Uint8Array.of(0);
 
 export function keyValueFrom(item: KeyValue): Draft<'KeyValue'> {

@@ -46,7 +46,8 @@ export class HeaderSource {
   }
 
   /**
-   * Gets the ids and the term from the store. Returns the whole status, because some callers need more of it.
+   * Gets the ids and the term from the store. Returns the whole status, because some callers need its other
+   * fields.
    */
   async refresh(): Promise<StoreStatus> {
     const status = await this.#store.status();

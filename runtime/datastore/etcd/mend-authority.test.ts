@@ -37,7 +37,7 @@ t.test('the server accepts a path as the authority, and a first call that comes 
   t.teardown(() => server.close());
   const request = codec('RangeRequest').encodeFramed({ key: Buffer.from('a') });
   // The last path contains all printable ASCII characters except the space. The first two are sent without
-  // Huffman's code, because it would not make them shorter.
+  // Huffman coding, because the coding would not make them shorter.
   const ascii = String.fromCharCode(...Array.from({ length: 94 }, (_, index) => 33 + index));
   const paths = ['/R~un/x', '/~?', '/run/user@site/a+b#1/~trivet/etcd.sock', `/run/${ascii}/etcd.sock`];
   for (const authority of [socket, 'unix:///run/trivet/etcd.sock', 'localhost', ...paths]) {

@@ -1,9 +1,9 @@
 /**
  * Clients of etcd 3.4 send a unix socket's path as `:authority`, but Node's HTTP/2 refuses slashes and some
  * other characters there. `mendAuthority` replaces these characters in the headers of a connection's first
- * call. The length of the headers must not change, so each forbidden character is replaced by one or more
- * allowed ones whose Huffman codes (HPACK) have the same total length. Later calls refer to this header by
- * its index, so they need no change. (RFC 7541, appendix B; RFC 9113) Pure.
+ * call. The length of the headers must not change. So each forbidden character is replaced by one or more
+ * allowed characters whose Huffman codes (HPACK) have the same total length. Later calls refer to this header
+ * by its index, so they need no change. (RFC 7541, appendix B; RFC 9113) Pure.
  */
 
 /** The number of symbols whose Huffman code has this length in bits. */
@@ -36,8 +36,9 @@ const [slash, space, hyphen, zero, letterB] = [0x18, 0x14, 0x16, 0, 0x5d] as con
 const authorityIndex = 1;
 
 /**
- * Replaces the forbidden characters in the `:authority` of a header block, which is changed in place. Changes
- * nothing and returns false if there is no `:authority`, or if it has no slash and so is not a path.
+ * Replaces the forbidden characters in the `:authority` of a header block, which is changed in place. Only an
+ * `:authority` with a slash counts as a path. If the block has no such header, changes nothing and returns
+ * false.
  */
 export function mendAuthority(block: Buffer): boolean {
   let at = 0;

@@ -56,7 +56,7 @@ t.test('decode refuses invalid bytes and messages that are nested too deeply', a
 });
 
 t.test(
-  'ids are converted exactly, too large lease ids become null, and other numbers are limited',
+  'ids are converted exactly, oversized lease ids become null, and other numbers are clamped',
   async (t) => {
     fc.assert(
       fc.property(fc.bigInt({ min: 0n, max: 2n ** 64n - 1n }), (id) => {

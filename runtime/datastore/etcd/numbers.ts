@@ -1,6 +1,6 @@
 /**
  * Converts the 64-bit numbers of etcd's messages. Ids of clusters and members become 16 hexadecimal digits. A
- * lease id that exceeds a safe integer becomes null. All other numbers are limited to the largest safe
+ * lease id that exceeds a safe integer becomes null. All other numbers are clamped to the largest safe
  * integer.
  */
 
@@ -30,8 +30,8 @@ export function toLeaseId(value: Long | number): number | null {
 }
 
 /**
- * Converts safe integers exactly. Any other value may be rounded, but its result is not a safe integer
- * either.
+ * Converts safe integers exactly. A value outside the safe range may be rounded, but the result stays outside
+ * that range.
  */
 function exactOrBeyond(value: Long): number {
   return (value.unsigned ? value.high >>> 0 : value.high | 0) * twoTo32 + (value.low >>> 0);

@@ -63,7 +63,7 @@ t.test('unread long responses and events do not block other calls on the connect
   t.ok(told > 12 * 1_400_000, 'the watch delivers all events too');
 });
 
-t.test('a client can end many watches', async (t) => {
+t.test('a client can cancel many watches', async (t) => {
   const socket = await startServer(t as Test);
   using client = new RawClient(socket);
   for (let round = 0; round < 25; round += 1) {

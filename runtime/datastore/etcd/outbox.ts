@@ -1,6 +1,7 @@
 /**
- * Sends messages on one stream of a server. Messages of the same turn of the event loop are sent with one
- * write, because a write costs more than most messages. If the client does not read, senders have to wait.
+ * Sends messages on one stream of a server. All messages from one turn of the event loop are sent with one
+ * write, because the overhead of a write is high compared with a typical message. If the client does not
+ * read, senders have to wait.
  */
 import type { ServerHttp2Stream } from 'node:http2';
 

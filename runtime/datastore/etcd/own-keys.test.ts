@@ -26,7 +26,7 @@ t.test('hideOwnKeys handles the ranges that clients use', async (t) => {
   t.same(
     hideOwnKeys({ key: key(0), end: everyKeyEnd }),
     { key: key(1), end: everyKeyEnd },
-    'the range of all keys begins after the own keys',
+    "the range of all keys begins after the cluster's own keys",
   );
   t.ok(isEmptyRange(hideOwnKeys({ key: key(0) })), "one of the cluster's own keys is hidden");
   t.ok(
@@ -41,31 +41,34 @@ t.test('hideOwnKeys handles the ranges that clients use', async (t) => {
   t.equal(hideOwnKeys(foreign), foreign, "a range without the cluster's own keys is not changed");
 });
 
-t.test('hideOwnKeysInTransaction hides own keys at every depth, and refuses to write them', async (t) => {
-  const zero = Uint8Array.of(0, 7);
-  const inside = (operation: Operation): Operation => ({
-    operation: 'transaction',
-    compare: [{ key: zero, target: 'version', is: 0 }],
-    success: [],
-    failure: [{ operation: 'transaction', compare: [], success: [operation], failure: [] }],
-  });
-  const hidden = hideOwnKeysInTransaction({
-    compare: [{ key: zero, target: 'version', relation: 'greater', is: 0 }],
-    success: [inside({ operation: 'delete', key: zero, end: everyKeyEnd, previous: true })],
-    failure: [inside({ operation: 'range', key: zero })],
-  });
-  const found = JSON.stringify(hidden, (_, value) =>
-    value instanceof Uint8Array ? Array.from(value.slice(0, 3)) : value,
-  );
-  t.notMatch(found, /\[0,7\]/);
-  t.match(found, /"previous":true/);
-  t.match(found, /"relation":"greater"/);
-  const put: Operation = { operation: 'put', key: zero, value: zero };
-  for (const transaction of [
-    { compare: [], success: [put], failure: [] },
-    { compare: [], success: [], failure: [put] },
-    { compare: [], success: [inside(put)], failure: [] },
-  ]) {
-    t.throws(() => hideOwnKeysInTransaction(transaction), /begin with a zero byte/);
-  }
-});
+t.test(
+  "hideOwnKeysInTransaction hides the cluster's keys at every depth, and refuses writes to them",
+  async (t) => {
+    const zero = Uint8Array.of(0, 7);
+    const inside = (operation: Operation): Operation => ({
+      operation: 'transaction',
+      compare: [{ key: zero, target: 'version', is: 0 }],
+      success: [],
+      failure: [{ operation: 'transaction', compare: [], success: [operation], failure: [] }],
+    });
+    const hidden = hideOwnKeysInTransaction({
+      compare: [{ key: zero, target: 'version', relation: 'greater', is: 0 }],
+      success: [inside({ operation: 'delete', key: zero, end: everyKeyEnd, previous: true })],
+      failure: [inside({ operation: 'range', key: zero })],
+    });
+    const found = JSON.stringify(hidden, (_, value) =>
+      value instanceof Uint8Array ? Array.from(value.slice(0, 3)) : value,
+    );
+    t.notMatch(found, /\[0,7\]/);
+    t.match(found, /"previous":true/);
+    t.match(found, /"relation":"greater"/);
+    const put: Operation = { operation: 'put', key: zero, value: zero };
+    for (const transaction of [
+      { compare: [], success: [put], failure: [] },
+      { compare: [], success: [], failure: [put] },
+      { compare: [], success: [inside(put)], failure: [] },
+    ]) {
+      t.throws(() => hideOwnKeysInTransaction(transaction), /begin with a zero byte/);
+    }
+  },
+);

@@ -1,6 +1,7 @@
 /**
  * The cluster's own data has keys that begin with a zero byte. This module hides them from clients of the
- * etcd API: every range, comparison, watch and operation of a client is limited here to the other keys.
+ * etcd API: every range, comparison, watch and operation of a client is restricted to keys that do not begin
+ * with a zero byte.
  */
 import type { Comparison, KeyRange, Operation, RangeQuery } from '../state-machine/model.ts';
 import type { Transaction } from '../store.ts';
@@ -15,7 +16,8 @@ export function isOwnKey(key: Uint8Array): boolean {
 /** The part of a range without the cluster's own keys. Returns an empty range if nothing remains. */
 export function hideOwnKeys<T extends KeyRange>(range: T): T {
   if (!isOwnKey(range.key)) return range;
-  // If the range has only own keys, the result starts and ends at `firstForeignKey`, so it is empty.
+  // If the range contains only the cluster's own keys, the result starts and ends at `firstForeignKey`, so it
+  // is empty.
   const end = range.end === undefined || isBefore(range.end, firstForeignKey) ? firstForeignKey : range.end;
   return { ...range, key: firstForeignKey, end };
 }

@@ -68,7 +68,10 @@ const serverOptions = {
   unknownProtocolTimeout: 10_000,
 } as const;
 const mostConnections = 1_024;
-/** Interval between pings. A connection is closed if it has not answered one ping when the next is due. */
+/**
+ * Interval between pings. A connection is closed if its last ping is still unanswered when the next ping is
+ * due.
+ */
 const pingMilliseconds = 30_000;
 
 /** Opens the socket and the port. Resolves when both accept connections. */
@@ -95,7 +98,7 @@ export async function startEtcdServer(options: EtcdServerOptions): Promise<EtcdS
 }
 
 /**
- * URLs for clients on this machine. Only the URLs of this member include a socket, because the other members'
+ * URLs for clients on this machine. A unix socket is listed only for this member, because the other members'
  * sockets are on other machines.
  */
 function localUrls(options: EtcdServerOptions): ClientUrls {

@@ -1,8 +1,8 @@
 /**
- * Checks at intervals whether this node can serve requests. When it no longer can, the signal `lost` ends all
- * watches of the Kubernetes API, and the watches of etcd clients that require a leader. The clients then
- * reconnect to another node. Otherwise their watches would stay open without events, while the rest of the
- * cluster continues.
+ * Checks at intervals whether this node can serve requests. When the node can no longer serve, the signal
+ * `lost` ends all watches of the Kubernetes API, and the watches of etcd clients that require a leader. The
+ * clients then reconnect to another node. Otherwise their watches would stay open without events, while the
+ * rest of the cluster continues.
  */
 
 import { messageOf } from '../../message-of.ts';
@@ -12,7 +12,10 @@ import type { Store } from '../store.ts';
 export interface Serving {
   /** Why this node cannot serve now, as a sentence. Null if it can. */
   readonly obstacle: string | null;
-  /** Aborts when the node can no longer serve. When it can again, this property returns a new signal. */
+  /**
+   * Aborts when the node can no longer serve. After the node has recovered, this property returns a new
+   * signal.
+   */
   readonly lost: AbortSignal;
 }
 
@@ -26,8 +29,8 @@ export interface ServingConditionOptions {
 }
 
 /**
- * Pauses between two probes. The pause is short while the node cannot serve, so that it accepts watches as
- * soon as it accepts writes.
+ * Pauses between two probes. The pause is short while the node cannot serve, so that the node accepts watches
+ * again almost as soon as it accepts writes again.
  */
 const pauseMilliseconds = { serving: 2_000, waiting: 200 } as const;
 /** Time limit of a probe. It is longer than an election normally takes. */

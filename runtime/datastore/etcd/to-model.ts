@@ -113,8 +113,8 @@ export function compareTo(message: Message<'Compare'>): Comparison {
 
 /**
  * Converts a transaction, and refuses it if it has too many operations.
- * @param room maximum length of each list (`compare`, `success`, `failure`). A nested transaction gets the
- * room that the longest list of the outer transaction leaves.
+ * @param room maximum length of each list (`compare`, `success`, `failure`). For a nested transaction, the
+ * maximum is reduced by the length of the outer transaction's longest list.
  */
 export function transactionTo(message: Message<'TxnRequest'>, room = mostOperations): Required<Transaction> {
   const most = Math.max(message.compare.length, message.success.length, message.failure.length);

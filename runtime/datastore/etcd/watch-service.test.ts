@@ -15,7 +15,7 @@ interface Watching {
   readonly talk: Talk<'WatchRequest', 'WatchResponse'>;
   put(key: string, value?: Uint8Array): Promise<number>;
   create(request: Draft<'WatchCreateRequest'>): Promise<Message<'WatchResponse'>>;
-  /** The responses for one watch, without the one that confirmed its creation. */
+  /** The responses for one watch, except the response that confirmed its creation. */
   of(id: number): Message<'WatchResponse'>[];
   readonly client: RawClient;
   readonly store: Awaited<ReturnType<typeof openSoloStore>>['store'];

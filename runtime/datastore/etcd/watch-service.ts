@@ -1,7 +1,7 @@
 /**
  * etcd's Watch service over a store. One stream of a client can carry many watches. A client that reads
- * slowly delays only its own watches, because each of them waits for room in the stream before it takes the
- * next batch.
+ * slowly delays only its own watches, because each watch waits for room in the client's stream before it
+ * takes the next batch.
  */
 import type { Clock } from '../clock.ts';
 import type { Change } from '../state-machine/model.ts';
@@ -251,7 +251,7 @@ class WatchStream {
 }
 
 /**
- * The revision up to which this watch gets no more events: all earlier changes were either sent or filtered
+ * The revision that this watch has completed: all changes up to this revision were either sent or filtered
  * out.
  */
 function revisionBehind(watch: Watch): number {

@@ -1,6 +1,6 @@
 /**
- * The file operations that the log needs, as an interface, and their real implementation, which works in the
- * thread pool. Tests use another implementation that can lose unsynced data, tear writes and fill the disk.
+ * The file operations that the log needs, as an interface. The real implementation uses Node's thread pool.
+ * Tests use another implementation that can lose unsynced data, tear writes and fill the disk.
  */
 import { close, constants, open as openDescriptor, write } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm } from 'node:fs/promises';

@@ -44,17 +44,20 @@ t.test('entries appended on a real file system can be read back', async (t) => {
   await again.close();
 });
 
-t.test('append writes a batch at once, and uses one sync for all batches that wait meanwhile', async (t) => {
-  const files = new MemoryFiles();
-  const log = await open(files);
-  await log.append(batch({ entries: entries(1, 1) }));
-  await log.append(batch({ entries: entries(2, 2) }));
-  const before = log.statistics().syncMilliseconds.length;
-  await Promise.all([3, 4, 5, 6, 7].map((index) => log.append(batch({ entries: entries(index, index) }))));
-  t.equal(log.statistics().syncMilliseconds.length, before + 2);
-  await log.close();
-  t.same((await open(files)).recovered.entries, entries(1, 7));
-});
+t.test(
+  'append writes the first batch at once, and uses one sync for all batches that arrive during that write',
+  async (t) => {
+    const files = new MemoryFiles();
+    const log = await open(files);
+    await log.append(batch({ entries: entries(1, 1) }));
+    await log.append(batch({ entries: entries(2, 2) }));
+    const before = log.statistics().syncMilliseconds.length;
+    await Promise.all([3, 4, 5, 6, 7].map((index) => log.append(batch({ entries: entries(index, index) }))));
+    t.equal(log.statistics().syncMilliseconds.length, before + 2);
+    await log.close();
+    t.same((await open(files)).recovered.entries, entries(1, 7));
+  },
+);
 
 t.test('append starts new segments, and accepts an entry larger than a segment', async (t) => {
   const files = new MemoryFiles();

@@ -52,8 +52,8 @@ export interface LogStorage {
    */
   append(batch: AppendBatch): Promise<void>;
   /**
-   * Makes `base` the new start of the log, and deletes the segments that hold only entries up to it. Does
-   * nothing unless `base` is newer than the current base.
+   * Makes `base` the new start of the log, and deletes the segments that hold only entries up to `base`. Does
+   * nothing if `base` is not newer than the current base.
    */
   compact(base: SnapshotMeta): Promise<void>;
   /**
@@ -113,8 +113,8 @@ class SegmentedLog implements LogStorage {
   #queue: Request[] = [];
   #working: Promise<void> | null = null;
   /**
-   * Why requests are refused; null if they are accepted. A damaged log still accepts `reset`. After `close`,
-   * or an error other than 'diskFull' and 'invalid', all requests are refused.
+   * Why requests are refused; null if they are accepted. A damaged log still accepts `reset`. All requests
+   * are refused after `close`, and after any error except 'diskFull' and 'invalid'.
    */
   #refusal: LogStorageError | null = null;
 

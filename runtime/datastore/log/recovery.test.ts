@@ -16,8 +16,8 @@ function open(files: MemoryFiles): Promise<LogStorage> {
 }
 
 /**
- * Creates a log with one frame for the term and vote, and one for each entry. The first frame of each segment
- * also has the base, which is the index after which the log begins.
+ * Creates a log with one frame for the term and vote, and one frame for each entry. The first frame of each
+ * segment also has the base, which is the index after which the log begins.
  */
 async function logOf(count: number, dataBytes = 8): Promise<MemoryFiles> {
   const files = new MemoryFiles();

@@ -1,8 +1,8 @@
 /**
  * Reads the log when a node starts. Frames are written one after the other, and each is synced before the
- * next. An invalid last frame is therefore a write that a power failure interrupted: it was not reported as
- * durable, so it is ignored, and the next frame overwrites it. Everything else that is invalid is damage:
- * this node has lost data that it had confirmed, and must not vote.
+ * next. An invalid last frame is therefore a write that a power failure interrupted. That write was never
+ * reported as durable, so the frame is ignored and later overwritten. Any other invalid data is damage: this
+ * node has lost data that it had acknowledged, and must not vote.
  */
 import { join } from 'node:path';
 import type { HardState } from '../../raft/types.ts';
@@ -27,8 +27,8 @@ export interface FoundSegment {
   /** Offset for the next frame. */
   readonly end: number;
   /**
-   * The highest index of the segment's entries; 0 if there are none. Entries do not count if a snapshot has
-   * replaced them, that is, if a later `base` record has `replacesLog`.
+   * The highest index of the segment's entries; 0 if there are none. Entries that a snapshot has replaced do
+   * not count. They are replaced if a later `base` record has `replacesLog`.
    */
   highestIndex: number;
 }

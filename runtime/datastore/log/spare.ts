@@ -1,5 +1,5 @@
 /**
- * Keeps one spare segment ready, which is filled with zeros. Its blocks are already allocated, so appending
+ * Keeps one spare segment ready: a file filled with zeros. Its blocks are already allocated, so appending
  * cannot fail for lack of space. Syncs are faster too, because appending does not change the file's size.
  */
 import { join } from 'node:path';
@@ -65,7 +65,7 @@ export class SpareSegments {
 
   /**
    * Reuses the spare segment of an earlier start if nothing was written to it, because a full disk may have
-   * no room for another one.
+   * no room for a new spare segment.
    */
   async #findBlank(bytes: number): Promise<SpareSegment | null> {
     const file = await this.#files.open(this.#path);

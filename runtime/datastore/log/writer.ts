@@ -70,10 +70,10 @@ export class SegmentWriter {
   }
 
   /**
-   * Writes these records as one frame. `checkpoint` has the state of the log before these records. If these
-   * records need a new segment, that segment begins with the checkpoint. The new segment can then be read
-   * even after the earlier ones were deleted. With `frees`, the frame may use the reserved end of a segment,
-   * so that compaction works even if the disk has no room for another segment.
+   * Writes these records as one frame. `checkpoint` has the state of the log before the records. A new
+   * segment begins with the checkpoint, so that the segment can be read even after the earlier segments were
+   * deleted. If `frees` is true, the frame may use the reserved end of a segment, so that compaction works
+   * even if the disk has no room for another segment.
    */
   async write(
     records: readonly LogRecord[],
@@ -172,8 +172,8 @@ export class SegmentWriter {
 
   /**
    * Writes the last frame again, and syncs it and the log's directory. The node treats every recovered frame
-   * as durable, but the last one may be only in the page cache, if the earlier process was killed or its sync
-   * failed.
+   * as durable. But if the previous process was killed or its sync failed, the last frame may exist only in
+   * the page cache.
    */
   async #rewriteLastFrame(file: LogFile, { lastFrameStart, end }: Segment): Promise<void> {
     const frame = await file.read(lastFrameStart, end - lastFrameStart);
@@ -206,7 +206,7 @@ export class SegmentWriter {
   #written(segment: Segment, records: readonly LogRecord[]): void {
     this.#lastFrame++;
     for (const record of records) {
-      // A `base` record with `replacesLog` makes all entries invalid that were written before this record.
+      // A `base` record with `replacesLog` invalidates all entries that were written before this record.
       if (record.kind === 'base' && record.replacesLog)
         for (const each of this.#segments) each.highestIndex = 0;
       if (record.kind === 'entry') segment.highestIndex = Math.max(segment.highestIndex, record.entry.index);

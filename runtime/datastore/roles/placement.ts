@@ -7,8 +7,8 @@ import type { NodeId } from '../../raft/types.ts';
 export interface Placed {
   readonly id: NodeId;
   /**
-   * The nodes of one failure domain fail together, for example in a rack or a site. Nodes whose
-   * domain is null together form one domain.
+   * A failure domain is a group of nodes that fail together, for example a rack or a site. All nodes with the
+   * value null count as one domain.
    */
   readonly failureDomain: string | null;
   /**
@@ -38,8 +38,8 @@ export function crowding(nodes: readonly Placed[]): number {
 }
 
 /**
- * Chooses up to `count` candidates, one after the other, so that they fit best beside the nodes in `seated`,
- * which have a role already. Each choice takes the earlier ones into account.
+ * Chooses up to `count` candidates, one after the other, that best complement the nodes in `seated`. Those
+ * nodes have a role already. Each choice takes the earlier choices into account.
  */
 export function chooseBest<Node extends Placed>(
   seated: readonly Placed[],
@@ -76,8 +76,8 @@ export interface Swap {
 
 /**
  * Returns the most useful exchange, or null. In an exchange, a candidate gets the role of a node in `seated`.
- * The nodes in `beside` have roles too and keep them. An exchange must reduce the crowding, or the weight at
- * the same crowding, or the cost at the same crowding and weight. Exchanges therefore come to an end.
+ * The nodes in `beside` have roles too and keep them. An exchange must be an improvement. Crowding is
+ * compared first, then weight, then cost. So exchanges cannot go on forever.
  */
 export function bestSwap(
   beside: readonly Placed[],

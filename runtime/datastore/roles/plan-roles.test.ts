@@ -5,7 +5,7 @@ import { type ObservedNode, planRoles, type RoleObservation, type RolePlan } fro
 
 const ids = (...names: string[]): NodeId[] => names as NodeId[];
 
-/** The properties of a node that `observe` does not read from a text such as "a-". */
+/** Node properties that the short notation of `observe`, such as "a-", cannot express. */
 type Traits = Partial<Pick<ObservedNode, 'failureDomain' | 'weight' | 'cost' | 'steady'>>;
 
 /**
@@ -52,7 +52,11 @@ function domains(...texts: string[]): Record<string, Traits> {
 const cases: [string, RoleObservation, { voters: string[]; learners: string[] } | null][] = [
   ['leaves a single node alone', observe(['a'], [], ['a']), null],
   ['makes only one of two nodes a voter', observe(['a'], [], ['a', 'b']), { voters: ['a'], learners: ['b'] }],
-  ['keeps one voter of two nodes, even if both have caught up', observe(['a'], ['b'], ['a', 'b']), null],
+  [
+    'keeps a single voter in a cluster of two nodes, even if both have caught up',
+    observe(['a'], ['b'], ['a', 'b']),
+    null,
+  ],
   [
     'makes new nodes learners first',
     observe(['a'], [], ['a', 'b~', 'c~']),
@@ -141,7 +145,7 @@ const cases: [string, RoleObservation, { voters: string[]; learners: string[] } 
     null,
   ],
   [
-    'does not keep a removed voter if more nodes vote than the settings want',
+    'drops a removed voter if there are more voters than configured',
     { ...observe(['a', 'b', 'c'], [], ['a', 'b', 'c*', 'd~']), roles: { voters: 1, standbys: 2 } },
     { voters: ['a'], learners: ['b', 'd'] },
   ],
@@ -296,7 +300,7 @@ function walk(observation: RoleObservation): { before: RoleObservation; plan: Ro
 }
 
 t.test(
-  'planRoles keeps an odd number of voters and the leader, never plans fewer voters, and comes to an end',
+  'planRoles keeps the leader, keeps the number of voters odd, never reduces that number, and terminates',
   async (_t) => {
     fc.assert(
       fc.property(anyObservation, (observation) => {
@@ -333,7 +337,7 @@ t.test(
 );
 
 t.test(
-  'planRoles takes the seat from at most one healthy voter at a time, and only while all nodes with seats are healthy',
+  'planRoles demotes one healthy voter at a time, and only while all voters and standbys are healthy',
   async (_t) => {
     fc.assert(
       fc.property(anyObservation, (observation) => {

@@ -1,10 +1,10 @@
 /**
- * Plans which nodes are voters, standbys and spares, from the leader's observation. Pure. Voters and standbys
- * have seats, spares have none. Standbys are learners in Raft's configuration. Each plan is one step towards
- * the best roles, and keeps an odd number of voters, because an even number tolerates no more failures than
- * the odd number below it. Empty seats and the seats of lost nodes are filled at once. The seats of healthy
- * nodes move only if all nodes with seats are healthy, and only for better spread over failure domains, lower
- * weight or a much faster machine (`placement.ts`).
+ * Plans which nodes are voters, standbys and spares, from the leader's observation. Pure. A seat is a place
+ * as a voter or a standby. Spares have no seat. Standbys are learners in Raft's configuration. Each plan is
+ * one step towards the best roles. The number of voters stays odd, because an even number tolerates no more
+ * failures than the odd number below it. Empty seats and the seats of lost nodes are filled at once. A
+ * healthy node loses its seat only while all nodes with seats are healthy. The new holder must improve the
+ * spread over failure domains, have a lower weight, or be much faster (`placement.ts`).
  */
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { bestSwap, chooseBest, dropWorst, type Placed, type Swap } from './placement.ts';
@@ -20,8 +20,8 @@ export interface ObservedNode extends Placed {
   /** The node is about to stop. It continues to work until another node has replaced it. */
   readonly leaving: boolean;
   /**
-   * An administrator has removed the node from the cluster. It loses its seat even if no other node can take
-   * it, but keeps the seat while another node catches up with the data.
+   * An administrator has removed the node from the cluster. The node loses its seat even if there is no
+   * replacement. If a replacement is still catching up, the node keeps the seat until then.
    */
   readonly removing: boolean;
 }
@@ -81,8 +81,8 @@ class View {
 
   /**
    * Whether a node without a vote can take the seat of a removed voter as soon as it has the data. Until then
-   * the removed voter must stay. Otherwise three voters would become one, because their number must be odd,
-   * and the loss of that one would stop the cluster.
+   * the removed voter must stay. Otherwise three voters would shrink to one, because their number must be
+   * odd. Losing that last voter would stop the cluster.
    */
   get isReplacementComing(): boolean {
     const { configuration, nodes, roles } = this.observation;
@@ -102,8 +102,8 @@ class View {
 }
 
 /**
- * Replaces lost voters by standbys that have caught up, and fills empty seats as far as the number of voters
- * stays odd.
+ * Replaces lost voters by standbys that have caught up, and fills as many empty seats as possible while
+ * keeping the number of voters odd.
  */
 function repairVoters(view: View): readonly ObservedNode[] {
   const { roles } = view.observation;
@@ -126,8 +126,8 @@ function repairVoters(view: View): readonly ObservedNode[] {
 }
 
 /**
- * Makes the number of voters odd again after a removed voter was not replaced: one more voter loses its seat,
- * a lost one if possible.
+ * Makes the number of voters odd again if a removed voter has no replacement. One more voter loses its seat,
+ * preferably a voter that is lost already.
  */
 function keepOdd(
   view: View,
@@ -145,7 +145,7 @@ function keepOdd(
 /**
  * Chooses the standbys, and the learners that will become voters as soon as they have caught up. Nodes that
  * already have the data come first, then other nodes that are online. Nodes that are offline or about to stop
- * come last: their data may still be useful when they return.
+ * come last. They are included because their data may still be useful when they return.
  */
 function fillLearners(view: View, voters: readonly ObservedNode[]): readonly ObservedNode[] {
   const { configuration, nodes, roles } = view.observation;

@@ -34,7 +34,7 @@ export type CommandBody =
   | { readonly kind: 'grantLease'; readonly lease: number; readonly seconds: number }
   /**
    * `granted` is the log index at which the lease was granted, so that a later lease with the same id is not
-   * revoked. If it is 0, the lease with this id is revoked whenever it was granted.
+   * revoked. If `granted` is 0, the lease with this id is revoked no matter when it was granted.
    */
   | { readonly kind: 'revokeLease'; readonly lease: number; readonly granted: number }
   | { readonly kind: 'raiseAlarm'; readonly member: string; readonly alarm: AlarmKind }
@@ -214,7 +214,7 @@ function sizeOfOperation(operation: Operation): number {
 }
 
 interface Changes {
-  /** The keys that are put, by their bytes as latin1. */
+  /** The keys that are put. The map is indexed by each key's bytes as a latin1 string. */
   readonly puts: ReadonlyMap<string, Uint8Array>;
   readonly deletes: readonly KeyRange[];
 }

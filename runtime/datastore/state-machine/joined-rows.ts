@@ -1,7 +1,7 @@
 /**
- * Reads many rows as one. Passing a thousand rows from SQLite to JavaScript one by one takes ten times as
- * long as reading them. SQLite therefore joins them: all keys and values in one blob, and each column of
- * numbers as a JSON list.
+ * Reads many rows as a single row. Passing a thousand rows from SQLite to JavaScript one by one takes ten
+ * times as long as reading them. SQLite therefore joins them: all keys and values in one blob, and each
+ * column of numbers as a JSON list.
  */
 import type Database from 'better-sqlite3';
 import type { KeyValue } from './model.ts';

@@ -1,12 +1,12 @@
 /**
- * Caches the newest versions of the cluster's own keys, such as the list of members. The leader's duties read
- * them several times a second, but they rarely change.
+ * Caches the newest versions of the cluster's own keys, such as the list of members. The leader's periodic
+ * tasks read them several times a second, but they rarely change.
  */
 import type { KeyValue } from './model.ts';
 
 /**
  * Maximum size of `#keys` and of `#ranges`. A full map is cleared before the next read is added. The leader's
- * duties make about thirty different reads.
+ * periodic tasks make about thirty different reads.
  */
 const maxReads = 200;
 /** Longer lists, such as the enrolment vouchers of a large batch of machines, are not cached. */

@@ -1,9 +1,7 @@
 /** Filters, sorts and limits the items of a range, as etcd does. Pure. */
 import type { KeyValue, RangeQuery } from './model.ts';
 
-/**
- * Whether the items are wanted unfiltered and in the store's order, so that reading can stop at the limit.
- */
+/** Whether the query has no filter and uses the store's own order. Reading can then stop at the limit. */
 export function isPlain(query: RangeQuery): boolean {
   return !isSorted(query) && !isFiltered(query);
 }

@@ -209,8 +209,8 @@ export class StateView {
 
   /** The version of a key before one of its changes. Null if there was none, or if it is compacted. */
   #versionBefore({ key, modifyRevision, version }: Change, compactedRevision: number): KeyValue | null {
-    // Versions before the oldest available revision may be removed on one node and still exist on another, so
-    // never return them.
+    // Never return versions from before the oldest available revision. One node may have removed them while
+    // another node still has them.
     if (version === 1 || modifyRevision <= compactedRevision) return null;
     const row = this.#before.get(key, firstId(modifyRevision));
     if (row === undefined) return null;

@@ -4,7 +4,7 @@ import type { Operation } from './model.ts';
 import { openStateMachine, type StateMachine } from './state-machine.ts';
 import { applyAll, del, put, text, transaction } from './testing/machine.ts';
 
-/** All changes from this revision on, in a form that does not depend on the class of their bytes. */
+/** All changes from this revision on, in a form that is the same for `Buffer` and `Uint8Array`. */
 function changesOf({ view }: StateMachine, first: number): unknown[] {
   const all: unknown[] = [];
   for (let from = first; from <= view.number('revision'); ) {

@@ -40,7 +40,7 @@ function valuesOf(file: string): { values: Record<string, string>; revision: num
 }
 
 t.test(
-  "renewState replaces the cluster's own keys, and keeps all others if `worthless` is null",
+  "renewState replaces the cluster's own keys, and keeps all other keys if `worthless` is null",
   async (t) => {
     const whole = makeState(t.testdir());
     t.equal(countValues(whole, bytes('sealed:')), 3, 'values that were replaced are not counted');

@@ -1,7 +1,7 @@
 /**
- * Turns the state of one cluster into the initial state of a new one, after a restore from a backup or when a
- * single survivor continues alone. The old cluster's own records are deleted. The leases and keys of users
- * stay, except keys whose values start with `worthless`.
+ * Turns the state of an old cluster into the initial state of a new cluster. This is needed after a restore
+ * from a backup, or when the last surviving node continues alone. The old cluster's own records are deleted.
+ * The leases and keys of users stay, except keys whose values start with `worthless`.
  */
 import type { Configuration } from '../../raft/types.ts';
 import { prefixEnd } from './model.ts';

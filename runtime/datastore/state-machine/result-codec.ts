@@ -1,6 +1,6 @@
 /**
- * Encodes the results of commands. They are stored in the state for repeated commands, and sent back to the
- * node that forwarded the command.
+ * Encodes the results of commands. A result is stored in the state, in case its command is repeated. It is
+ * also sent back to the node that forwarded the command.
  */
 import { ByteReader, BytesError, ByteWriter } from '../../encoding/bytes.ts';
 import type { CommandResult, RefusalCode } from './commands.ts';

@@ -79,8 +79,7 @@ export class Sessions {
   meet(id: CommandId, index: LogIndex): Earlier {
     const session = this.#sessions.get(id.session);
     if (session === undefined) {
-      // If the client has already received results in a session that is unknown here, the session has
-      // expired.
+      // This session is unknown here. If the client has already received results in it, it must have expired.
       if (id.acknowledged > 1) return { kind: 'forgotten' };
       const news = { lastIndex: index, changed: true, answers: new Map(), unsaved: [] };
       this.#sessions.set(id.session, { acknowledged: 1, ...news });

@@ -57,7 +57,7 @@ t.test(
 );
 
 t.test(
-  'apply repeats the result of a command that changed nothing, even if it would change something now',
+  'apply returns the first result of a repeated command that changed nothing, and does not run it again',
   async (t) => {
     const machine = open();
     const create = conditional([{ target: 'version', key: bytes('a'), is: 1 }], [put('b', 'late')]);
@@ -242,7 +242,8 @@ t.test(
 
 t.test('apply returns the results of entries whose commit failed because the disk was full', async (t) => {
   const writer = openForWriting(':memory:');
-  // The second argument names the state in errors. The third one is so small that every call commits.
+  // The second argument names the state in errors. The third argument (`writeAheadBytes`) is so small that
+  // every call commits.
   const machine = new StateMachine(writer, 'test', 1);
   t.teardown(() => machine.close());
   const long = 'x'.repeat(5_000);
@@ -324,7 +325,7 @@ t.test('openForWriting refuses a file of another version and a file that is not 
 });
 
 t.test(
-  'the state does not depend on batches and commits, and equals a plain map at every revision',
+  'the state equals a plain map at every revision, however the entries are batched and committed',
   async (t) => {
     const key = fc.constantFrom('a', 'b', 'c');
     const step = fc.oneof(

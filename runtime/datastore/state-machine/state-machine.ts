@@ -1,8 +1,8 @@
 /**
  * The replicated state: applies committed entries to `state.db`. It is deterministic and uses neither a clock
  * nor random numbers. Entries that were already applied are skipped, so the log may be replayed from any
- * entry before the applied index. Reads over `view` see applied entries at once. `commit` writes them to the
- * file; it can be called rarely, because the log has the entries.
+ * entry before the applied index. Reads through `view` see applied entries at once. `commit` writes the
+ * entries to the file. Rare commits are enough, because the log has the entries too.
  */
 import type { Configuration, Entry, LogIndex, Term } from '../../raft/types.ts';
 import { type Applied, Applier } from './applying.ts';
@@ -75,8 +75,8 @@ export class StateMachine {
   /**
    * Applies entries in order, all or none. `decodeConfiguration` decodes the data of a configuration entry.
    * Returns the result of each command by its entry's index. Throws `StateError`; after 'full' the same call
-   * may be repeated. The repeated call returns all results, also of entries that were applied before the
-   * commit failed: their callers have no result yet.
+   * may be repeated. The repeated call also returns the results of entries that were applied before the
+   * commit failed, because their callers are still waiting.
    */
   apply(entries: readonly Entry[], decodeConfiguration: DecodeConfiguration): Map<LogIndex, CommandResult> {
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;
@@ -109,8 +109,8 @@ export class StateMachine {
   }
 
   /**
-   * Commits the applied entries to the file. If this throws `StateError`, the next `apply` applies them
-   * again.
+   * Commits the applied entries to the file. If the commit throws `StateError`, the next `apply` applies the
+   * entries again.
    */
   commit(): void {
     if (!this.#writer.inTransaction) return;
@@ -235,9 +235,9 @@ export class StateMachine {
 }
 
 /**
- * Opens or creates the state. ':memory:' and a Buffer are kept in memory. After a checkpoint the file of the
- * write-ahead log is truncated to `writeAheadBytes`; that much disk space stays reserved for it. Throws
- * `StateError`.
+ * Opens or creates the state. If `file` is ':memory:' or a Buffer, the state is kept in memory. After a
+ * checkpoint the file of the write-ahead log is truncated to `writeAheadBytes`; that much disk space stays
+ * reserved for it. Throws `StateError`.
  */
 export function openStateMachine(file: string | Buffer, writeAheadBytes?: number): StateMachine {
   const name = typeof file === 'string' ? file : 'the state in memory';

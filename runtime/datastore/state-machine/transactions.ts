@@ -161,7 +161,7 @@ function findReadRefusal(view: StateView, revision: number): Refusal | null {
 }
 
 export const spaceText =
-  'the space limit of the datastore is reached: delete or compact, then writing works again';
+  'the space limit of the datastore is reached: delete data or compact the history to allow writes again';
 
 function perform(context: TransactionContext, chosen: ChosenBranch): TransactionOutcome {
   const results = chosen.steps.map(({ operation, inner }) => performStep(context, operation, inner));

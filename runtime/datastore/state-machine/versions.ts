@@ -1,6 +1,7 @@
 /**
- * Writes versions of keys. The changes of one command share one revision, and each has a position in it. Only
- * the end of a lease with very many keys takes several revisions.
+ * Writes versions of keys. The changes of one command share one revision, and each change has a position in
+ * that revision. The only exception is the revocation of a lease with very many keys, which takes several
+ * revisions.
  */
 import { type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';
@@ -110,7 +111,7 @@ export class Versions {
     this.#deleteCurrent.run(key);
     this.#view.ownKeys.forget(key);
     if (present.lease !== 0) this.#detach.run(present.lease, key);
-    // Only the end of a lease can delete this many keys in one step. These deletions then get several
+    // Only the revocation of a lease can delete this many keys in one step. These deletions then get several
     // revisions.
     if (this.#changes === mostChangesInARevision) this.finish();
   }

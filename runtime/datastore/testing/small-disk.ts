@@ -1,6 +1,6 @@
 /**
- * Mounts a small ext4 file system in memory, like that of a small memory card, for tests with a full disk.
- * Needs root and loop devices.
+ * Mounts a small ext4 file system in memory, for tests with a full disk. It stands in for a small memory
+ * card. Needs root and loop devices.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
@@ -17,9 +17,9 @@ export interface SmallDisk {
 const sectorBytes = 512;
 
 /**
- * Mounts the file system with the same options as on a device (`image/units/system/var.mount`), except that
- * an error in it does not restart this machine. If it cannot be mounted, returns the reason as a sentence for
- * the test's output.
+ * Mounts the file system with the same options as on an appliance (`image/units/system/var.mount`), except
+ * that a file system error does not restart this machine. If mounting fails, returns the reason as a sentence
+ * for the test's output.
  */
 export function mountSmallDisk(t: Test, mebibytes: number): SmallDisk | { readonly reason: string } {
   const place = mkdtempSync('/dev/shm/trivet-disk-');

@@ -66,23 +66,26 @@ t.test('a signed archive is accepted only with a higher serial', async (t) => {
   t.match(await fetch(source), /has the serial 9, but .* the serial 10/);
 });
 
-t.test('a signed archive needs a serial, and a listed key that has signed for this purpose', async (t) => {
-  const files = { serial: '1', 'a.yaml': mapOf('a') };
-  const fetch = ({ archive }: { archive: string }, signer = key) =>
-    openFetcher()({ archive, signers: [signer.line] });
-  for (const type of ['ecdsa', 'rsa']) {
-    const other = makeKey(type, type);
-    const published = publish('b', files, other);
-    t.equal(await fetch(published, other), 'a=1', type);
-    const fingerprint = run(root, 'ssh-keygen', '-l', '-f', other.file).split(' ')[1];
-    t.match(await fetch(published), `the key ${fingerprint}, which is not in "signers"`);
-    writeFileSync(path.join(root, 'b.tar.gz'), 'changed');
-    t.match(await fetch(published, other), /does not match its signature/);
-  }
-  t.match(await fetch(publish('b', files, key, 'git')), /sign it with "-n trivet-manifests"/);
-  t.match(await fetch(publish('b', { 'a.yaml': mapOf('a') }, key)), /needs the file "serial"/);
-  const unsigned = publish('b', files);
-  t.match(await fetch(unsigned), /b\.tar\.gz\.sig answers 404/);
-  copyFileSync(`${key.file}.pub`, path.join(root, 'b.tar.gz.sig'));
-  t.match(await fetch(unsigned), /has no SSH signature/);
-});
+t.test(
+  'a signed archive needs a serial, and a signature by a listed key in the right SSH namespace',
+  async (t) => {
+    const files = { serial: '1', 'a.yaml': mapOf('a') };
+    const fetch = ({ archive }: { archive: string }, signer = key) =>
+      openFetcher()({ archive, signers: [signer.line] });
+    for (const type of ['ecdsa', 'rsa']) {
+      const other = makeKey(type, type);
+      const published = publish('b', files, other);
+      t.equal(await fetch(published, other), 'a=1', type);
+      const fingerprint = run(root, 'ssh-keygen', '-l', '-f', other.file).split(' ')[1];
+      t.match(await fetch(published), `the key ${fingerprint}, which is not in "signers"`);
+      writeFileSync(path.join(root, 'b.tar.gz'), 'changed');
+      t.match(await fetch(published, other), /does not match its signature/);
+    }
+    t.match(await fetch(publish('b', files, key, 'git')), /sign it with "-n trivet-manifests"/);
+    t.match(await fetch(publish('b', { 'a.yaml': mapOf('a') }, key)), /needs the file "serial"/);
+    const unsigned = publish('b', files);
+    t.match(await fetch(unsigned), /b\.tar\.gz\.sig answers 404/);
+    copyFileSync(`${key.file}.pub`, path.join(root, 'b.tar.gz.sig'));
+    t.match(await fetch(unsigned), /has no SSH signature/);
+  },
+);

@@ -23,7 +23,7 @@ t.beforeEach(() => {
   Object.assign(process.env, { HTTP_PROXY: '', HTTPS_PROXY: '', NO_PROXY: '' });
 });
 
-t.test('credentials go only to the configured server, and into no message', async (t) => {
+t.test('credentials are sent only to the configured server, and never appear in a message', async (t) => {
   state.login = Buffer.from('ada:hidden:wörd').toString('latin1');
   for (const source of [archive, repository]) {
     t.equal(await fetch(source, credentials), 'a=1');

@@ -7,14 +7,18 @@ export interface Credentials {
   readonly password: string;
 }
 
-/** Identifies one commit or archive of a source. A signed source moves only to later revisions. */
+/**
+ * Identifies one commit or archive of a source. For a signed source, only a later revision can replace the
+ * accepted one.
+ */
 export const revisionSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('git'), commit: z.string().regex(/^[0-9a-f]{40}$/) }),
   z.object({
     kind: z.literal('archive'),
     sha256: z.string(),
     /**
-     * The number in the archive's file `serial`, and the SHA-256 of its signature file. Null if it is pinned.
+     * The number in the archive's file `serial`, and the SHA-256 of its signature file. Null if the archive
+     * is pinned by its hash.
      */
     signed: z.object({ serial: z.number(), signatureHash: z.string() }).nullable(),
   }),

@@ -65,7 +65,8 @@ export function descends(
 const modes = { folder: '40000', link: '120000', submodule: '160000' };
 
 /**
- * Returns the files in a folder of a commit, and in the folders below it. Hidden ones are left out.
+ * Returns the files in a folder of a commit, and in the folders below it. Hidden files and folders are left
+ * out.
  * @throws SourceError
  */
 export function filesOf(objects: GitObjects, commit: Buffer, folder: string): readonly SourceFile[] {

@@ -147,7 +147,8 @@ class Cursor {
   }
 
   /**
-   * Reads a number of up to four bytes. The mask has one bit for each byte that is stored; the others are 0.
+   * Reads a number of up to four bytes. The mask has one bit for each byte that is stored; the bytes that are
+   * not stored are 0.
    */
   sparse(mask: number): number {
     let value = 0;

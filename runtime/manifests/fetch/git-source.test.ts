@@ -43,7 +43,7 @@ t.test('a branch moves only forward, and only to commits that a listed key has s
   t.equal(await fetch(source), 'a=1');
   state.requests.length = 0;
   t.equal(await fetch(source), 'unchanged');
-  t.same(state.requests, ['GET /branch.git/info/refs'], 'a poll reads only the names');
+  t.same(state.requests, ['GET /branch.git/info/refs'], 'a poll reads only the list of refs');
   commit({ 'a.yaml': mapOf('a', 'unsigned') });
   t.match(await fetch(source), /has no SSH signature/);
   change('foreign', stranger);
@@ -62,7 +62,7 @@ t.test('a branch moves only forward, and only to commits that a listed key has s
   t.match(await fetch(source), `${first} does not descend from the accepted commit ${second}`);
   const rewritten = change('3');
   t.match(await fetch(source), /does not descend .* kubectl delete secret/);
-  t.equal(await fetch({ git: url, commit: rewritten }), 'a=3', 'a pin can go anywhere');
+  t.equal(await fetch({ git: url, commit: rewritten }), 'a=3', 'any commit can be pinned');
   change('4');
   change('5');
   t.equal(await fetch(source), 'a=5');

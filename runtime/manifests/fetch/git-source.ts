@@ -1,4 +1,7 @@
-/** Fetches a commit of a Git repository: the pinned one, or the signed one at a branch or tag. */
+/**
+ * Fetches a commit of a Git repository: either the pinned commit, or the signed commit that a branch or tag
+ * points to.
+ */
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { FetchRequest, SourceFiles } from './fetched.ts';
 import { contentOf, descends, filesOf, headersOf, signatureOfCommit, signatureOfTag } from './git-objects.ts';
@@ -41,7 +44,8 @@ function signedCommit(objects: GitObjects, id: string, { tag, signers = [] }: Ma
   if (ofTag !== null) {
     requireSignature({ ...ofTag, title: `The tag ${tag ?? id}`, namespace }, signers);
     const signed = Buffer.from(ofTag.data);
-    // The server decides under which name it offers a tag, but the signature covers the tag's own name.
+    // A server could offer a signed tag under any name. So check the name inside the tag, which the signature
+    // covers.
     if (headersOf(signed, 'tag')[0] !== tag)
       throw new SourceError(`The tag ${tag ?? id} was signed under another name: make it with "git tag -s".`);
     return targetOf(signed);

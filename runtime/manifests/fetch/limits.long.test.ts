@@ -33,7 +33,7 @@ t.test('a commit above a limit, or with a submodule, is refused', async (t) => {
   git('update-index', '--add', '--cacheinfo', `160000,${first},module`);
   git('commit', '--message=module');
   t.match(await fetchHead(), /module is a submodule/);
-  // Each level has the level below it twice, so a few objects stand for 16,384 files.
+  // Each folder contains the folder of the next level twice, so a few objects stand for 16,384 files.
   for (let level = 0; level < 14; level += 1) {
     const tree = level === 0 ? first : git('write-tree');
     git('read-tree', '--empty');

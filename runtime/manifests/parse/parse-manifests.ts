@@ -1,6 +1,6 @@
 /**
- * Parses Kubernetes manifests: YAML with any number of documents, or JSON. The values are those that kubectl
- * reads. Pure.
+ * Parses Kubernetes manifests: YAML with any number of documents, or JSON. Values are interpreted as kubectl
+ * interprets them. Pure.
  */
 import { isPair, LineCounter, parseDocument, type Scalar, visit } from 'yaml';
 import * as z from 'zod';
@@ -80,7 +80,7 @@ function requireManifest(value: unknown, file: string, line: number): ParsedMani
     const names = missing.map(([name]) => name).join(', ');
     throw refuseText(
       file,
-      `the object that begins here lacks ${names}: every Kubernetes object needs these texts.`,
+      `the object that begins here lacks ${names}: every Kubernetes object needs these fields, each with a string value.`,
       line,
     );
   }

@@ -33,8 +33,8 @@ function askOverUdp(sent: Buffer, { address, port }: NameServer): Promise<Buffer
     socket.on('message', (answer) => {
       if (isAnswerTo(sent, answer)) finish(answer);
     });
-    // A connected socket gets packets from this server only. A callback of connect() would also be called
-    // after a failure, for example without a route to the server.
+    // A connected socket gets packets from this server only. Use the event and not a callback of connect(),
+    // because a callback is also called after a failure, for example without a route to the server.
     socket.on('connect', () => {
       if (isOpen) socket.send(sent, () => {});
     });

@@ -28,7 +28,7 @@ export interface ClusterNames {
 export type Found =
   /** The name exists. It may have no records of the wanted type. */
   | { readonly kind: 'records'; readonly records: readonly DnsRecord[] }
-  /** The records are those of another name. */
+  /** The name is an alias of another name. */
   | { readonly kind: 'alias'; readonly target: string }
   | { readonly kind: 'missing' }
   /** The name does not belong to the cluster. */

@@ -6,8 +6,8 @@ import type { AnswerQuestion } from './answer-questions.ts';
 import { withLength } from './ask-server.ts';
 
 /**
- * A socket of the server. Either systemd has passed it as a file descriptor, so that questions wait while the
- * agent restarts. Or the server listens on this address and port.
+ * A socket of the server. It is either a file descriptor from systemd, or an address and port on which the
+ * server listens itself. With a socket from systemd, questions are queued while the agent restarts.
  */
 export type DnsSocket = { readonly protocol: 'udp' | 'tcp' } & (
   | { readonly fd: number }

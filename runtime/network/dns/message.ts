@@ -30,8 +30,8 @@ const headerBytes = 12;
 const internetClass = 1;
 const extensionType = 41;
 /**
- * The limits of a UDP answer: every client accepts the first size. Packets above the second size may be split
- * on their way, and then get lost more often.
+ * The limits of a UDP answer: every client accepts the first size. Packets above the second size may be
+ * fragmented, and fragmented packets get lost more often.
  */
 const [minUdpBytes, maxUdpBytes] = [512, 1232];
 /** A pointer to the name in the question, which always comes directly after the header. */
@@ -75,8 +75,8 @@ export interface Answer {
 }
 
 /**
- * @param maxBytes the limit for the answer. Records above it are left out, and the client asks again over
- * TCP.
+ * @param maxBytes the limit for the answer. Records that do not fit are left out, and the client asks again
+ * over TCP.
  */
 export function writeAnswer(question: Question, answer: Answer, maxBytes: number): Buffer {
   const authority = answer.authority === undefined ? [] : [writeRecord(answer.authority)];

@@ -4,7 +4,8 @@ import { zone } from './cluster-names.ts';
 import type { DnsSettings } from './machine-dns.ts';
 
 /**
- * The C library uses at most three name servers, and Kubernetes allows 32 search domains. More are left out.
+ * The C library uses at most three name servers, and Kubernetes allows 32 search domains. Further entries are
+ * dropped.
  */
 const [maxServers, maxSearches] = [3, 32];
 /** A name with fewer than five dots is first looked up in the domains of the cluster. */

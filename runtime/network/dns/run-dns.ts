@@ -81,8 +81,8 @@ function clusterNames(options: DnsOptions): ClusterNames {
 }
 
 /**
- * Returns the keys of Services by address. A headless Service has no address, so it is found by its
- * endpoints.
+ * Returns the keys of Services by address. A headless Service has no address of its own, so it is listed
+ * under the addresses of its endpoints.
  */
 function followAddresses(index: ServiceIndex): ReadonlyMap<string, ReadonlySet<string>> {
   const byAddress = new Map<string, Set<string>>();

@@ -39,7 +39,7 @@ export function testLeases(t: Test, { store, key, name, put, remove, get }: Subj
   });
 
   t.test(
-    'a missing lease has -1 seconds left and cannot be used, and an id cannot be granted twice',
+    'a missing lease has a TTL of -1 and cannot be used, and a lease id cannot be granted twice',
     async (t) => {
       t.equal(await codeOf(store.revokeLease(99_001)), 'leaseNotFound');
       t.equal(await codeOf(store.keepLeaseAlive(99_001)), 'leaseNotFound');
@@ -52,7 +52,7 @@ export function testLeases(t: Test, { store, key, name, put, remove, get }: Subj
   );
 
   t.test(
-    'lease times and ids out of range are refused, and the largest valid ones are accepted',
+    'lease TTLs and ids out of range are refused, and the largest valid values are accepted',
     async (t) => {
       for (const seconds of [0, -1, 0.5, Number.NaN, 9_000_000_001, Number.MAX_SAFE_INTEGER]) {
         t.equal(await codeOf(store.grantLease(0, seconds)), 'invalid', `${seconds} seconds`);
@@ -68,7 +68,7 @@ export function testLeases(t: Test, { store, key, name, put, remove, get }: Subj
     },
   );
 
-  t.test('a key belongs only to the lease of its last change', async (t) => {
+  t.test('a key is attached only to the lease that its last put named', async (t) => {
     const [one, two] = [await store.grantLease(0, 600), await store.grantLease(0, 600)];
     await put('moves', '1', one.id);
     await put('moves', '2', two.id);

@@ -168,7 +168,7 @@ export function testTransactions(t: Test, { store, key, all, put, remove, get }:
   });
 
   t.test(
-    'a put can keep the old value or the old lease, but it needs an existing key and cannot also set what it keeps',
+    'keepValue and keepLease need an existing key, and cannot be combined with a new value or lease',
     async (t) => {
       const { id } = await store.grantLease(0, 600);
       await put('keep', 'value', id);

@@ -106,7 +106,7 @@ export function testWatches(t: Test, { store, key, name, all, put, remove }: Sub
     await watcher.stop();
   });
 
-  t.test('a watch does not get previous versions that only another watch requested', async (t) => {
+  t.test('a watch gets no previous versions just because another watch requested them', async (t) => {
     const [asks, other] = [
       watch({ previous: true, key: key('q'), end: undefined }),
       watch({ key: key('q'), end: undefined }),

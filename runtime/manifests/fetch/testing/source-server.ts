@@ -1,4 +1,7 @@
-/** A web server for tests. It serves the files of a directory, and its repositories by real Git. */
+/**
+ * A web server for tests. It serves the files of a directory, and serves the repositories in that directory
+ * with the real Git.
+ */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -39,7 +42,7 @@ export async function openSourceServer(t: Test) {
   const state = {
     /** If set, the server demands this `USER:PASSWORD`. */
     login: null as string | null,
-    /** If set, it answers instead of the server. */
+    /** If set, this listener answers instead of the server. */
     instead: null as RequestListener | null,
     /** The method and path of each request. */
     requests: [] as string[],
