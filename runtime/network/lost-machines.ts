@@ -9,7 +9,10 @@ import { normalAddress } from './addresses.ts';
 import type { Members } from './members.ts';
 
 export interface LostMachines {
-  /** Endpoints of the API server have no node name (''). For these, the address decides. */
+  /**
+   * Endpoints of the API server have no node name (''). Such endpoints are matched to a machine by their
+   * address.
+   */
   readonly isLost: (nodeName: string, address: string) => boolean;
   /** A text that changes whenever a machine is lost or returns. */
   readonly key: string;

@@ -47,7 +47,7 @@ t.test('probeNodes reports a node that stops answering, and one that answers aga
   answering.clear();
   await until('node 2 is silent', async () => !members.isOnline('node-2'));
   t.equal(changes, 1);
-  t.ok(members.isOnline('node-3'), 'a node that has never answered is not judged');
+  t.ok(members.isOnline('node-3'), 'a node that has never answered counts as online');
   t.notOk(members.isOnline('node-4'), 'the cluster has lost this node');
   answering.add('10.42.2.1');
   await until('node 2 is back', async () => members.isOnline('node-2'));

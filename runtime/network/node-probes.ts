@@ -1,6 +1,6 @@
 /**
- * Notices within three seconds that another machine does not answer any more, without waiting for the
- * cluster's leader: the leader itself may be lost, and an election takes longer on slow machines.
+ * Detects within three seconds that another machine has stopped answering. This does not wait for the
+ * cluster's leader, because the leader itself may be lost, and an election takes longer on slow machines.
  *
  * A probe opens a connection to a closed port of the other node's address in the pod network. The other
  * machine's kernel refuses it at once, even if all its programs are busy. So a probe also tests the path that
@@ -32,8 +32,8 @@ const maxUnanswered = 3;
 const closedPort = 1;
 
 /**
- * Returns `members` with the additional condition that a node answers. A node that has never answered counts
- * as online, because an older version or a firewall may not answer.
+ * Wraps `members`, so that a node also counts as offline if it stops answering probes. A node that has never
+ * answered counts as online, because it may run an older version or be behind a firewall.
  */
 export function probeNodes(
   { members, informers, nodeName, clock, signal }: Omit<Surroundings, 'ranges' | 'services'>,

@@ -40,7 +40,7 @@ export type HelperRequest =
       readonly group?: number;
       readonly mode?: number;
     }
-  /** Gives a volume to a pod's `fsGroup`. */
+  /** Makes a pod's `fsGroup` the group owner of a volume. */
   | {
       readonly operation: 'shareWithGroup';
       readonly path: string;
@@ -72,7 +72,7 @@ export class HelperError extends Error {
 }
 
 export interface HelperAnswer {
-  /** Only `measure` returns it. */
+  /** Set only in the answer to `measure`. */
   readonly bytes?: number;
 }
 

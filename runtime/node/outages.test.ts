@@ -57,21 +57,24 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     await untilMain('web', { restartCount: 1, ready: true });
   });
 
-  t.test('the agent does not keep sending delete requests for a pod that a finalizer keeps', async (t) => {
-    const place = { ...resources.pods, namespace: 'd', name: 'web' };
-    const finalizers = ['example.com/wait'];
-    await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers } } });
-    removals = 0;
-    await node.remove('web');
-    const isEmpty = async () => (await node.engine.client.listPodSandbox({})).items.length === 0;
-    await until('nothing runs', async () => (await isEmpty()) && removals > 0, 20);
-    await create('next', ['sleep', '1000']);
-    await untilMain('next', { ready: true });
-    t.ok(removals <= 2, `the agent has sent ${removals} delete requests`);
-    t.notOk(await node.isGone('web'));
-    await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers: null } } });
-    await until('the pod is gone', () => node.isGone('web'), 20);
-  });
+  t.test(
+    'the agent does not repeat delete requests for a pod whose deletion waits for a finalizer',
+    async (t) => {
+      const place = { ...resources.pods, namespace: 'd', name: 'web' };
+      const finalizers = ['example.com/wait'];
+      await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers } } });
+      removals = 0;
+      await node.remove('web');
+      const isEmpty = async () => (await node.engine.client.listPodSandbox({})).items.length === 0;
+      await until('nothing runs', async () => (await isEmpty()) && removals > 0, 20);
+      await create('next', ['sleep', '1000']);
+      await untilMain('next', { ready: true });
+      t.ok(removals <= 2, `the agent has sent ${removals} delete requests`);
+      t.notOk(await node.isGone('web'));
+      await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers: null } } });
+      await until('the pod is gone', () => node.isGone('web'), 20);
+    },
+  );
 
   t.test('after a restart, the agent removes the files of pods that no longer exist', async () => {
     const left = path.join(node.directories.pods, 'long-gone/volumes/data');

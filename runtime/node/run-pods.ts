@@ -64,11 +64,13 @@ export interface RunPodsOptions {
 }
 
 /**
- * The number of pods on which the node works at the same time. It is above the most pods that a node can
- * have, so no pod waits while the image of another pod is pulled.
+ * The number of pods on which the node works at the same time. It is higher than a node's maximum number of
+ * pods, so no pod waits while the image of another pod is pulled.
  */
 const workers = 200;
-/** The number of containers that start at the same time. More would only make each start slower. */
+/**
+ * The number of containers that start at the same time. A higher number would only make each start slower.
+ */
 const startsAtOnce = 8;
 
 export interface RunningPods {
@@ -216,7 +218,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   };
 }
 
-/** A text by which older pods sort first. The UID orders pods that were created in the same second. */
+/** A sort key that puts older pods first. The UID orders pods that were created in the same second. */
 function ageOrder({ metadata }: Pod): string {
   return `${metadata?.creationTimestamp} ${metadata?.uid}`;
 }

@@ -98,7 +98,10 @@ const networkUser: UserInfo = {
   extra: {},
 };
 
-/** The user that updates deleted PersistentVolumes. A node's own user may only read those of its pods. */
+/**
+ * The user that updates deleted PersistentVolumes. A node's own user may only read the PersistentVolumes of
+ * its pods.
+ */
 const volumeUser: UserInfo = {
   name: 'system:serviceaccount:kube-system:persistent-volume-binder',
   uid: '',

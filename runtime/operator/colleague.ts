@@ -1,7 +1,8 @@
 /**
  * Gives colleagues limited access to the Kubernetes API, and takes it away. A certificate cannot be revoked,
- * so it gives no rights by itself: a ClusterRoleBinding names its user. Each certificate has a user name of
- * its own, so an old certificate stays without rights if the same colleague gets access again.
+ * so it gives no rights by itself. The rights come from a ClusterRoleBinding that names the certificate's
+ * user. Each certificate has a user name of its own, so an old certificate stays without rights if the same
+ * colleague gets access again.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import https from 'node:https';

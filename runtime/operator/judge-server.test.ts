@@ -87,8 +87,8 @@ t.test('followAuthority follows CA changes only if the previous CA signed the ne
   const client = await issueOperatorCertificate(a, { clusterId, name: 'ada', publicKey }, 0);
   const forged = await leafOf(thief);
   t.equal(followAuthority(forged, { ca, history: client }, a.certificate), null);
-  // The cross-certificates prove the server's certificate, but not the CA that the server shows. So the
-  // server is trusted, and the pinned CA stays.
+  // The cross-certificates vouch for the server's certificate, but not for the CA that the server presents.
+  // So the server is trusted, but the pinned CA is not replaced.
   t.equal(
     followAuthority(leaf, { ca: (await create()).certificate, history: ab + bc }, a.certificate),
     a.certificate,

@@ -1,7 +1,7 @@
 /**
- * Decides who answers an operator: a blank machine, which proves only its own key, or a member, whose
- * certificate is from the cluster's CA. TLS has already verified that the server has the certificate's key.
- * Everything else that the server sends is untrusted. Pure.
+ * Classifies the server to which an operator has connected. A blank machine has not joined a cluster, and
+ * proves only its own key. A member has a certificate from the cluster's CA. TLS has already verified that
+ * the server has the certificate's key. Everything else that the server sends is untrusted. Pure.
  */
 import { X509Certificate } from 'node:crypto';
 import { fingerprintOf, isIssuedBy, splitBundle } from '../peers/trust.ts';
@@ -19,15 +19,15 @@ export type Judgement =
   /** The machine is not a member and proves only its own key. */
   | { readonly kind: 'blank' }
   /**
-   * The server's certificate is from one of the CAs that it shows. `ca` contains them in PEM, the current one
-   * first.
+   * The server's certificate is from one of the CAs that the server presents. `ca` contains these CAs in PEM,
+   * the current CA first.
    */
   | { readonly kind: 'member'; readonly ca: string }
   | { readonly kind: 'refused'; readonly reason: string };
 
 /**
- * Checks whether one of the CAs that the server shows has signed the server's certificate. `followAuthority`
- * then compares them with the pinned CAs.
+ * Checks whether the server's certificate is signed by one of the CAs that the server presents.
+ * `followAuthority` then compares these CAs with the pinned CAs.
  */
 export function judgeServer(leaf: X509Certificate, { ca }: Pick<Claims, 'ca'>): Judgement {
   const authorities = readCertificates(ca);
@@ -59,7 +59,7 @@ export function followAuthority(
   const authorities = readCertificates(ca);
   if (crossCertificates === null || authorities === null) return null;
   const trusted = readCertificates(pinned) ?? [];
-  // Each round adds at least one trusted certificate, or is the last one.
+  // The loop ends after the first round that adds no trusted certificate.
   for (let added = true; added; ) {
     const believed = crossCertificates.filter(
       (cross) => cross.ca && !trusted.includes(cross) && trusted.some((each) => isIssuedBy(cross, each)),
@@ -77,7 +77,7 @@ export function followAuthority(
 
 /**
  * SHA-256 of the first CA certificate in the PEM text, as 64 hexadecimal digits. `trivet ca status` shows the
- * first half.
+ * first 32 digits.
  */
 export function authorityFingerprint(ca: string): string {
   return new X509Certificate(ca).fingerprint256.replaceAll(':', '').toLowerCase();

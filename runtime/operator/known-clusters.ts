@@ -16,7 +16,9 @@ const knownSchema = z.object({
 });
 
 export interface KnownCluster extends z.infer<typeof knownSchema> {
-  /** The name of the cluster on this workstation: its own name, or the one given with `--cluster`. */
+  /**
+   * The name of the cluster on this workstation: the cluster's own name, or the name given with `--cluster`.
+   */
   readonly name: string;
   readonly file: string;
 }

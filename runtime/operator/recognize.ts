@@ -1,4 +1,6 @@
-/** Decides whether a member's cluster is known to the operator, new, or to be refused. Pure. */
+/**
+ * Decides whether a server belongs to a known cluster, belongs to a new cluster, or must be refused. Pure.
+ */
 import type { X509Certificate } from 'node:crypto';
 import { authorityFingerprint, type Claims, followAuthority } from './judge-server.ts';
 import type { KnownCluster } from './known-clusters.ts';
@@ -66,7 +68,7 @@ function meet(
         : ' If this is another cluster of the same name, give it a different name here: --cluster NAME.';
     return {
       kind: 'refused',
-      reason: `${shown}, but ${what}. Somebody may stand between you and the cluster. If the cluster was created anew, remove ${fileOf(contradicted.name)} and compare the fingerprint with a node's console (--fingerprint).${other}`,
+      reason: `${shown}, but ${what}. Somebody may be intercepting the connection. If the cluster was created anew, remove ${fileOf(contradicted.name)} and compare the fingerprint with a node's console (--fingerprint).${other}`,
     };
   }
   const { clusterName, clusterId } = claims;

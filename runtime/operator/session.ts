@@ -1,4 +1,7 @@
-/** Sends requests to a node as an operator. Before that it verifies the node and remembers its cluster. */
+/**
+ * Sends requests to a node as an operator. Before the first request, verifies the node and records its
+ * cluster as known.
+ */
 import type { TLSSocket } from 'node:tls';
 import * as z from 'zod';
 import type { OperatorHello } from '../admin/protocol.ts';
@@ -136,7 +139,7 @@ export async function openRelay(
   const leaf = socket.getPeerX509Certificate();
   if (leaf !== undefined && fingerprintOf(leaf.publicKey) === answerer.fingerprint) return socket;
   socket.destroy();
-  throw new UntrustedServerError(`Another machine than before answers at ${formatEndpoint(server)}.`);
+  throw new UntrustedServerError(`A different machine now answers at ${formatEndpoint(server)}.`);
 }
 
 function judge(
@@ -176,7 +179,7 @@ function judge(
   if (recognition.kind === 'first') {
     known.save(recognition.cluster);
     say(
-      `first use: the cluster ${name} is known from now on by its CA, SHA256:${authorityFingerprint(ca)} (${known.fileOf(name)}). The node that answered has the key ${answerer.fingerprint}: its console must show the same.`,
+      `first use: the cluster ${name} is known from now on by its CA, SHA256:${authorityFingerprint(ca)} (${known.fileOf(name)}). The node that answered has the key ${answerer.fingerprint}: its console must show the same key.`,
     );
   } else if (recognition.isChanged) known.save(recognition.cluster);
   return { ...answerer, cluster: name };

@@ -40,7 +40,7 @@ t.test('AddressBook lists the nodes that do not answer', async (t) => {
   t.same(
     book.missing(),
     [b],
-    'a node that answers at one address is not missing after another address failed',
+    'a node that answers at one address still counts as reached after another address failed',
   );
   book.demote(a, at('1'));
   t.same(book.missing(), [a, b]);

@@ -1,8 +1,8 @@
 /**
  * The last known addresses of nodes. Addresses are hints: a peer is identified by its key, so a wrong address
- * only costs a failed attempt. Several addresses are kept for each node. The first one is dialled next. The
- * addresses come from the cluster's state and from peers that have proved their identity at the address,
- * never from unauthenticated messages, such as those in `cluster/discovery/`.
+ * only costs a failed attempt. Several addresses are kept for each node. The first one is dialled next. An
+ * address comes from the cluster's state, or from a peer that has proved its identity at that address.
+ * Addresses never come from unauthenticated messages, such as those in `cluster/discovery/`.
  */
 import type { NodeId } from '../raft/types.ts';
 import type { Endpoint } from './endpoint.ts';
@@ -35,7 +35,8 @@ export class AddressBook {
 
   /**
    * Moves an address to the front, because the node has just answered there. A link-local IPv6 address goes
-   * second if another address works: other machines cannot use it, and it is hard to read.
+   * second if another address works, because link-local addresses are hard to read and of no use to other
+   * machines.
    */
   confirm(id: NodeId, endpoint: Endpoint): void {
     const others = this.#without(id, endpoint);
@@ -107,7 +108,7 @@ export function plainAddress(address: string): string {
 }
 
 /**
- * Whether an address is in fe80::/10. Such an address is valid on one link only, which its zone names
+ * Whether an address is in fe80::/10. Such an address is valid on one link only. Its zone names that link
  * (`fe80::1%eth0`).
  */
 export function isLinkLocal(host: string): boolean {

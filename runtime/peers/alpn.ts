@@ -8,9 +8,12 @@ export const alpn = {
   raft: 'trivet-raft/1',
   /** Requests and responses between members: forwarding, reports, snapshots. */
   rpc: 'trivet-rpc/1',
-  /** Requests and responses with a machine that has proved the enrolment secret or a token by TLS-PSK. */
+  /**
+   * Requests and responses with a machine that has authenticated by TLS-PSK, with the enrolment secret or a
+   * token.
+   */
   enrolment: 'trivet-enrol/1',
-  /** Requests and responses with an operator's program that has proved an operator's key. */
+  /** Requests and responses with a client that has authenticated with an operator's key. */
   operator: 'trivet-operator/1',
   /** The administration protocol (`admin/protocol.ts`), for operators. */
   administration: 'trivet-admin/1',

@@ -1,6 +1,6 @@
 /**
- * Outgoing connections to peers: as a member with a certificate, or as a machine that proves the enrolment
- * secret.
+ * Outgoing connections to peers: as a member with a certificate, or as a machine that authenticates with the
+ * enrolment secret.
  */
 import tls from 'node:tls';
 import type { NodeId } from '../raft/types.ts';

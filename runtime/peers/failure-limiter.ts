@@ -1,8 +1,9 @@
 /**
  * Slows down attempts to guess the enrolment secret or an operator's key. A source (an IPv4 address or an
- * IPv6 network) may fail `burst` times in quick succession. After that, it may try again only when one of its
- * failures is forgiven. The same applies to all sources together. Members are not affected, because they show
- * certificates. The number of remembered sources is limited.
+ * IPv6 network) may fail `burst` times in quick succession. After that, the source may try again only when
+ * one of its failures has expired ("is forgiven"). A second limit of this kind applies to all sources
+ * together. Members are not affected, because they show certificates. The number of remembered sources is
+ * limited.
  */
 import { plainAddress } from './address-book.ts';
 
@@ -40,7 +41,7 @@ export class FailureLimiter {
   failed(address: string): void {
     const source = sourceOf(address);
     const account = this.#accounts.get(source) ?? { failures: 0, at: this.#now() };
-    // Move the source to the end: the one that failed longest ago is forgotten first.
+    // Move the source to the end of the map, because the source that failed longest ago is forgotten first.
     this.#accounts.delete(source);
     this.#accounts.set(source, account);
     this.#add(account, perSource);
@@ -49,7 +50,7 @@ export class FailureLimiter {
     if (this.#accounts.size > maxSources && oldest !== undefined) this.#accounts.delete(oldest);
   }
 
-  /** Whether the next attempt from this address must be refused without looking at it. */
+  /** Whether the next attempt from this address must be refused without being checked. */
   isSlowed(address: string): boolean {
     const account = this.#accounts.get(sourceOf(address));
     const isOver = (each: Account, allowance: Allowance): boolean =>

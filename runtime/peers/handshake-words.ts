@@ -11,7 +11,10 @@ interface Words {
    * punctuation at the end.
    */
   readonly dialed?: string;
-  /** The reason, as logged by the side that accepted the connection. Its subject is the other machine. */
+  /**
+   * The reason, as logged by the side that accepted the connection. It begins with a verb that refers to the
+   * other machine.
+   */
   readonly accepted?: string;
 }
 
@@ -74,7 +77,8 @@ export function explainDialed(code: string, isEnrolment: boolean): string | null
 }
 
 /**
- * Explains why a connection from another machine was refused. The subject of the text is the other machine.
+ * Explains why a connection from another machine was refused. The text begins with a verb that refers to the
+ * other machine.
  */
 export function explainAccepted(code: string): string {
   const words = table.find((each) => each.accepted !== undefined && each.code.test(code))?.accepted;

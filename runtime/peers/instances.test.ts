@@ -53,7 +53,7 @@ t.test(
     guard.closed(id, 'a');
     t.notOk(
       guard.admit(id, 'c', '192.0.2.1'),
-      'a late end of a connection of the old instance does not count for the new one',
+      'closing a connection of the old instance later does not affect the new instance',
     );
   },
 );

@@ -40,7 +40,9 @@ interface Instance {
 /** A machine that was refused because another machine with the same identity is connected. */
 export interface Copy {
   readonly id: NodeId;
-  /** The address of the refused machine. `original` is that of the machine that was connected first. */
+  /**
+   * The address of the refused machine. `original` is the address of the machine that was connected first.
+   */
   readonly address: string;
   readonly original: string;
 }

@@ -19,7 +19,7 @@ export type RefusalKind = 'wrongSecret' | 'unknownKey' | 'untrusted' | 'garbage'
 export interface PeerPortHandlers {
   readonly onRaft: (socket: tls.TLSSocket, peer: ProvedPeer) => void;
   readonly onRpc: (socket: tls.TLSSocket, peer: ProvedPeer) => void;
-  /** `identity` names the pre-shared key that was proved: that of the secret or of a token. */
+  /** `identity` names the pre-shared key that the peer has used. The key comes from the secret or a token. */
   readonly onEnrolment: (socket: tls.TLSSocket, identity: string) => void;
   /** Leave this out if there are no operators: then operator connections are refused. */
   readonly operators?: OperatorHandlers;
@@ -32,7 +32,7 @@ export interface PeerPortHandlers {
 export interface OperatorHandlers {
   /** Whether this is an operator's key (DER, SPKI, in Base64). */
   readonly isKnown: (publicKey: string) => boolean;
-  /** Called when a client has proved `publicKey` and the key is known. */
+  /** Called when a client has authenticated with `publicKey`, and that key is known. */
   readonly onOperator: (socket: tls.TLSSocket, publicKey: string) => void;
 }
 
@@ -53,8 +53,8 @@ export class PeerPortError extends Error {
 }
 
 /**
- * This timeout is long, because a busy machine may need a minute for a handshake. `maxConnections` limits the
- * connections that unauthenticated peers can keep open meanwhile.
+ * This timeout is long, because a busy machine may need a minute for a handshake. `maxConnections` limits how
+ * many connections unauthenticated peers can keep open meanwhile.
  */
 const handshakeTimeoutMilliseconds = 120_000;
 const keepAliveMilliseconds = 30_000;
@@ -153,8 +153,8 @@ function dispatch(
     handlers.onRefused(address, kind, reason);
   };
   if (socket.alpnProtocol === alpn.enrolment) {
-    // TLS 1.3 has pre-shared keys too, but its cipher name does not show them. So only this cipher suite
-    // proves the secret.
+    // TLS 1.3 has pre-shared keys too, but its cipher names do not reveal whether one was used. So only this
+    // TLS 1.2 cipher suite shows that the peer knows the secret.
     const isProved = socket.getProtocol() === 'TLSv1.2' && socket.getCipher().name === enrolmentCipher;
     if (isProved && identity !== null) handlers.onEnrolment(socket, identity);
     else refuse('untrusted', 'it wants to enrol but did not prove the secret');
@@ -173,8 +173,8 @@ function dispatch(
 
 /**
  * Admits an operator with a known key, and refuses all other clients. After many failures from an address,
- * clients without a known key get no explanation. Operators are still admitted from there, because a key
- * cannot be guessed.
+ * clients without a known key get no explanation. Operators with a known key are still admitted from that
+ * address, because a key cannot be guessed.
  */
 function admitOperator(
   socket: tls.TLSSocket,
@@ -196,8 +196,8 @@ function admitOperator(
 }
 
 /**
- * The key of the client's certificate (DER, SPKI, in Base64), which TLS 1.3 has already proved. Null if the
- * client proved no key, or one of a type that Node.js does not support.
+ * The public key of the client's certificate (DER, SPKI, in Base64). TLS 1.3 has already verified that the
+ * client has the private key. Null if the client has no key, or if Node.js does not support the key's type.
  */
 function provedKey(socket: tls.TLSSocket): string | null {
   const certificate = socket.getProtocol() === 'TLSv1.3' ? socket.getPeerX509Certificate() : undefined;

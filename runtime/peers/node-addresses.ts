@@ -9,7 +9,7 @@ import { addressForOthers, isLinkLocal } from './address-book.ts';
  * @param seen the address at which the node's peers reach it; may be a host name
  * @param hosts all addresses of the node's machine, including loopback
  * @returns at most one IPv4 and one IPv6 address, neither of them link-local or loopback; only `seen` if the
- *   machine has none
+ * machine has no such address
  */
 export function nodeAddresses(seen: string, hosts: readonly string[]): readonly string[] {
   const all = [seen, ...hosts.map(addressForOthers)];

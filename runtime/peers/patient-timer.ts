@@ -1,6 +1,6 @@
 /**
- * A timeout that does not count the time in which this thread was blocked or had no processor. After such a
- * pause, timers fire before sockets are read, so a normal timer would report a timeout although the answer
+ * A timeout that does not count time during which this thread was blocked or not scheduled. After such a
+ * pause, timers fire before sockets are read. So a normal timer would report a timeout although the answer
  * has arrived.
  */
 

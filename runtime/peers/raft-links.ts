@@ -1,8 +1,9 @@
 /**
  * The stream of consensus messages to each peer. Messages may be lost, which Raft expects: while a peer is
- * offline or slow, they are dropped instead of queued without limit. The receiver answers messages with signs
- * of life, which contain the name of its instance (`instances.ts`). If none comes in time, the connection
- * counts as dead. TCP would notice an unplugged cable or a lost machine much later.
+ * offline or slow, they are dropped instead of queued without limit. The receiver answers messages with
+ * keepalive frames ("signs of life") that contain the name of its instance (`instances.ts`). If no such frame
+ * arrives in time, the connection counts as dead. TCP would notice an unplugged cable or a lost machine much
+ * later.
  */
 
 import type { TLSSocket } from 'node:tls';
@@ -71,8 +72,8 @@ export class RaftLinks {
   }
 
   /**
-   * Sends the message. Drops it if too many bytes wait in the socket. Without a connection, drops it and
-   * tries to connect.
+   * Sends the message. The message is dropped if too many bytes wait in the socket, or if there is no
+   * connection. In the second case, a connection attempt begins.
    */
   send(message: Message): void {
     if (this.#closed || this.#gate.denied.has(message.to)) return;

@@ -10,8 +10,8 @@ import { readFrames, writeFrame } from './frames.ts';
 import { startPatientTimer } from './patient-timer.ts';
 
 /**
- * A failed request. If the peer refused it, the peer has chosen `code`. If there was no answer, `code` is the
- * reason, such as `closed` or `timeout`.
+ * A failed request. If the peer refused the request, `code` comes from the peer. If there was no answer,
+ * `code` is the reason, such as `closed` or `timeout`.
  */
 export class RpcError extends Error {
   override readonly name = 'RpcError';

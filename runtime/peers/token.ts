@@ -1,7 +1,7 @@
 /**
  * One-time tokens for enrolment. A token contains its id, a secret of 128 bits, and a hash of the cluster's
- * CA. The TLS handshake proves the secret without sending it. With the hash, the machine that enrols can
- * check that it has reached the right cluster.
+ * CA. The TLS handshake proves knowledge of the secret without sending the secret. With the hash, the machine
+ * that enrols can check that it has reached the right cluster.
  */
 import { createHash, hkdfSync, randomBytes, X509Certificate } from 'node:crypto';
 import type { SecretKeys } from './secret.ts';

@@ -16,11 +16,11 @@ export interface Credentials {
   readonly nodeId: NodeId;
   readonly privateKey: string;
   /**
-   * The node's certificate. While the CA is being replaced, the cross-certificate follows, in which the old
-   * CA certifies the new one.
+   * The node's certificate. While the CA is being replaced, it is followed by the cross-certificate, in which
+   * the old CA certifies the new CA.
    */
   readonly certificate: string;
-  /** The cluster's CA. While it is being replaced, both CAs, the new one first. */
+  /** The cluster's CA. While the CA is being replaced, this contains both CAs, the new one first. */
   readonly caCertificate: string;
 }
 

@@ -1,7 +1,8 @@
 /**
  * A hostile machine in the test network: `node flood.ts [ID…]`. Until SIGTERM, it sends up to 20,000
- * discovery messages a second over IPv4 and IPv6. A quarter of them are random bytes. The others announce
- * this machine, with a random port, as an unknown node or as one of the members whose IDs are the arguments.
+ * discovery messages a second over IPv4 and IPv6. A quarter of them are random bytes. The other messages
+ * announce this machine with a random port. They claim either an unknown node ID, or one of the member IDs in
+ * the arguments.
  */
 import { createSocket } from 'node:dgram';
 import { networkInterfaces } from 'node:os';

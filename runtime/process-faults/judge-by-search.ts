@@ -10,8 +10,8 @@ import {
 import type { Operation } from './history.ts';
 
 /**
- * Returns the problem or null. If the search takes too long, the result is null, too: `checkHistory` checks
- * the same operations without a search.
+ * Returns the problem or null. The result is also null if the search takes too long. That is acceptable,
+ * because `checkHistory` checks the same operations without a search.
  */
 export function judgeBySearch(operations: readonly Operation[]): string | null {
   const result = checkLinearizable(operations.map(toSearched));

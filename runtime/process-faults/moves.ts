@@ -26,8 +26,8 @@ const nameServer = '10.9.9.9';
  */
 const floodedMilliseconds = 180_000;
 /**
- * During a flood, an agent's memory may grow by at most this much. If it grows more, it probably grows with
- * every packet.
+ * During a flood, an agent's memory may grow by at most this much. More growth probably means that memory
+ * leaks with every packet.
  */
 const maxGrowthMebibytes = 60;
 

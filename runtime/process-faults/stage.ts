@@ -12,14 +12,15 @@ const pollMilliseconds = 100;
 
 export class Stage {
   readonly size = size;
-  /** The network has an address for each node, and one for a machine that is not a member. */
+  /** The network has an address for each node, and one more address for a machine that is not a member. */
   readonly network = new Network(size + 1, { hasIpv6: true });
   readonly directory = mkdtempSync(path.join(tmpdir(), 'trivet-moves-'));
   nodes: AgentProcess[] = [];
   readonly #stops: (() => Promise<void>)[] = [];
 
   /**
-   * The agents do not serve the Kubernetes API, because an agent needs most of its start time for this API.
+   * The agents do not serve the Kubernetes API, because starting that API takes most of an agent's start
+   * time.
    */
   makeNodes(discovery: Record<string, unknown>): void {
     this.nodes = Array.from(
@@ -98,8 +99,8 @@ export class Stage {
   }
 
   /**
-   * Adds a function that the stage calls when it closes. The function must allow a second call, because a
-   * story may have called it before.
+   * Adds a function that is called when the stage closes. The function must be safe to call twice, because a
+   * story may have called it already.
    */
   onClose(stop: () => Promise<void>): void {
     this.#stops.push(stop);

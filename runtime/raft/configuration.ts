@@ -1,6 +1,6 @@
 /**
- * Configurations as plain data: their members, their validation, their bytes in a log entry, and the step
- * from one configuration to the next. Section numbers are those of the Raft dissertation.
+ * Functions for Raft configurations: list the members, validate a configuration, encode it for a log entry,
+ * and compute the step to the next configuration. Section numbers are those of the Raft dissertation.
  *
  * Bytes: a version, then the lists voters, outgoing and learners. Each list is a 16-bit big-endian count,
  * followed by the node ids, each as a length byte and UTF-8.

@@ -123,7 +123,7 @@ t.test(
 );
 
 t.test(
-  'Raft ignores vote requests while it hears a live leader, unless that leader asked for the election (4.2.3)',
+  'Raft ignores vote requests while its leader is alive, except in a leadership transfer (4.2.3)',
   async (t) => {
     const network = new Network('abc');
     network.elect('a');
@@ -213,7 +213,7 @@ t.test(
 );
 
 t.test(
-  'Raft has a stable leader if two of three nodes reach each other, else none, whatever links are cut (9.6)',
+  'for any set of cut links, Raft has a stable leader exactly if two of three nodes are connected (9.6)',
   async (t) => {
     const links = ['ab', 'ba', 'ac', 'ca', 'bc', 'cb'];
     for (let set = 0; set < 2 ** links.length; set++) {

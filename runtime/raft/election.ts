@@ -1,7 +1,7 @@
 /**
- * Elections (sections 3.4 and 3.6.1 of the Raft dissertation) with pre-vote (9.6). Nodes that hear a live
- * leader ignore vote requests (4.2.3), so that neither a returning nor a removed node disturbs a working
- * cluster. Only the vote requests of a leadership transfer are not ignored.
+ * Elections (sections 3.4 and 3.6.1 of the Raft dissertation) with pre-vote (9.6). Nodes that have recently
+ * heard from a leader ignore vote requests (4.2.3), so that neither a returning nor a removed node disturbs a
+ * working cluster. The vote requests of a leadership transfer are the only exception.
  */
 import { votingMembers } from './configuration.ts';
 import { entryBytes } from './log.ts';
@@ -32,9 +32,9 @@ export function onElectionTimeout(node: RaftNode): void {
 }
 
 /**
- * Handles the loss of the connection from another node. If that node was the leader, this node now knows no
- * leader, and can vote at once. If the old leader sends another message, this node follows it again. This is
- * as safe as waiting for the timeout. Returns false if the other node was not the leader.
+ * Handles the loss of the connection from another node. If the other node was the leader, this node forgets
+ * the leader, and can vote at once. If the old leader sends another message, this node follows it again. This
+ * is as safe as waiting for the timeout. Returns false if the other node was not the leader.
  */
 export function onLostTouch(node: RaftNode, id: NodeId): boolean {
   if (node.role !== 'follower' || node.leader !== id) return false;

@@ -20,7 +20,8 @@ export function onAppendRequest(node: RaftNode, message: AppendRequest): void {
     return;
   }
   const fresh = withoutKnown(node, message.entries);
-  // Committed entries must never be replaced. A leader that tries is faulty: ignore it.
+  // Committed entries must never be replaced. A leader that tries to replace them is faulty: ignore its
+  // message.
   if (fresh[0] !== undefined && fresh[0].index <= log.commit) return;
   replaceTail(node, fresh);
   if (node.verified > log.lastIndex) node.verified = log.lastIndex;

@@ -56,7 +56,7 @@ t.test('Raft refuses to promote a node that lags or is not a learner (4.2.1)', a
 });
 
 t.test(
-  'Raft refuses a change during another one, an invalid change, and a change on a follower (4.1)',
+  'Raft refuses a concurrent change, an invalid change, and a change proposed on a follower (4.1)',
   async (t) => {
     const network = ledBy('abc', 'xy');
     t.equal(network.change('a', 'abcx', 'y').kind, 'accepted');
@@ -221,7 +221,7 @@ t.test('Raft counts the vote of a node that does not know yet that it is a voter
 });
 
 t.test(
-  'a removed node without its log votes for no second leader in a term, and can be added again (4.1)',
+  'a removed node that has lost its log cannot help elect a second leader in a term, and can rejoin (4.1)',
   async (t) => {
     const network = ledBy('abc', 'd');
     network.change('a', 'abcd');
@@ -239,8 +239,8 @@ t.test(
       base: { index: 0, term: 0, configuration: { voters: [], outgoing: [], learners: [] } } as never,
     };
     node.disk.entries = [];
-    // Reset the commit index. With the old one, d would refuse every vote, because it would know that it has
-    // lost entries.
+    // Reset the commit index. With the old commit index, d would refuse every vote, because it would know
+    // that it has lost entries.
     node.disk.hardState = { ...node.disk.hardState!, commit: 0 as LogIndex };
     node.machine.length = 0;
     node.restart();

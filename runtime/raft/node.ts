@@ -1,6 +1,6 @@
 /**
- * The state of one node of the cluster, as plain mutable data, and the operations on it that several files
- * need, such as queueing a message and replacing the end of the log.
+ * The state of one node of the cluster, as plain mutable data. This file also has the operations that several
+ * files share, such as queueing a message and replacing the end of the log.
  */
 import { isVoter } from './configuration.ts';
 import type { RaftLog } from './log.ts';
@@ -136,9 +136,9 @@ export function isReplacing(node: RaftNode): boolean {
 
 /**
  * Whether the node is allowed to stand for election. It must be a voter in the newest configuration or in the
- * newest committed one. The committed one counts too: if no other node has the entry that removes this node,
- * only this node can finish the change (end of section 4.2.2). A node whose state machine is ahead of its log
- * must not stand, because its log lacks committed entries.
+ * newest committed configuration. The second case matters if only this node has the log entry that removes
+ * it. Then no other node can finish the change (end of section 4.2.2). A node whose state machine is ahead of
+ * its log must not stand, because its log lacks committed entries.
  */
 export function isPromotable(node: RaftNode): boolean {
   const { log } = node;
@@ -175,8 +175,8 @@ export function restartElectionTimer(node: RaftNode): void {
 }
 
 /**
- * Whether the log on this node's disk contains all entries that the node has confirmed to leaders. Without
- * them, it must not take part in elections.
+ * Whether the log on this node's disk contains all entries that the node has confirmed to leaders. A node
+ * that lacks some of these entries must not take part in elections.
  */
 export function hasConfirmedEntries(node: RaftNode): boolean {
   return node.log.durable >= node.voteFloor;

@@ -35,7 +35,7 @@ function uncommitted(network: Network): number {
 }
 
 t.test(
-  'a single write goes to all followers, and further ones only to a quorum until the rests end',
+  'the first write goes to all followers, and later writes go only to a quorum until `endRests` is called',
   async (t) => {
     const network = paced('abcde', 'f');
     write(network, 1);
@@ -57,20 +57,17 @@ t.test(
   },
 );
 
-t.test(
-  'if the fastest follower fails, one commit waits for the end of a rest, and later ones do not',
-  async (t) => {
-    const network = paced('abc');
-    write(network, 2);
-    network.isolate('b');
-    write(network, 1);
-    t.equal(uncommitted(network), 1);
-    endRests(network);
-    t.equal(uncommitted(network), 0);
-    write(network, 3);
-    t.equal(uncommitted(network), 0);
-  },
-);
+t.test('if the fastest follower fails, only the next commit waits for a resting follower', async (t) => {
+  const network = paced('abc');
+  write(network, 2);
+  network.isolate('b');
+  write(network, 1);
+  t.equal(uncommitted(network), 1);
+  endRests(network);
+  t.equal(uncommitted(network), 0);
+  write(network, 3);
+  t.equal(uncommitted(network), 0);
+});
 
 t.test(
   'a follower that forwards a read gets its entries and the commit index at once, and stops resting',
@@ -85,7 +82,7 @@ t.test(
   },
 );
 
-t.test('followers that all forward writes do not rest', async (t) => {
+t.test('no follower rests if every follower forwards writes', async (t) => {
   const network = paced('abc');
   for (const id of 'bc') network.raft('a').hurry(network.node(id).id);
   write(network, 5);

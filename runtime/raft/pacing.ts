@@ -14,7 +14,7 @@ export function isHeldBack(node: RaftNode, progress: FollowerProgress): boolean 
   return progress.resting && progress.next <= node.log.lastIndex && mayRest(node, progress);
 }
 
-/** Whether no client waits for this follower, and the leader has a quorum of faster ones. */
+/** A follower may rest if no client waits for it, and the leader has a quorum of faster followers. */
 export function mayRest(node: RaftNode, progress: FollowerProgress): boolean {
   if (!node.paceFollowers || progress.hurriedTicks > 0 || node.transfer !== null || isChanging(node))
     return false;

@@ -1,8 +1,8 @@
 /**
- * The leader's view of one follower's log, and of the messages on their way to it. The states: `probe` looks
- * for the index where the logs agree, one message at a time. `replicate` sends entries without waiting for
- * each response. `snapshot` waits for the driver to deliver a snapshot, because the entries that the follower
- * needs were compacted away.
+ * The leader's view of one follower's log, and of the messages in flight to that follower. The states:
+ * `probe` looks for the index where the logs agree, one message at a time. `replicate` sends entries without
+ * waiting for each response. `snapshot` waits for the driver to deliver a snapshot, because the entries that
+ * the follower needs were compacted away.
  */
 import type { LogIndex, NodeId, Progress } from './types.ts';
 import { NO_INDEX, toIndex } from './units.ts';
@@ -41,7 +41,8 @@ export class FollowerProgress {
   hurriedTicks = 0;
   resting = false;
   /**
-   * Orders followers that have the same `match`: the one with the lower `matchOrder` has confirmed it first.
+   * Orders followers that have the same `match`: the follower with the lower `matchOrder` has confirmed that
+   * index first.
    */
   matchOrder = 0;
   /** The newest read-index round that the follower has confirmed. */
@@ -51,7 +52,7 @@ export class FollowerProgress {
    * them after the snapshot.
    */
   keepAfter: LogIndex | null = null;
-  /** The last index and the size of the entries of each message on its way; oldest first. */
+  /** The last index and the size of the entries of each message in flight; oldest first. */
   #inflight: { readonly lastIndex: LogIndex; readonly bytes: number }[] = [];
   #inflightBytes = 0;
 

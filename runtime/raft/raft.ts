@@ -65,15 +65,15 @@ export interface RaftOptions {
    * driver must call `endRests` every few milliseconds.
    */
   readonly paceFollowers?: boolean;
-  /** Maximum number of messages with entries on their way to one follower. Default: 64. */
+  /** Maximum number of append messages in flight to one follower. Default: 64. */
   readonly maxInflight?: number;
-  /** Maximum size of the entries on their way to one follower; one message may exceed it. Default: 8 MiB. */
+  /** Maximum size of the entries in flight to one follower; one message may exceed it. Default: 8 MiB. */
   readonly maxInflightBytes?: number;
 }
 
 export class Raft {
   readonly #node: RaftNode;
-  /** The term and vote that the driver received last. */
+  /** The last term and vote that were given to the driver. */
   #saved: SavedVote;
 
   constructor(options: RaftOptions) {
@@ -92,8 +92,8 @@ export class Raft {
   }
 
   /**
-   * Reports that the connection on which a node's messages arrived has ended. If that node was the leader,
-   * this node forgets it and returns true.
+   * Reports that the incoming connection from node `id` has closed. If node `id` was the leader, this node
+   * forgets the leader and returns true.
    */
   lostTouch(id: NodeId): boolean {
     return onLostTouch(this.#node, id);
@@ -229,7 +229,7 @@ export class Raft {
 
   /**
    * Reports the index of the snapshot that the driver made for this follower. The leader keeps the entries
-   * after it, so that the follower can continue from there.
+   * after that index, so that the follower can continue from there.
    */
   snapshotMade(to: NodeId, session: number, index: LogIndex): void {
     if (this.#node.role === 'leader') onSnapshotMade(this.#node, to, session, index);

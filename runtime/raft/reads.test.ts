@@ -115,7 +115,7 @@ t.test('a read through a follower needs no heartbeats if follower and leader are
   t.equal(answerTo(network, 'r'), network.checker.highestCommit);
 });
 
-t.test('a replaced leader does not answer the read of a follower that is cut off with it', async (t) => {
+t.test('a replaced leader does not answer a read from a follower on its side of the partition', async (t) => {
   const network = ledBy('abcde');
   for (const inside of 'ab') {
     for (const outside of 'cde') {

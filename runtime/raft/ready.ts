@@ -64,8 +64,8 @@ function settleSnapshot(node: RaftNode, readyNumber: number): void {
 
 /**
  * Returns the hard state to store. Its commit index covers only entries that are already on this disk, even
- * if later entries are committed. A crash in the middle of a write can leave old entries on the disk that the
- * write was about to replace, and a higher index would mark them as committed.
+ * if later entries are committed. A crash in the middle of a write can leave behind the old entries that the
+ * write was about to replace. A higher commit index would mark those old entries as committed.
  */
 function hardState(node: RaftNode): HardState {
   const { term, vote, log, voteFloor } = node;

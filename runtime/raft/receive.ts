@@ -1,9 +1,9 @@
 /**
  * Checks that apply to every message before its own handler runs: the rules of the Raft dissertation for
  * terms (section 3.3), for senders outside the configuration, and for vote requests while a live leader is
- * known (4.2.3). A message with a higher term moves the node to that term. Exceptions: pre-vote requests,
- * granted pre-votes, `timeoutNow`, and vote requests while a live leader is known, unless that leader
- * transfers its leadership.
+ * known (4.2.3). A message with a higher term moves the node to that term. Pre-vote requests, granted
+ * pre-votes and `timeoutNow` do not raise the term. While a live leader is known, a vote request raises the
+ * term only in a leadership transfer.
  */
 import { isMember, members } from './configuration.ts';
 import { hearsLeader, onTimeoutNow, onVoteRequest, onVoteResponse } from './election.ts';
@@ -81,7 +81,7 @@ function follow(node: RaftNode, message: FromLeader): boolean {
 /**
  * Handles a message from an earlier term. Late responses and `timeoutNow` are dropped. Other late requests
  * get a response with the current term. Without this response, an old leader might never learn of the higher
- * term: a node that has lost its leader sends pre-vote requests, and a leader ignores those.
+ * term. A node without a leader sends only pre-vote requests, and a leader ignores those.
  */
 function answerLate(node: RaftNode, message: Message): void {
   const { from } = message;
@@ -130,8 +130,8 @@ function isStranger(node: RaftNode, message: Message): boolean {
 
 /**
  * Whether to handle this message from a node outside our configuration. The sender may be a leader, because
- * our log may lack the entry that added it. It may also ask for votes and reads. Its responses are ignored,
- * because we have asked it nothing. Its `timeoutNow` is ignored, too.
+ * our log may lack the entry that added the sender. The sender may also ask for votes and reads. Its
+ * responses are ignored, because we have sent it no requests. Its `timeoutNow` is ignored, too.
  */
 function mayStrangerSay(node: RaftNode, message: Message): boolean {
   switch (message.type) {

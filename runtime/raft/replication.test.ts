@@ -133,7 +133,7 @@ t.test(
   },
 );
 
-t.test('Raft limits the size of a message, and the number of messages on their way (10.2.1)', async (t) => {
+t.test('Raft limits the size of a message, and the number of messages in flight (10.2.1)', async (t) => {
   const network = new Network('ab', { maxAppendBytes: 200, maxInflight: 3 });
   network.elect('a');
   network.settle();
@@ -146,7 +146,7 @@ t.test('Raft limits the size of a message, and the number of messages on their w
 });
 
 t.test(
-  'Raft limits the size of the entries on their way to a follower, and sends the rest as responses arrive',
+  'Raft limits the size of the entries in flight to a follower, and sends the rest as responses arrive',
   async (t) => {
     const network = new Network('ab', { maxAppendBytes: 1_000, maxInflightBytes: 5_000 });
     network.elect('a');

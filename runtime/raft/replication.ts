@@ -157,7 +157,7 @@ function snapshotProgress(node: RaftNode, to: NodeId, session: number): Follower
 function onAccepted(node: RaftNode, progress: FollowerProgress, index: LogIndex): void {
   if (index > node.log.lastIndex) return;
   const news = index > progress.match;
-  // Ignore a response that confirms no further entries, unless it can be the answer to the current probe.
+  // Handle a response only if it confirms further entries, or if it can be the answer to the current probe.
   if (!news && !(progress.state === 'probe' && index === progress.match)) return;
   progress.matched(index);
   if (news) progress.matchOrder = ++node.matches;
@@ -205,8 +205,8 @@ function sendTo(node: RaftNode, progress: FollowerProgress): void {
 
 /**
  * Whether another message with entries may be sent to the follower. Both the number and the total size of the
- * messages on their way are limited: many small messages take the receiver's time, and a few large ones fill
- * the memory of both nodes.
+ * messages in flight are limited: many small messages take the receiver's time, and a few large ones fill the
+ * memory of both nodes.
  */
 function hasRoom(node: RaftNode, progress: FollowerProgress): boolean {
   return progress.inflight < node.maxInflight && progress.inflightBytes < node.maxInflightBytes;

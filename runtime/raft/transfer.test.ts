@@ -11,13 +11,16 @@ function ledByA(): Network {
   return network;
 }
 
-t.test('Raft transfers leadership at once, although all nodes hear a live leader (3.10)', async (t) => {
-  const network = ledByA();
-  t.equal(network.raft('a').transferLeadership(b).kind, 'accepted');
-  network.settle();
-  t.match(network.raft('b').status(), { role: 'leader', term: 2 });
-  t.match(network.raft('a').status(), { role: 'follower', leader: 'b' });
-});
+t.test(
+  'Raft transfers leadership at once, although all nodes know that the leader is alive (3.10)',
+  async (t) => {
+    const network = ledByA();
+    t.equal(network.raft('a').transferLeadership(b).kind, 'accepted');
+    network.settle();
+    t.match(network.raft('b').status(), { role: 'leader', term: 2 });
+    t.match(network.raft('a').status(), { role: 'follower', leader: 'b' });
+  },
+);
 
 t.test('Raft first sends the missing entries to the new leader (3.10)', async (t) => {
   const network = ledByA();

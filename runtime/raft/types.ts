@@ -73,8 +73,8 @@ export interface VoteRequest extends Addressed {
   readonly lastIndex: LogIndex;
   readonly lastTerm: Term;
   /**
-   * True if a leader asked for the election (leadership transfer). Receivers then vote even if they hear a
-   * live leader.
+   * True if a leader asked for the election (leadership transfer). Receivers then vote even if their leader
+   * is alive.
    */
   readonly transfer: boolean;
 }

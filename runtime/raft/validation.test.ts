@@ -108,7 +108,7 @@ t.test(
     t.match(
       network.raft('a').status(),
       { term: 9, leader: 'z' },
-      'a follows z at a near term, because its own log may lack the entry that added z',
+      'a follows z if the term is only slightly higher, because its own log may lack the entry that added z',
     );
   },
 );

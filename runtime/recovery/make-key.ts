@@ -1,7 +1,7 @@
 /**
- * Makes the recovery key of this machine's data partition, and writes it encrypted for each operator of the
- * image. The key in clear text is never written to a file. An earlier key is replaced, because a power cut
- * may have left one that nobody knows.
+ * Makes the recovery key of this machine's data partition, and writes an encrypted copy for each operator
+ * that the image names. The key in clear text is never written to a file. An earlier key is replaced, because
+ * a power cut may have left a key that no operator can read.
  */
 import { execFile } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';

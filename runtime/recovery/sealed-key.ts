@@ -1,8 +1,8 @@
 /**
  * The recovery key of a data partition, encrypted for one operator: `recovery/NAME.json` on the boot
- * partition. An ephemeral key of the machine and the operator's key agree on a secret (ECDH on P-256).
- * HKDF-SHA256 derives the AES-256-GCM key from that secret. The file's statements about machine, volume and
- * operator are authenticated too.
+ * partition. A shared secret is computed from the operator's key and an ephemeral key of the machine (ECDH on
+ * P-256). HKDF-SHA256 derives the AES-256-GCM key from that secret. The file's fields for the machine, the
+ * volume and the operator are authenticated too.
  */
 import {
   createCipheriv,
@@ -52,7 +52,7 @@ export type Opened =
   | { readonly kind: 'opened'; readonly key: string; readonly origin: Origin }
   /** The key is sealed for the operator named here. */
   | { readonly kind: 'other'; readonly operator: string; readonly operatorKey: string }
-  /** `reason` is part of a sentence. */
+  /** `reason` is a clause that the caller inserts into a sentence. */
   | { readonly kind: 'damaged'; readonly reason: string };
 
 /** The text of the file. Each call gives a different text. */

@@ -262,7 +262,7 @@ t.test('trivet refuses an unknown CA, but accepts the successor of a known CA', 
   t.match(refused, {
     code: 1,
     out: '',
-    err: /the cluster test is known by the CA SHA256:.*Somebody may stand between.*remove .*test\.json/,
+    err: /the cluster test is known by the CA SHA256:.*Somebody may be intercepting.*remove .*test\.json/,
   });
   const named = await trivet(home, 'status', '--server', stranger.address, '--cluster', 'other-site');
   t.match(named, { code: 0, err: /the cluster other-site is known from now on/ });

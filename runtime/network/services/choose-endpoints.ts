@@ -57,7 +57,7 @@ export function candidatesOf(
       };
     });
   });
-  // While a controller moves an endpoint, it can be in two slices.
+  // An endpoint can be in two slices while a controller moves it.
   const distinct = new Map(found.map((one) => [`${one.address} ${one.port}`, one]));
   return [...distinct].sort(([one], [other]) => (one < other ? -1 : 1)).map(([, candidate]) => candidate);
 }

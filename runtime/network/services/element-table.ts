@@ -21,11 +21,12 @@ export interface ElementChanges {
 }
 
 export class ElementTable {
-  /** The wishes for each element, sorted by owner. The first wish decides the value. */
+  /** For each element, the values that its owners want, sorted by owner. The first value is used. */
   readonly #wishes = new Map<string, readonly Wish[]>();
   readonly #byOwner = new Map<string, Elements>();
   /**
-   * The values that changed elements still have in the kernel. Null if the kernel does not have the element.
+   * For each changed element, the old value that is still in the kernel. Null if the kernel does not have the
+   * element.
    */
   readonly #before = new Map<string, string | null>();
 

@@ -19,9 +19,9 @@ function rangeElements(set: string, family: Family, ranges: readonly string[]): 
 }
 
 /**
- * Returns, for each link, the source address of the packets that pods send out of the cluster over this link.
- * Only IPv4 needs these elements: on a link that has only a link-local address, the kernel would choose the
- * address of another link.
+ * Returns a source address for each link. Packets from pods get this address when they leave the cluster over
+ * the link. Only IPv4 needs these elements: on a link that has only a link-local address, the kernel would
+ * choose the address of another link.
  */
 export function linkElements(
   family: Family,

@@ -51,7 +51,7 @@ async function createService(client: ApiClient, name: string, spec: object) {
   return { address: `${clusterIP}:80`, nodePort: given[0]?.nodePort ?? 0 };
 }
 
-/** Returns the different answers to several requests. */
+/** Sends several requests, and returns the distinct answers. */
 async function answers(get: () => Promise<string>, count = 20): Promise<readonly string[]> {
   const all = new Set<string>();
   for (let index = 0; index < count; index += 1) all.add(await get());
@@ -145,7 +145,7 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
       t.match(
         await outside.get(`192.168.77.1:${nodePort}`),
         /timed out/,
-        'a node without endpoints is silent',
+        'a node without endpoints does not answer',
       );
       t.equal(
         await first.get(`192.168.77.1:${nodePort}`, 'a'),

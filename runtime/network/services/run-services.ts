@@ -22,7 +22,7 @@ import { linkElements, podRangeElements, serviceRangeElements } from './node-ele
 import { openServiceTable, type ServiceTable } from './service-table.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
-/** The agent reads the machine's own addresses in this interval, because it is not told when they change. */
+/** The agent reads the machine's own addresses at this interval, because it is not told when they change. */
 const interfacesMilliseconds = 5_000;
 const rules = 'rules';
 
@@ -55,8 +55,8 @@ export function runServices(options: Surroundings): void {
       await table.write(async (input) => {
         await ask({ operation: 'nft', input });
       });
-      // Forget connections only after the rules have changed. Otherwise, their next packets would go to the
-      // old endpoint again.
+      // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
+      // connections would go to the old endpoint again.
       await table.forgetLeft(async ({ address, port }) => {
         await ask({ operation: 'forgetConnections', address, port });
       });
@@ -69,7 +69,7 @@ export function runServices(options: Surroundings): void {
     signal,
     onFailure: (_key, error, retryInMs) => {
       const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
-      log.warn(fields, 'the rules for Services could not be written, and are written again');
+      log.warn(fields, 'the rules for Services could not be written; trying again');
     },
   });
   services.listen((key) => {

@@ -11,7 +11,10 @@ function endpoint(address: string, nodeName: string, more: Partial<Endpoint> = {
   return { addresses: [address], nodeName, ...more };
 }
 
-/** Returns the elements as lines. Most of them are about 10.96.0.9:80, which is left out. */
+/**
+ * Returns the elements as lines. Most elements contain 10.96.0.9:80, so this address is left out of the
+ * lines.
+ */
 function elements(spec: ServiceSpec, endpoints: readonly Endpoint[], more: object = {}): readonly string[] {
   const service = { spec: { clusterIP: '10.96.0.9', ports: [{ port: 80 }], ...spec }, ...more };
   const slice = { addressType: 'IPv4', ports: [{ port: 8080 }], endpoints };

@@ -1,7 +1,7 @@
 /**
  * Translates a Service into elements of the sets and maps that `service-rules.ts` declares. Each address,
- * protocol and port of a Service has numbered places, and each place leads to an endpoint. The kernel chooses
- * a place for each connection. Pure.
+ * protocol and port of a Service has numbered slots, called places. Each place maps to an endpoint. The
+ * kernel chooses a place for each connection. Pure.
  */
 import type { Service, ServicePort } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../apiserver/schemas/generated/types/api-discovery-v1.ts';
@@ -23,13 +23,13 @@ export type Elements = ReadonlyMap<string, string>;
 /** Up to this number of endpoints, each endpoint has exactly one place. */
 export const mostSinglePlaces = 256;
 /**
- * The number of places for more than `mostSinglePlaces` endpoints. Each endpoint gets nearly the same number
- * of places.
+ * The number of places if a Service has more than `mostSinglePlaces` endpoints. Each endpoint gets nearly the
+ * same number of places.
  */
 export const sharedPlaces = 4096;
 /**
- * The first place for clients outside of the cluster, if they are allowed to reach only endpoints on this
- * node.
+ * The first place number for clients outside of the cluster. These places are used if such clients may reach
+ * only endpoints on this node.
  */
 export const firstOutsidePlace = 65_536;
 /** The first place for session affinity. The kernel remembers such a place for each client. */
@@ -98,7 +98,7 @@ function elementsOfPort(
 interface Reached {
   /** The endpoints for pods and for this node. */
   readonly inside: readonly Target[];
-  /** The endpoints for all other clients. Null if they are the same. */
+  /** The endpoints for all other clients. Null if they are the same as `inside`. */
   readonly outside: readonly Target[] | null;
   /** Whether any node has an endpoint that takes connections. If not, connections are refused. */
   readonly hasEndpoints: boolean;

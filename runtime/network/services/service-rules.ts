@@ -19,7 +19,7 @@ export interface ServiceFacts {
 }
 
 export interface DnsPlace {
-  /** The address that pods know. */
+  /** The address to which pods send their questions. */
   readonly service: string;
   /** The address at which the server listens. */
   readonly listener: string;
@@ -53,7 +53,7 @@ const maps = [
 /**
  * Returns text that writes the whole table again, without elements. Only the map `clients` keeps its
  * elements, for session affinity. `nft` refuses the text if another version of Trivet has declared the table
- * differently. Then delete the table first.
+ * differently. In that case, the caller must delete the table first.
  */
 export function serviceRules(facts: ServiceFacts): string {
   const { family } = facts;

@@ -1,6 +1,7 @@
 /**
- * Simulates several machines on this one. Each machine has its own network, the real helper, and pods that
- * the real network plugin connects. An Ethernet switch connects the machines. Nothing remains after the test.
+ * Simulates several machines on the test's host. Each machine has its own network namespace and runs the real
+ * helper. Its pods are connected by the real network plugin. An Ethernet switch connects the machines.
+ * Nothing remains after the test.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -91,7 +92,7 @@ export class Machine {
     return out.trim();
   }
 
-  /** Starts WireGuard as a program if this kernel has none. */
+  /** Starts a userspace WireGuard if this kernel has no WireGuard support. */
   async provideTunnel(): Promise<void> {
     await this.run('ip link add wg0 type wireguard || wireguard-go wg0 >/dev/null 2>&1');
   }

@@ -7,7 +7,7 @@ import { whyNoMachines } from '../testing/machines.ts';
 
 const skip = whyNoMachines();
 
-t.test('pods reach pods of other machines under their own addresses', { skip }, async (t) => {
+t.test('pods reach pods of other machines, and keep their own source addresses', { skip }, async (t) => {
   const { client, machines, outside, warnings } = await startLab(t);
   const [first, second] = machines;
   const [a = '', a6 = ''] = await first.startPod('a');
@@ -33,7 +33,11 @@ t.test('pods reach pods of other machines under their own addresses', { skip }, 
   t.match(await first.run('wg show wg0 endpoints'), /192\.168\.77\.22:51820/);
 
   await client.remove({ ...resources.nodes, namespace: '', name: 'node-2' });
-  await until('the removed node is no peer', async () => (await first.run('wg show wg0 peers')) === '', 10);
+  await until(
+    'the removed node is no longer a peer',
+    async () => (await first.run('wg show wg0 peers')) === '',
+    10,
+  );
   t.not((await first.get(`${b}:8080`, 'a')).startsWith('b'), true);
   t.match(
     await first.get('10.42.1.200:8080', 'a'),

@@ -22,9 +22,9 @@ export interface TunnelOptions extends Surroundings {
   readonly keyFile: string;
 }
 
-/** The agent reads the machine's own addresses in this interval, because it is not told when they change. */
+/** The agent reads the machine's own addresses at this interval, because it is not told when they change. */
 const addressesMilliseconds = 5_000;
-/** The routes are written again in this interval, because another program may have removed some. */
+/** The routes are written again at this interval, because another program may have removed some. */
 const repairMilliseconds = 60_000;
 const peers = 'peers';
 
@@ -63,7 +63,7 @@ export function runTunnel(options: TunnelOptions): void {
     onFailure: (_key, error, retryInMs) => {
       written = { settings: '', routes: '', atMs: 0 };
       const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
-      log.warn(fields, 'the tunnel to the pods of other nodes could not be updated, and is tried again');
+      log.warn(fields, 'the tunnel to the pods of other nodes could not be updated; trying again');
     },
   });
   nodes.listen(() => queue.add(peers));

@@ -4,7 +4,7 @@ import { textAnswer } from '../../apiserver/http/plain-answers.ts';
 import { answerAgentPage } from './agent-pages.ts';
 
 t.test(
-  'answerAgentPage serves some pages of a kubelet, and lists them if another page is requested',
+  "answerAgentPage serves some of the kubelet's pages, and lists them in the answer for an unknown page",
   async (t) => {
     let problem = '';
     const options = {

@@ -1,6 +1,6 @@
 /**
  * Decides to which addresses the API server may connect for a client. Without this check, a client could
- * reach servers that are only for this machine, such as the metadata service of its cloud.
+ * reach servers that are meant only for this machine, such as the metadata service of its cloud.
  * (k8s.io/apimachinery/pkg/util/proxy) Pure.
  */
 import { BlockList, isIP } from 'node:net';

@@ -40,8 +40,8 @@ export interface ProxiedPath {
 }
 
 /**
- * The API server's other proxies remove these headers. Here they are forwarded, because a website in a pod
- * may need its cookies.
+ * The API server's other proxies remove these headers. In this proxy they are forwarded, because a website in
+ * a pod may need its cookies.
  */
 const forServers: ReadonlySet<string> = new Set(['cookie']);
 

@@ -14,27 +14,30 @@ function rewrite(page: string, size = page.length): string {
   return Buffer.concat([...pieces, links.flush()]).toString();
 }
 
-t.test('proxiedLink rewrites absolute links to the server, but no relative or foreign links', async (t) => {
-  for (const [link, expected] of [
-    ['/', `${prefix}/`],
-    ['/a/b?c=/d#e', `${prefix}/a/b?c=/d#e`],
-    ['http://10.42.0.5:80/a', `${prefix}/a`],
-    ['https://api.example.com', `${prefix}/`],
-    ['//api.example.com/a', `${prefix}/a`],
-    [`${prefix}/a`, `${prefix}/a`],
-    [`https://api.example.com${prefix}?a`, `${prefix}?a`],
-    [`${prefix}y`, `${prefix}${prefix}y`],
-    ['a/b', 'a/b'],
-    ['../a', '../a'],
-    ['', ''],
-    ['#top', '#top'],
-    ['https://other.example.com/a', 'https://other.example.com/a'],
-    ['//other.example.com/a', '//other.example.com/a'],
-    ['///a', '///a'],
-    ['mailto:a@example.com', 'mailto:a@example.com'],
-  ] as const)
-    t.equal(proxiedLink(link, place), expected, link);
-});
+t.test(
+  'proxiedLink rewrites absolute links to the server, but not relative links or links to other hosts',
+  async (t) => {
+    for (const [link, expected] of [
+      ['/', `${prefix}/`],
+      ['/a/b?c=/d#e', `${prefix}/a/b?c=/d#e`],
+      ['http://10.42.0.5:80/a', `${prefix}/a`],
+      ['https://api.example.com', `${prefix}/`],
+      ['//api.example.com/a', `${prefix}/a`],
+      [`${prefix}/a`, `${prefix}/a`],
+      [`https://api.example.com${prefix}?a`, `${prefix}?a`],
+      [`${prefix}y`, `${prefix}${prefix}y`],
+      ['a/b', 'a/b'],
+      ['../a', '../a'],
+      ['', ''],
+      ['#top', '#top'],
+      ['https://other.example.com/a', 'https://other.example.com/a'],
+      ['//other.example.com/a', '//other.example.com/a'],
+      ['///a', '///a'],
+      ['mailto:a@example.com', 'mailto:a@example.com'],
+    ] as const)
+      t.equal(proxiedLink(link, place), expected, link);
+  },
+);
 
 t.test('HtmlLinks changes links in attributes, but not in text, comments or scripts', async (t) => {
   for (const [page, expected] of [

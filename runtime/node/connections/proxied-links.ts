@@ -47,7 +47,7 @@ const comment = { begin: '<!--', end: /-->/ };
 /** Longer tags are forwarded unchanged, because buffering them could fill the memory. */
 const longestTag = 64 * 1024;
 
-/** Rewrites the links of an HTML page, piece by piece. Works for all encodings that include ASCII. */
+/** Rewrites the links of an HTML page, piece by piece. Works for all ASCII-compatible encodings. */
 export class HtmlLinks {
   readonly #place: ProxiedPlace;
   /** Received text that is not processed yet, because it may continue in the next piece. */
@@ -99,7 +99,7 @@ export class HtmlLinks {
       this.#end = null;
       return this.#take(found.index + found[0].length);
     }
-    // Keep the last characters, because they may be the beginning of the end tag.
+    // Hold back the last characters, because they may be the first part of the closing tag.
     const kept = 12;
     return this.#rest.length > kept ? this.#take(this.#rest.length - kept) : null;
   }

@@ -38,7 +38,7 @@ export function portOfPod({ metadata, spec }: Pod, { scheme, port }: ProxyName):
 }
 
 /**
- * @param otherwise the reason why the port cannot be a name, for the error message
+ * @param otherwise text for the error message: it explains why `text` was not accepted as a port name
  * @throws ApiError (400)
  */
 export function readPort(text: string, otherwise: string): number {

@@ -1,6 +1,6 @@
 /**
- * The environment variables of a container: first those about Services, then `envFrom`, then `env`. A later
- * variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
+ * The environment variables of a container: first the variables for Services, then `envFrom`, then `env`. A
+ * later variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
  */
 import type {
   ConfigMap,
@@ -50,7 +50,7 @@ export function environmentOf(
 }
 
 /**
- * Returns whether a variable can have this name. Like upstream, `envFrom` leaves out keys that are no valid
+ * Returns whether a variable can have this name. Like upstream, `envFrom` leaves out keys that are not valid
  * names.
  */
 function isName(text: string): boolean {

@@ -47,8 +47,8 @@ export function groupsFor(
 }
 
 /**
- * Returns the limits and the weight of a pod's cgroup. A pod has a limit only if each of its containers has
- * one.
+ * Returns the limits and the weight of a pod's cgroup. A pod has a limit only if each of its containers has a
+ * limit.
  */
 function settingsOf(spec: PodSpec): Readonly<Record<string, string>> {
   const totals = totalsOf(spec);

@@ -3,8 +3,8 @@ import type { Container, PodSpec } from '../../apiserver/schemas/generated/types
 import { ConfigError } from './config-error.ts';
 
 /**
- * The user in an image's configuration: a UID or a user name. Only a file in the image says which UID a name
- * has.
+ * The user in an image's configuration: a UID or a user name. A name can be resolved to a UID only by reading
+ * a file in the image.
  */
 export interface ImageUser {
   readonly uid: number | null;
@@ -69,8 +69,8 @@ export function securityOf(spec: PodSpec, container: Container, user: ImageUser,
 }
 
 /**
- * Returns the user and the group of a container. By default, the engine uses the image's user. But it refuses
- * a group without a user, so a container with `runAsGroup` gets the image's user explicitly.
+ * Returns the user and the group of a container. By default, the engine uses the image's user. But the engine
+ * refuses a group without a user, so a container with `runAsGroup` gets the image's user explicitly.
  */
 function userOf(
   uid: number | bigint | undefined,
@@ -121,6 +121,6 @@ function requireOtherThanRoot(isRequired: boolean, uid: number | bigint | undefi
     );
   if ((user.uid ?? 0) === 0)
     throw new ConfigError(
-      'container has runAsNonRoot and image will run as root: set runAsUser to another number than 0',
+      'container has runAsNonRoot and image will run as root: set runAsUser to a number other than 0',
     );
 }

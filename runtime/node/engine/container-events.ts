@@ -11,10 +11,11 @@ export type ContainerEvent = CriMessage<'ContainerEventResponse'>;
 export type ContainerNews =
   | { readonly kind: 'event'; readonly event: ContainerEvent }
   /**
-   * Events may have been lost, so list all containers. `followContainers` also begins with this.
+   * Events may have been lost, so list all containers. `followContainers` also yields this value first.
    *
-   * List all containers at regular intervals too. If only the agent restarts, containerd still sends one
-   * event to the connection of the old agent, and this event is lost (containerd issue 7318).
+   * List all containers at regular intervals too. If the agent restarts while containerd keeps running,
+   * containerd sends the next event to the old agent's connection, and this event is lost (containerd issue
+   * 7318).
    */
   | { readonly kind: 'interrupted' };
 

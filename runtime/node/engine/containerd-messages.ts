@@ -1,6 +1,6 @@
 /**
  * The messages of containerd's own API (containerd 1.7) that `register-images.ts` needs: images, content,
- * snapshots and leases. Fields that it does not use are left out.
+ * snapshots and leases. Unused fields are left out.
  */
 import * as messages from '../../encoding/message-table.ts';
 

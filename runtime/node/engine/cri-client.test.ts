@@ -17,33 +17,30 @@ t.test('openCriClient works with a real containerd', { skip: whyNoContainers() }
   t.teardown(() => engine.close());
   const { client, containerd } = engine;
 
-  t.test(
-    'a container from an image of the root file system writes a log, runs commands and ends',
-    async (t) => {
-      const command = [
-        'sh',
-        '-c',
-        'echo started; until [ -e /end ]; do sleep 0.1; done; echo problem >&2; exit 7',
-      ];
-      const pod = await startPod(engine, 'logs', { command });
-      await until('the container writes', () => readLog(pod.log) === 'started', 10);
-      const result = await client.execSync({
-        containerId: pod.container,
-        cmd: ['sh', '-c', 'echo $PATH; exit 3'],
-      });
-      t.match(result, { exitCode: 3 });
-      t.equal(Buffer.from(result.stdout).toString(), '/bin\n');
-      await client.execSync({ containerId: pod.container, cmd: ['touch', '/end'] });
-      await until('the container ends', () => isExited(engine, pod.container), 10);
-      const { status } = await client.containerStatus({ containerId: pod.container });
-      t.match(status, { exitCode: 7, reason: 'Error', metadata: { name: 'main', attempt: 0 } });
-      t.ok(status!.finishedAt > status!.startedAt, 'times are numbers');
-      t.equal(readLog(pod.log), 'started\nproblem');
-      await client.stopPodSandbox({ podSandboxId: pod.sandbox });
-      await client.removePodSandbox({ podSandboxId: pod.sandbox });
-      t.same((await client.listContainers({ filter: { podSandboxId: pod.sandbox } })).containers, []);
-    },
-  );
+  t.test('a container from a preloaded image writes a log, runs commands and ends', async (t) => {
+    const command = [
+      'sh',
+      '-c',
+      'echo started; until [ -e /end ]; do sleep 0.1; done; echo problem >&2; exit 7',
+    ];
+    const pod = await startPod(engine, 'logs', { command });
+    await until('the container writes', () => readLog(pod.log) === 'started', 10);
+    const result = await client.execSync({
+      containerId: pod.container,
+      cmd: ['sh', '-c', 'echo $PATH; exit 3'],
+    });
+    t.match(result, { exitCode: 3 });
+    t.equal(Buffer.from(result.stdout).toString(), '/bin\n');
+    await client.execSync({ containerId: pod.container, cmd: ['touch', '/end'] });
+    await until('the container ends', () => isExited(engine, pod.container), 10);
+    const { status } = await client.containerStatus({ containerId: pod.container });
+    t.match(status, { exitCode: 7, reason: 'Error', metadata: { name: 'main', attempt: 0 } });
+    t.ok(status!.finishedAt > status!.startedAt, 'times are numbers');
+    t.equal(readLog(pod.log), 'started\nproblem');
+    await client.stopPodSandbox({ podSandboxId: pod.sandbox });
+    await client.removePodSandbox({ podSandboxId: pod.sandbox });
+    t.same((await client.listContainers({ filter: { podSandboxId: pod.sandbox } })).containers, []);
+  });
 
   t.test('a command that takes too long is ended', async (t) => {
     const pod = await startPod(engine, 'slow');

@@ -421,7 +421,7 @@ export const cri = {
   containerState: { created: 0, running: 1, exited: 2, unknown: 3 },
   containerEvent: { created: 0, started: 1, stopped: 2, deleted: 3 },
   /**
-   * A container uses the namespace of the pod, its own, that of the node, or that of the container
+   * Which Linux namespace a container uses: the pod's, its own, the node's, or that of the container
    * `targetId`. Always set `pid`: Kubernetes' default is `container`, but a missing field means `pod`.
    */
   namespace: { pod: 0, container: 1, node: 2, target: 3 },

@@ -1,7 +1,7 @@
 /**
  * Registers the images of the root file system with containerd, without copying them. containerd stores the
- * files of each layer in a directory, the snapshot. The snapshots of these images are symbolic links to their
- * directories in the root file system.
+ * files of each layer in a directory, the snapshot. For a registered image, the snapshot is a symbolic link
+ * to the image's directory in the root file system.
  */
 import { readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -37,9 +37,9 @@ export interface RegisteredImages {
 }
 
 /**
- * Registers these images, and replaces those that have changed. Removes images that an earlier call has
- * registered and that are no longer in the list. Call this at every start of the agent. The agent needs write
- * access to containerd's directory.
+ * Registers these images, and replaces those that have changed. Removes previously registered images that are
+ * no longer in the list. Call this at every start of the agent. The agent needs write access to containerd's
+ * directory.
  * @throws CriError
  */
 export async function registerImages(
@@ -84,7 +84,7 @@ async function provideSnapshot(api: ContainerdApi, layer: string, directory: str
     return;
   }
   const key = `root-image-${layer}`;
-  // Remove the unfinished snapshot of an earlier agent that was killed during the following steps.
+  // An earlier agent may have been killed during the following steps. Remove its unfinished snapshot.
   await unless('notFound', api.call('removeSnapshot', { snapshotter, key }));
   const { mounts } = await api.call('prepareSnapshot', { snapshotter, key });
   const link = mounts[0]!.source;
@@ -125,7 +125,7 @@ async function storeImage(api: ContainerdApi, { name, layer, config, manifest }:
 /** The name of an image, and the ID that CRI should return for it. Null if the image should not exist. */
 type Expected = readonly [string, string | null];
 
-/** Waits until CRI knows the changed images. Before that, a new container would still get the old image. */
+/** Waits until CRI knows the changed images. Until then, a new container would still get the old image. */
 async function untilKnown(socket: string, images: readonly Expected[]): Promise<void> {
   const client = openCriClient(socket);
   try {

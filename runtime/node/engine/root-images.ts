@@ -1,6 +1,6 @@
 /**
- * Reads the container images that are unpacked in the root file system. The build of the root file system
- * writes a directory for each image, with these entries:
+ * Reads the preloaded container images, which are stored unpacked in the root file system. The build of the
+ * root file system writes a directory for each image, with these entries:
  * - `rootfs/` has the image's files.
  * - `config.json` and `manifest.json` are the documents of an OCI image with one layer.
  * - `image.json` has the image's name and all digests:

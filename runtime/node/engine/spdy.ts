@@ -1,6 +1,6 @@
 /**
- * The client's side of SPDY 3.1, as far as containerd's stream server needs it: streams that the client
- * opens, without priorities and flow control. (github.com/moby/spdystream) Pure.
+ * A minimal SPDY 3.1 client for containerd's stream server. Only the client opens streams. Priorities and
+ * flow control are not implemented. (github.com/moby/spdystream) Pure.
  */
 
 const version = 0x8003;

@@ -44,7 +44,9 @@ const translations = [
   { protocol: 'SPDY/3.1+portforward.k8s.io', version: 'portforward.k8s.io', join: unwrapSpdy },
 ] as const;
 
-/** The headers that containerd gets. The others are only for the API server, such as the credentials. */
+/**
+ * The headers that containerd gets. All other headers, such as the credentials, are only for the API server.
+ */
 const passedOn = ['upgrade', 'x-stream-protocol-version', 'sec-websocket-key', 'sec-websocket-version'];
 
 /** @throws CriError if the stream server cannot be reached */

@@ -23,7 +23,7 @@ export class Deadline {
     return Math.max(0, this.#atMs - this.#clock.now());
   }
 
-  /** Resolves at the deadline. Then the deadline can be moved, and `passed` returns a new promise. */
+  /** Resolves at the deadline. If the deadline is moved afterwards, `passed` returns a new promise. */
   get passed(): Promise<void> {
     return this.#passing.promise;
   }

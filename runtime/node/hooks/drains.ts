@@ -1,6 +1,7 @@
 /**
  * Waits until no node sends new connections to a terminating pod. A program may exit as soon as it gets
- * SIGTERM, but other nodes still send it connections for a moment. Without the wait, these would fail.
+ * SIGTERM, but other nodes still send it connections for a moment. Without the wait, those connections would
+ * fail.
  */
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { Endpoint, EndpointSlice } from '../../apiserver/schemas/generated/types/api-discovery-v1.ts';

@@ -49,7 +49,7 @@ function openEnds(engine: CriClient, clock: FakeClock, drainSeconds = 0) {
 const sleep = (seconds: number): Lifecycle => ({ preStop: { sleep: { seconds } } });
 
 t.test(
-  'a preStop hook uses up a part of the grace period, but at least two seconds remain after it ends',
+  'a preStop hook counts towards the grace period, but the container still gets two seconds after the hook',
   async (t) => {
     for (const [hookSeconds, stops, endsAt] of [
       [4, [4, 6], 10],

@@ -44,7 +44,7 @@ export interface EndRequest {
   readonly message: string;
 }
 
-/** Every container gets at least this time to end after its hook, and after a forced deletion. */
+/** The minimum time that a container gets to exit. It applies after the hook, and after a forced deletion. */
 const minEndMilliseconds = 2_000;
 const retryMilliseconds = 1_000;
 

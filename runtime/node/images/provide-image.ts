@@ -21,7 +21,10 @@ export interface ImagesOptions {
   readonly tell: TellEvent;
 }
 
-/** The number of images that are pulled at the same time. More would only make each pull slower. */
+/**
+ * The number of images that are pulled at the same time. More parallel pulls would only make each pull
+ * slower.
+ */
 const pullsAtOnce = 3;
 
 export class Images {
@@ -35,7 +38,8 @@ export class Images {
   }
 
   /**
-   * @param beforePull called before a pull. It rejects if the container could not start even with the image.
+   * @param beforePull called before a pull. This callback rejects if the container would be unable to start
+   * even after the pull.
    * @throws StartError
    */
   async provide(pod: Pod, container: Container, beforePull: () => Promise<void>): Promise<Image> {
@@ -107,7 +111,9 @@ export class Images {
     return why;
   }
 
-  /** Reads the pod's pull secrets. Admission has already added those of its service account to the pod. */
+  /**
+   * Reads the pod's pull secrets. Admission has already added the service account's pull secrets to the pod.
+   */
   async #credentials(pod: Pod, image: string): Promise<readonly Credential[]> {
     const { api, tell } = this.#options;
     const namespace = pod.metadata?.namespace ?? '';

@@ -49,7 +49,9 @@ async function startOfTail(handle: FileHandle, count: number): Promise<Tail> {
   const { size } = await handle.stat();
   let found = 0;
   let end = size;
-  /** The end of a line whose beginning is in the next block to read. */
+  /**
+   * The file is read backwards. This is the end of a line that begins in a block that has not been read yet.
+   */
   let rest: Buffer = Buffer.alloc(0);
   while (end > 0) {
     const start = Math.max(0, end - blockBytes);

@@ -1,7 +1,7 @@
 /**
- * Finds the files of a container's log. The engine writes into `0.log`. The first full file is renamed to
- * `0.log.1`, the next one to `0.log.2`. So the full file with the highest number is the newest, even if the
- * clock was changed.
+ * Finds the files of a container's log. The engine writes into `0.log`. When the file is full, it is renamed:
+ * to `0.log.1` the first time, to `0.log.2` the second time, and so on. So the full file with the highest
+ * number is the newest, even if the clock was changed.
  */
 import { readdirSync } from 'node:fs';
 import path from 'node:path';

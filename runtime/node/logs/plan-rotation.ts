@@ -1,8 +1,9 @@
-/** Decides which logs must continue in a new file, and which old files are removed. Pure. */
+/** Decides which logs are rotated, and which old files are removed. Pure. */
 
 export interface LogFile {
   /**
-   * The path to which the engine writes the log. A full file has the same path and a number, as in `0.log.1`.
+   * The path to which the engine writes the log. A full (rotated) file has the same path with a number
+   * appended, as in `0.log.1`.
    */
   readonly log: string;
   /** The number of a full file; null if the engine still writes into the file. */
@@ -58,8 +59,8 @@ export function planRotation(files: readonly LogFile[], limits: LogLimits): Rota
     });
   const left = files.filter((one) => one.number !== null && !tooMany.includes(one));
   const oldest = takeUntilEnough(left.toSorted((a, b) => a.modifiedMs - b.modifiedMs));
-  // If removing the oldest files is not enough, the largest logs continue in a new file. The next plan then
-  // removes the old files.
+  // If removing the oldest files is not enough, rotate the largest logs. The next plan can then remove the
+  // rotated files.
   const largest = takeUntilEnough(current.toSorted((a, b) => b.bytes - a.bytes));
   return {
     full: [...new Set([...tooLarge, ...largest].map(({ log }) => log))],

@@ -29,7 +29,7 @@ export interface RotateLogsOptions {
 }
 
 const usualMilliseconds = 10_000;
-/** A shorter pause, used after a file was much too large. Its container may continue to write as fast. */
+/** A shorter pause, used after a file was much too large. The container may keep writing at the same rate. */
 const hurriedMilliseconds = 1_000;
 
 /** Resolves when `signal` is aborted. */
@@ -62,8 +62,8 @@ async function rotateOnce({ engine, directory, limits: given, log }: RotateLogsO
     try {
       await engine.reopenContainerLog({ containerId });
     } catch (error) {
-      log.debug({ file, error: messageOf(error) }, 'a log could not be continued in a new file');
-      // The engine still writes into the renamed file, so give it back its name.
+      log.debug({ file, error: messageOf(error) }, 'a log could not be rotated');
+      // The engine still writes into the renamed file, so restore the file's old name.
       if (!existsSync(file)) renameSync(next, file);
     }
   }

@@ -87,7 +87,7 @@ export interface ObservedPod {
    * changed, otherwise the time until a token must be renewed. Null if the files need no update.
    */
   readonly refreshInMs: number | null;
-  /** The reason if this node has decided to end the pod, for example because memory is short. */
+  /** Set if this node has decided to end the pod, for example because memory is short. */
   readonly end: PodEnd | null;
   /** Milliseconds until the pod's deadline; null if it has none. */
   readonly deadlineInMs: number | null;

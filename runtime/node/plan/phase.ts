@@ -35,8 +35,8 @@ export function phaseOf(seen: ObservedPod): Phase {
   const result = isComplete && ended.every(({ exitCode }) => exitCode === 0) ? 'Succeeded' : 'Failed';
   if (hasStopped(seen)) {
     if (pod.metadata?.deletionTimestamp !== undefined) return result;
-    // If the pod has lost its sandbox, for example by a power failure, and its policy forbids a restart, the
-    // pod is finished, even if some containers have never started.
+    // The pod has lost its sandbox, for example in a power failure. If its policy forbids a restart, the pod
+    // is finished, even if some containers have never started.
     if (policy === 'Never' && started.length > 0) return result;
   }
   if (!isComplete) return 'Pending';

@@ -1,8 +1,8 @@
 /**
- * Plans the end of a pod. Its containers end within the pod's grace period. Sidecars end after all others, in
- * reverse order. Then the sandbox stops. If the pod was deleted, its containers, files and finally its object
- * in the API are removed. Otherwise only its volumes are removed: the ended containers stay, so that their
- * logs can still be read. Pure.
+ * Plans the end of a pod. Its containers end within the pod's grace period. Sidecars end after all other
+ * containers, in reverse order. Then the sandbox stops. If the pod was deleted, its containers, files and
+ * finally its object in the API are removed. Otherwise only its volumes are removed: the ended containers
+ * stay, so that their logs can still be read. Pure.
  */
 import type { PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ObservedContainer, ObservedPod } from './observed.ts';
@@ -34,7 +34,8 @@ export function planEnd(seen: ObservedPod): readonly EndAction[] {
   if (!isFinal(seen.pod.status?.phase)) return [];
   if (seen.pod.metadata?.deletionTimestamp === undefined) return planRelief(seen);
   if (seen.sandboxes.length === 0 && !seen.hasFiles) return [{ kind: 'removeObject' }];
-  // Remove the sandbox last. While it exists, a restarted agent still knows that it must remove this pod.
+  // Remove the sandbox last. If the agent restarts meanwhile, the sandbox tells it that this pod still has to
+  // be removed.
   return [
     { kind: 'removeFiles' },
     ...seen.sandboxes.map(({ id }) => ({ kind: 'removeSandbox', sandboxId: id }) as const),

@@ -111,7 +111,7 @@ t.test('the phase of a pod whose containers have ended depends on its restart po
 });
 
 t.test(
-  'after a power failure, a pod with restartPolicy Never is Failed, and other pods do not repeat finished containers',
+  'a power failure fails a pod with restartPolicy Never, and does not rerun finished containers of other pods',
   async (t) => {
     const never = makePod({ restartPolicy: 'Never' });
     never.settle();

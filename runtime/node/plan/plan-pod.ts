@@ -51,7 +51,8 @@ export function planPod(seen: ObservedPod): PodPlan {
   }
   const plans = [
     ...planContainers(seen, seen.pod.spec ?? { containers: [] }, sandbox.id),
-    // Refresh the volumes last. This fails while the API does not answer, but containers must still start.
+    // Refresh the volumes last, because a refresh fails while the API does not answer, and containers must
+    // start even then.
     planRefresh(seen, sandbox.id),
   ];
   const again = [seen.deadlineInMs, ...plans.map(({ againInMs }) => againInMs)].filter((one) => one !== null);
@@ -118,7 +119,8 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
   const problem = seen.problems.get(container.name);
   if (problem !== undefined && problem.againInMs > 0) return { actions: [], againInMs: problem.againInMs };
   const before = lastRun(seen.containers, container.name);
-  // If there is a new sandbox, the container probably ended with the old one. So start it without a back-off.
+  // If there is a new sandbox, the container probably ended because the old sandbox stopped. So start the
+  // container without a back-off.
   const isNewSandbox = before !== null && before.sandboxId !== sandboxId;
   return {
     actions: [

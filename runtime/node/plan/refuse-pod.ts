@@ -46,8 +46,8 @@ export function refusePod(pod: Pod, earlier: readonly Pod[]): PodEnd | null {
 }
 
 /**
- * Refuses a pod whose host port is already in use. The scheduler keeps such pods apart, but a pod can name
- * its node itself.
+ * Refuses a pod whose host port is already in use. The scheduler avoids such conflicts, but a pod with
+ * `spec.nodeName` bypasses the scheduler.
  */
 function refusePorts({ spec = { containers: [] } }: Pod, earlier: readonly Pod[]): PodEnd | null {
   const wanted = hostPortsOf(spec);

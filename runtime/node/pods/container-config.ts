@@ -20,7 +20,7 @@ export interface ContainerStart {
   readonly image: Image;
   readonly environment: ReadonlyMap<string, string>;
   readonly places: PodPlaces;
-  /** The directory or file on the node that each mount shows. */
+  /** For each mount, its source directory or file on the node. */
   readonly sources: ReadonlyMap<VolumeMount, string>;
   readonly machine: Machine;
 }

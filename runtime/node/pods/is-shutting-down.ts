@@ -5,7 +5,7 @@ const limitMilliseconds = 3_000;
 
 export function isShuttingDown(): Promise<boolean> {
   return new Promise((resolve) => {
-    // Ignore the exit code, because it is an error for every answer except `running`.
+    // Ignore the exit code, because it is nonzero for every answer except `running`.
     execFile('systemctl', ['is-system-running'], { timeout: limitMilliseconds }, (_error, answer) =>
       resolve(answer.trim() === 'stopping'),
     );

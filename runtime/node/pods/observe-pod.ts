@@ -62,7 +62,8 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     end:
       parts.podEnds.of(pod) ??
       endByShutdown(directories, pod) ??
-      // Refuse only new pods. A new version of the agent must not end a pod that an earlier one has started.
+      // Refuse only new pods. A new version of the agent must not end a pod that an earlier version has
+      // started.
       (sandboxes.length === 0 ? refusePod(pod, parts.podsBefore(pod)) : null),
     deadlineInMs: parts.podEnds.inMs(pod),
   };

@@ -139,7 +139,10 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
   });
 }
 
-/** Ignores that the pod is already gone. `Conflict` means that a newer pod with another UID has its name. */
+/**
+ * Ignores errors that mean that the pod is already gone. `Conflict` means that a newer pod with another UID
+ * has the same name.
+ */
 function ignoreMissing(error: unknown): void {
   if (!(error instanceof ApiError) || !['NotFound', 'Conflict'].includes(error.reason)) throw error;
 }

@@ -17,8 +17,8 @@ export interface EngineParts {
 export interface PodEngine {
   readonly observe: (uid: string) => Promise<EngineParts>;
   /**
-   * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each has a text that
-   * changes when the state of the pod changes.
+   * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
+   * that changes whenever the state of the pod changes.
    */
   readonly all: () => Promise<ReadonlyMap<string, string>>;
 }

@@ -17,7 +17,7 @@ const defaultSeconds = 3_607;
 const missingMilliseconds = 30_000;
 
 interface KnownToken {
-  /** Null if the service account has always been missing. */
+  /** Null if no token was issued yet, because the service account is missing. */
   readonly text: string | null;
   readonly renewAtMs: number;
 }

@@ -26,7 +26,7 @@ export interface StopPodsOptions {
 
 /** Pods with at least this priority (`system-cluster-critical`) end last, because others may need them. */
 const criticalPriority = 2_000_000_000;
-/** The share of the time limit that the other pods may use. */
+/** The share of the time limit that pods below `criticalPriority` may use. */
 const ordinaryShare = 0.7;
 const defaultGraceSeconds = 30;
 

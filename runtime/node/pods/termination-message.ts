@@ -13,7 +13,10 @@ import { logPath, type PodPlaces } from './places.ts';
 const longestMessage = 4_096;
 const longestLogEnd = 2_048;
 const mostLogLines = 80;
-/** The number of bytes to read from the log. Its lines contain times, so read more than `longestLogEnd`. */
+/**
+ * The number of bytes to read from the log. This is more than `longestLogEnd`, because each line of the log
+ * also contains a timestamp.
+ */
 const readLogBytes = 16 * 1024;
 
 /** Returns the engine's own message if the container has written none. */

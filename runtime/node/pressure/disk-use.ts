@@ -1,6 +1,6 @@
 /**
- * Measures the disk space of directories that this agent may read, such as those with logs. It is not allowed
- * to read volumes, so the helper measures them (`measure` in `helper.ts`).
+ * Measures the disk space of directories that this agent may read, such as those with logs. The agent is not
+ * allowed to read volumes, so the helper measures them (`measure` in `helper.ts`).
  */
 import { lstat, readdir } from 'node:fs/promises';
 import path from 'node:path';

@@ -2,7 +2,10 @@
 import { readFileSync, statfsSync } from 'node:fs';
 
 export interface MachineState {
-  /** The available memory of the machine, or of the cgroup of all pods if this cgroup is nearly full. */
+  /**
+   * The available memory of the machine. If the parent cgroup of all pods is nearly full, its available
+   * memory.
+   */
   readonly availableMemoryBytes: number;
   /** If `availableMemoryBytes` is lower than this, a pod is evicted. */
   readonly leastMemoryBytes: number;

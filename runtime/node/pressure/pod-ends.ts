@@ -46,8 +46,7 @@ export class PodEnds {
 
   /**
    * Returns how long the pod has run, by the wall clock. This clock may have been wrong when the pod started,
-   * or may be wrong now. So a start before the pod's creation counts as its creation, and a start in the
-   * future counts as now.
+   * or may be wrong now. So the start time is clamped to the period between the pod's creation and now.
    */
   #ranMs({ metadata, status }: Pod): number {
     const times = [status?.startTime, metadata?.creationTimestamp].map((time) => Date.parse(time ?? ''));

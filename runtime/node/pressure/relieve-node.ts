@@ -1,6 +1,6 @@
 /**
- * Evicts a pod when the node's memory or disk is nearly full. Then waits before it evicts the next one,
- * because one pod is often enough. Also evicts all pods that exceed their limits for disk space.
+ * Evicts a pod when the node's memory or disk is nearly full. Then waits before evicting another pod, because
+ * one eviction is often enough. Also evicts all pods that exceed their limits for disk space.
  * (pkg/kubelet/eviction)
  */
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';

@@ -15,8 +15,8 @@ const maxRedirects = 10;
 
 /**
  * Returns the status code of the last answer, or the reason why there was no answer. A redirect to another
- * host is not followed, so its own code counts. Rejects if the request is invalid, for example because of its
- * port.
+ * host is not followed: the status code of the redirect itself is returned. Rejects if the request is
+ * invalid, for example because of its port.
  */
 export async function getHttp(
   { path = '/', port, host, scheme = 'HTTP', httpHeaders = [] }: HTTPGetAction,

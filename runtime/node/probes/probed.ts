@@ -1,6 +1,6 @@
 import type { Container } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 
-/** The container that a probe or hook asks. */
+/** The container that is the target of a probe or hook. */
 export interface Probed {
   readonly containerId: string;
   readonly container: Container;

@@ -1,6 +1,6 @@
 /**
- * Runs the probes of all containers of this node. The other probes of a container begin after its startup
- * probe has succeeded. (pkg/kubelet/prober)
+ * Runs the probes of all containers of this node. A container's liveness and readiness probes begin after its
+ * startup probe has succeeded. (pkg/kubelet/prober)
  */
 import type { Container, Pod, Probe } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';

@@ -28,7 +28,10 @@ export async function writeStatus(
   });
 }
 
-/** Removes missing values, so that statuses can be compared. Like upstream, the API returns some as null. */
+/**
+ * Removes missing values, so that statuses can be compared. Like upstream, the API returns some missing
+ * values as null.
+ */
 function withoutMissing(status: PodStatus): unknown {
   return JSON.parse(JSON.stringify(status, (_key, value: unknown) => value ?? undefined));
 }

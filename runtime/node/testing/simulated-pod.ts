@@ -63,7 +63,7 @@ export class SimulatedPod {
 
   /**
    * Plans and acts until nothing is left to do. Returns the milliseconds until the pod must be planned again;
-   * null if only a change requires this.
+   * null if the next plan is needed only after a change.
    */
   settle(): number | null {
     for (let round = 0; round < maxRounds; round += 1) {

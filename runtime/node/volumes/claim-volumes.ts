@@ -1,6 +1,6 @@
 /**
- * Gives a pod the volumes of its claims. A local volume is a directory of this node, which outlives the pod.
- * The rest of the agent treats it like an `emptyDir` with another path.
+ * Gives a pod the volumes of its claims. A local volume is a directory on this node, and it outlives the pod.
+ * The rest of the agent treats the volume like an `emptyDir` with another path.
  */
 import path from 'node:path';
 import type {
@@ -26,7 +26,7 @@ export interface PodWithClaims {
   readonly places: PodPlaces;
 }
 
-/** @throws StartError if a claim has no volume that this node supports, and ApiError */
+/** @throws ApiError, or StartError if a claim has no volume that this node supports */
 export async function withClaimVolumes(
   pod: Pod,
   places: PodPlaces,

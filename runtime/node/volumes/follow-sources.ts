@@ -96,8 +96,8 @@ export class VolumeSources {
     const [resource, namespace = '', name] = key.split('/') as ['configMaps' | 'secrets', string, string];
     const informer = openInformer({
       client: api,
-      // Watch only one object, because a node is not allowed to watch all objects. The metadata is enough to
-      // notice a change.
+      // Watch each object separately, because a node is not allowed to watch all objects. The metadata is
+      // enough to notice a change.
       of: {
         ...resources[resource],
         namespace,

@@ -94,7 +94,7 @@ async function bind(source: string, target: string, ask: AskHelper): Promise<voi
   }
 }
 
-/** Ignores the error that the path is a file and not a directory, because a file can be mounted too. */
+/** Ignores the error for a path that is a file instead of a directory, because a file can be mounted too. */
 function ignoreFile(error: unknown): void {
   const { code } = error as { readonly code?: unknown };
   if (code !== 'ENOTDIR' && code !== 'EEXIST') throw error;

@@ -1,6 +1,6 @@
 /**
- * Removes the directories of deleted local volumes from this node. A directory without a PersistentVolume
- * stays, because the cluster may have been restored from a backup that is older than the volume.
+ * Removes the directories of deleted local volumes from this node. A directory that has no PersistentVolume
+ * at all is kept, because the cluster may have been restored from a backup that is older than the volume.
  */
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';

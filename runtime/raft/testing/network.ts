@@ -194,8 +194,8 @@ export class Network implements Surroundings {
   }
 
   /**
-   * Makes this node the leader. First ticks the other nodes until they no longer count on a live leader, so
-   * that they may vote. Then ticks only this node.
+   * Makes this node the leader. First ticks the other nodes until they no longer consider the old leader
+   * alive, so that they may vote. Then ticks only this node.
    */
   elect(id: string): void {
     for (const node of this.nodes.values()) {

@@ -1,6 +1,7 @@
 /**
- * Checks, when a client writes a policy or a webhook, that its CEL expressions compile and return the right
- * type. Otherwise a fault would appear only at the first request for which they are evaluated.
+ * Checks that the CEL expressions of a policy or webhook compile and return the right type. The check runs
+ * when a client writes the object. Otherwise an error would appear only when an expression is first
+ * evaluated.
  * (pkg/apis/admissionregistration/validation, k8s.io/apiserver/pkg/admission/plugin/cel) Pure.
  */
 import {

@@ -49,7 +49,7 @@ export function checkRule(rule: RuleWithOperations, field: string): FieldError[]
   ];
 }
 
-/** Checks that the list is not empty, and that `*` is its only item if it contains `*`. */
+/** Checks that the list is not empty, and that `*` is not combined with other items. */
 function checkStar(
   list: readonly string[],
   field: string,

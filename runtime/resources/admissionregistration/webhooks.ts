@@ -90,8 +90,7 @@ function checkWebhook(webhook: Webhook, field: string): FieldError[] {
 }
 
 /**
- * Checks `sideEffects`. Only webhooks without side effects on dry runs are allowed, because dry runs call
- * them too.
+ * Checks `sideEffects`. A webhook must have no side effects in a dry run, because dry runs call webhooks too.
  */
 function checkSideEffects(effects: string | undefined | null, field: string): readonly FieldError[] {
   if (effects === undefined || effects === null) {

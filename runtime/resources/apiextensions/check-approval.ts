@@ -8,7 +8,8 @@ import type { FieldError } from '../../apiserver/status.ts';
 import { invalidValue, required } from '../field-errors.ts';
 
 /**
- * Refuses a missing or invalid approval. An update may keep a fault that the old definition had.
+ * Refuses a missing or invalid approval. An update is accepted if the old definition already had the same
+ * problem.
  * @param old null if the definition is being created
  */
 export function checkApproval(

@@ -39,12 +39,12 @@ interface PlacedCost {
 
 const maxRuleCost = 10_000_000;
 const maxSchemaCost = 100_000_000;
-/** If all rules together cost too much, at most this many of them get an error of their own. */
+/** If all rules together cost too much, at most this many rules are named in separate errors. */
 const maxNamedRules = 4;
 
 /**
- * If all rules together cost too much, returns an error for each of the most expensive ones, and one for the
- * whole schema.
+ * If all rules together cost too much, returns an error for each of the most expensive rules, and one error
+ * for the whole schema.
  */
 function checkTotal(costs: readonly PlacedCost[], field: string): readonly FieldError[] {
   const total = costs.reduce((sum, { cost }) => sum + cost, 0);
@@ -73,8 +73,8 @@ function costMessage(what: string, cost: number, limit: number): string {
 interface Place {
   readonly isRoot: boolean;
   /**
-   * Below this field, a new value cannot be matched with its old value, so rules there cannot use `oldSelf`.
-   * Null if there is no such field.
+   * The path of the field below which a new value cannot be matched with its old value. Rules below that
+   * field cannot use `oldSelf`. Null if there is no such field.
    */
   readonly uncorrelatable: string | null;
   /** How often a value of this schema can occur in one object; null if there is no limit. */

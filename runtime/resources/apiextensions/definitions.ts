@@ -33,8 +33,8 @@ export const customResourceDefinitionStrategy: Strategy = {
   checkCreate: (object) => check(asDefinition(object), null),
   checkUpdate: (next, old) => check(asDefinition(next), asDefinition(old)),
   checkStatusUpdate: (next) => checkStatus(asDefinition(next)),
-  // True until the definition is marked as deleted, so a request to delete it only marks it. `markDeleted`
-  // then adds a finalizer, which keeps the definition until its custom resources are deleted.
+  // True until the definition is marked as deleted. So a delete request only marks the definition.
+  // `markDeleted` then adds a finalizer, which keeps the definition until its custom resources are deleted.
   isHeld: ({ metadata }) => (metadata.deletionTimestamp ?? null) === null,
   markDeleted: (object) => changed(object, markedDeleted),
 };
@@ -68,7 +68,7 @@ function withPort(
 
 /**
  * Adds the storage version to `status.storedVersions`. Earlier storage versions stay in this list, because
- * objects may still be stored in them.
+ * objects may still be stored in those versions.
  */
 function withStoredVersion(definition: CustomResourceDefinition): CustomResourceDefinition {
   const { status } = definition;

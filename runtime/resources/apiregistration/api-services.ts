@@ -1,5 +1,5 @@
 /**
- * API services: the served group-versions, and the server of each.
+ * APIService objects. Each names a group-version and the server that serves it.
  * (k8s.io/kube-aggregator/pkg/apis/apiregistration) Pure.
  */
 import { dns1035Label, dnsSubdomain, pathSegment } from '../../apiserver/objects/name-rules.ts';
@@ -40,8 +40,8 @@ export const apiServices = kindStrategy<APIService>({
 });
 
 /**
- * Sets the condition `Available` of an API service whose group-version this server itself serves. Such API
- * services are available from the beginning.
+ * Sets the condition `Available` of a local APIService, which is served by this server itself. A local
+ * APIService is available as soon as it is created.
  */
 function withAvailable(object: APIService): APIService {
   const time = object.metadata?.creationTimestamp;

@@ -1,6 +1,6 @@
 /**
- * Checks the counts in a status. None may be negative. A count of some of the replicas, such as
- * `readyReplicas`, must not be greater than `replicas`.
+ * Checks the counts in a status. None may be negative. Partial counts, such as `readyReplicas`, must not be
+ * greater than `replicas`.
  * (pkg/apis/apps/validation/validation.go) Pure.
  */
 import type { FieldError } from '../../apiserver/status.ts';

@@ -1,6 +1,6 @@
 /**
- * Checks the pod templates of deployments, replica sets, daemon sets and stateful sets, whose pods run until
- * somebody deletes them. (pkg/apis/apps/validation/validation.go) Pure.
+ * Checks the pod templates of deployments, replica sets, daemon sets and stateful sets. The pods of these
+ * kinds run until somebody deletes them. (pkg/apis/apps/validation/validation.go) Pure.
  */
 
 import { dnsLabel } from '../../apiserver/objects/name-rules.ts';

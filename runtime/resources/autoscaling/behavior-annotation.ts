@@ -1,6 +1,6 @@
 /**
- * Converts the behavior of an autoscaler to and from the annotation that autoscaling/v1 has for it. The JSON
- * in the annotation uses the field names of Go's structs. Pure.
+ * Converts `spec.behavior` of an autoscaler to and from the annotation that stores it in autoscaling/v1. The
+ * JSON in the annotation uses the field names of Go's structs. Pure.
  */
 import { isSet, listAt, numberAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { JsonObject, JsonValue } from '../../apiserver/schemas/protobuf/json-value.ts';

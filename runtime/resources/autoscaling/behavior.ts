@@ -1,5 +1,5 @@
 /**
- * Defaults and checks of how fast an autoscaler adds and removes replicas.
+ * Defaults and checks of `spec.behavior`, which says how fast an autoscaler adds and removes replicas.
  * (pkg/apis/autoscaling/v2/defaults.go, validation) Pure.
  */
 import type {

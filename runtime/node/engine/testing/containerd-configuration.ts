@@ -10,7 +10,7 @@ export interface ContainerdPlaces {
   readonly pauseImage: string;
 }
 
-/** Use runc on machines with both versions of cgroups, because crun refuses them. */
+/** Use runc on machines with both versions of cgroups, because crun refuses to run there. */
 const runtime = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/usr/bin/crun' : '/usr/sbin/runc';
 
 /** Writes all files. Returns the path of the configuration. */

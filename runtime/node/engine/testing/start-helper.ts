@@ -9,7 +9,7 @@ import type { Engine } from './engine.ts';
 
 export interface StartedHelper {
   readonly ask: AskHelper;
-  /** The path of a socket for agents that do not use `ask`. */
+  /** The path of the helper's socket, for agents that connect directly instead of calling `ask`. */
   readonly socket: string;
 }
 
