@@ -39,8 +39,8 @@ export function commit(): string {
 
 /**
  * The commit of the sources in this directory, which can be a checkout, an archive from git, or an installed
- * npm package. A package that was not made from an archive does not know its commit. Then the result is a
- * digest of its sources, which tells whether two packages are the same.
+ * npm package. An npm package contains its commit only if it was made from a git archive. For other packages,
+ * the result is a digest of the sources, which tells whether two packages are the same.
  */
 export function commitOf(directory: string): string {
   const archived = archivedCommit(directory);
@@ -52,7 +52,7 @@ export function commitOf(directory: string): string {
 
 /**
  * Returns the commit of sources that come from `git archive`, which writes it into `commit.txt`. The file
- * .gitattributes beside it requests this.
+ * .gitattributes in the same directory tells git to do so.
  */
 function archivedCommit(directory: string): string | null {
   const file = path.join(directory, 'image/launch/commit.txt');

@@ -1,5 +1,6 @@
 /**
- * Makes the errors of fields, with the messages of kube-apiserver, because people search for these.
+ * Creates validation errors for fields. The messages are those of kube-apiserver, because people search the
+ * web for these exact texts.
  * (k8s.io/apimachinery/pkg/util/validation/field/errors.go) Pure.
  */
 import { stringifyJson } from '../apiserver/schemas/json-text.ts';

@@ -1,6 +1,6 @@
 /**
- * Raises the generation for changes that only some kinds count, such as changed annotations of a deployment.
- * Pure.
+ * Raises the generation for metadata changes. Only some kinds do this: a deployment, for example, counts
+ * changed annotations. Pure.
  */
 import type { ObjectMeta } from '../apiserver/schemas/generated/types/meta-v1.ts';
 

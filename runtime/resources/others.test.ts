@@ -74,7 +74,7 @@ function callAll(strategy: Strategy, next: ApiObject, before: ApiObject): void {
       if (![field, message, reason].every((text) => typeof text === 'string' && text !== '')) {
         throw new Error(`an error lacks its reason, field or message: ${reason} ${field} ${message}`);
       }
-      // Some messages are copied from Kubernetes, and rightly contain "undefined".
+      // Some messages are copied from Kubernetes, and contain "undefined" on purpose.
       const words = message.replace(/must be (true or )?undefined/, '');
       if (/undefined|\[object|NaN/.test(words)) throw new Error(`${field}: ${message}`);
     }

@@ -1,6 +1,6 @@
 /**
- * Keeps the old metadata in a write of the status, for the few kinds that need this. For most kinds, a write
- * of the status can also change metadata, and clients of kube-apiserver rely on this.
+ * Keeps the old metadata in a status update, for the few kinds that need this. For most kinds, a status
+ * update can also change metadata, and clients of kube-apiserver rely on this.
  * (k8s.io/apimachinery/pkg/apis/meta/v1, ResetObjectMetaForStatus) Pure.
  */
 import type { ObjectMeta } from '../apiserver/schemas/generated/types/meta-v1.ts';

@@ -36,7 +36,7 @@ t.test('an interrupted download continues where it stopped', async (t) => {
   t.equal(completeDownload(directory), sha256);
 });
 
-t.test('an interrupted download is completed by a server that ignores ranges', async (t) => {
+t.test('an interrupted download completes even if the server ignores ranges', async (t) => {
   const directory = t.testdir({ [`${sha256}.part`]: content.subarray(0, 700_001) });
   const url = await serve(t, (_, response) => response.end(content));
   const complete = await downloadUpdate(directory, file, (offset) => openDownload(url, file.path, offset));

@@ -31,7 +31,7 @@ export async function downloadUpdate(
   if (present < sizeBytes) await append(unfinished, present, sizeBytes, await openBytes(present));
   if ((await hashOf(unfinished)) !== sha256) {
     rmSync(unfinished);
-    throw new FleetError('The downloaded update is damaged: it is downloaded again.');
+    throw new FleetError('The downloaded update is damaged, and will be downloaded again.');
   }
   renameSync(unfinished, complete);
   return complete;

@@ -5,9 +5,9 @@ import { controllerOf } from '../controllers/machinery/ownership.ts';
 import { hasEnded } from '../controllers/machinery/pod-state.ts';
 
 /**
- * Pods of a DaemonSet stay, because they belong to this machine. So do pods without a controller: nobody
- * would create them again on another machine, and they run again after the restart. Pods whose data is on
- * this machine cannot run elsewhere, so they stay, too.
+ * Pods of a DaemonSet stay, because they belong to this machine. Pods without a controller stay too, because
+ * nobody would recreate them on another machine. They run again after the restart. Pods whose data is on this
+ * machine cannot run elsewhere, so they stay, too.
  */
 export function podsToEvict(
   pods: readonly ApiObject[],

@@ -28,8 +28,8 @@ export interface InstallerOptions {
 const keepMilliseconds = 2 * 3_600_000;
 
 /**
- * After this many failures of a patch, the machine installs the whole update. It does not try the patch
- * again, because that would delete an unfinished download of the whole update.
+ * After this many failures of a patch, the machine installs the whole update. The patch is not tried again,
+ * because downloading the patch would delete an unfinished download of the whole update.
  */
 const maxPatchFailures = 2;
 

@@ -24,7 +24,7 @@ export interface OwnMachineOptions {
   readonly source: SourceFacts | null;
   /** A hash of the manifests in the image. Default: the image has none. */
   readonly manifests?: string | null;
-  /** Downloads the update and writes it into the slot that does not run. Rejects with the reason. */
+  /** Downloads the update and writes it into the inactive slot. Rejects with the reason. */
   readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
   /** Returns the SHA-256 of an update that other machines can copy from this one; null if there is none. */
   readonly holds: () => string | null;
@@ -71,7 +71,8 @@ class OwnMachine {
   }
 
   /**
-   * Returns whether this machine is being updated. Null if it runs no image of Trivet, and so never will be.
+   * Returns whether this machine is being updated. Returns null if the machine runs no image of Trivet,
+   * because such a machine is never updated.
    */
   async step(): Promise<boolean | null> {
     const { client, nodeName, readSystem, tidy } = this.#options;

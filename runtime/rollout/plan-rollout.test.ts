@@ -110,20 +110,17 @@ t.test('planRollout says why no update begins', async (t) => {
   }
 });
 
-t.test(
-  'an operator can start an update outside of the windows, but not against high availability',
-  async (t) => {
-    const state = { ...firstState, startedByOperator: true };
-    t.equal(plan({ state, closedWindow: 'closed' }).state.turn?.node, 'b');
-    t.equal(plan({ state, machines: usual.machines.slice(0, 1) }).state.turn?.node, 'a');
-    t.equal(plan({ state, isHighlyAvailable: false }).state.turn, null);
-    t.equal(
-      plan({ state, index: indexOf('1') }).state.startedByOperator,
-      false,
-      'the request of the operator ends when all machines are up to date',
-    );
-  },
-);
+t.test('an operator can override the update windows, but not the need for high availability', async (t) => {
+  const state = { ...firstState, startedByOperator: true };
+  t.equal(plan({ state, closedWindow: 'closed' }).state.turn?.node, 'b');
+  t.equal(plan({ state, machines: usual.machines.slice(0, 1) }).state.turn?.node, 'a');
+  t.equal(plan({ state, isHighlyAvailable: false }).state.turn, null);
+  t.equal(
+    plan({ state, index: indexOf('1') }).state.startedByOperator,
+    false,
+    'the request of the operator ends when all machines are up to date',
+  );
+});
 
 t.test('planRollout installs, drains, restarts, and waits until the machine is healthy', async (t) => {
   const installed = facts('1', { other: { version: '2', state: 'trial' } });
@@ -153,7 +150,7 @@ t.test('planRollout uncordons a drained node if it may no longer restart', async
     t.match(during('drain', installed, change), { state: { turn: { phase: 'install' } }, uncordon: ['b'] });
 });
 
-t.test('planRollout tries a version on no other machine after it has failed on one', async (t) => {
+t.test('planRollout does not try a failed version on any other machine', async (t) => {
   const failed = during('restart', facts('1', { other: { version: '2', state: 'failed' } }));
   t.match(failed, { state: { turn: null, failures: [{ version: '2', node: 'b' }] }, uncordon: ['b'] });
   t.match(failed.text, /trivet update now --retry/);
@@ -256,7 +253,7 @@ function restart(machine: Simulated, isGood: boolean, tried: Set<number>, number
 }
 
 t.test(
-  'planRollout restarts no machine into a version that was withdrawn, pinned out or paused meanwhile',
+  'planRollout does not restart a machine after a withdrawal, a lower pin or a pause during its turn',
   async (t) => {
     const installed = facts('1', { other: { version: '2', state: 'trial' } });
     for (const phase of ['install', 'drain'] as const) {

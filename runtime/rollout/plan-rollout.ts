@@ -179,7 +179,7 @@ function advance(observation: RolloutObservation, turn: Turn): Step {
   }
 }
 
-/** Why the version of a turn that has begun is not wanted any more; null if it is wanted. */
+/** Why the version of the current turn must no longer be installed; null if the turn may continue. */
 function objectionTo({ index, state: { pin } }: RolloutObservation, { version }: Turn): string | null {
   if (index?.withdrawn.includes(version)) return `The publisher has withdrawn version ${version}.`;
   const isAbovePin = pin !== null && compareVersions(version, pin) > 0;

@@ -78,7 +78,7 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
       ...(state?.failures.map(explainFailure) ?? []),
       ...(state?.skipped.map(
         ({ node, version, reason }) =>
-          `${node} could not install version ${version}, and waits for the next one. ${reason}`,
+          `${node} could not install version ${version}, and waits for the next version. ${reason}`,
       ) ?? []),
     ],
     machines: machines.map(({ name, facts }) => ({

@@ -72,7 +72,7 @@ async function openSite(t: Test, isGood: (version: string) => boolean, factor = 
   t.teardown(() => {
     for (const machine of machines) machine.stop();
   });
-  /** Starts the rollout, as a new coordinator does. The returned controller ends it. */
+  /** Starts the rollout, as if a new node had taken it over. The returned controller ends it. */
   const lead = (): AbortController => {
     const term = new AbortController();
     const surroundings = { clock, random: Math.random, log, signal: term.signal };
@@ -105,28 +105,31 @@ async function openSite(t: Test, isGood: (version: string) => boolean, factor = 
   return { client, source, machines, started, lead };
 }
 
-t.test('a cluster updates itself, and its leader last, even if the coordinator changes', async (t) => {
-  const { client, source, machines, started, lead } = await openSite(t, () => true);
-  source.publish('1', '2');
-  const first = lead();
-  await until('the first machine has started the new version', () => started.length === 1);
-  first.abort();
-  lead();
-  await until('all machines run the new version', () =>
-    machines.every(({ system }) => system.version === '2'),
-  );
-  t.same(started, ['n2 2', 'n3 2', 'n1 2']);
-  await until('the update is over', async () => {
-    const { text } = await serveRollout(client, { action: 'status' });
-    return text === 'No machine needs an update.';
-  });
-  const { items } = await client.list({ ...resources.nodes, namespace: '' });
-  t.same(
-    items.map(({ spec }) => isSet(spec as object, 'unschedulable')),
-    [false, false, false],
-    'no node is cordoned any more',
-  );
-});
+t.test(
+  'a cluster updates all machines, the leader last, even if another node takes over the rollout',
+  async (t) => {
+    const { client, source, machines, started, lead } = await openSite(t, () => true);
+    source.publish('1', '2');
+    const first = lead();
+    await until('the first machine has started the new version', () => started.length === 1);
+    first.abort();
+    lead();
+    await until('all machines run the new version', () =>
+      machines.every(({ system }) => system.version === '2'),
+    );
+    t.same(started, ['n2 2', 'n3 2', 'n1 2']);
+    await until('the update is over', async () => {
+      const { text } = await serveRollout(client, { action: 'status' });
+      return text === 'No machine needs an update.';
+    });
+    const { items } = await client.list({ ...resources.nodes, namespace: '' });
+    t.same(
+      items.map(({ spec }) => isSet(spec as object, 'unschedulable')),
+      [false, false, false],
+      'no node is cordoned any more',
+    );
+  },
+);
 
 t.test('a version that fails is tried on one machine only, until an operator retries it', async (t) => {
   let isRepaired = false;

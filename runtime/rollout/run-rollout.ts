@@ -218,8 +218,8 @@ class Rollout {
 }
 
 /**
- * The update source of the machine with the newest version: a new version can name another source. The
- * leader's own image may name none, for example on an ordinary Debian.
+ * Returns the update source of the machine with the newest version, because a new version can name a
+ * different source. The leader itself may have no source, for example if it runs an ordinary Debian.
  */
 function newestSource(machines: readonly RolloutMachine[]): SourceFacts | null {
   const systems = machines.flatMap(({ system }) =>

@@ -18,7 +18,7 @@ const maxRoots = 100;
 
 export interface ReadSource {
   readonly index: ChannelIndex;
-  /** The root documents that follow the one in the image. */
+  /** The root documents that are newer than the root document in the image. */
   readonly roots: readonly SignedDocument[];
 }
 
@@ -50,7 +50,7 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
     roots.push(document);
   }
   // After the index keys were replaced, accept any index number, because a thief of the old key may have
-  // published a very high one.
+  // published a very high number.
   const hasNewKeys = String(root.index.keys) !== String(known.root.index.keys);
   return { roots, index: await readNewestIndex(url, channel, root, hasNewKeys ? 0 : indexNumber) };
 }

@@ -19,8 +19,8 @@ const turnSchema = z.object({
   /** The patch from the version that the machine runs; null if the source has none. */
   patch: fileSchema.nullable().default(null),
   /**
-   * `install`: the machine writes the version into the slot that does not run. `drain`: its pods move to
-   * other machines. `restart`: it starts the new version. `settle`: it must stay healthy for a while.
+   * `install`: the machine writes the version into the inactive slot. `drain`: its pods move to other
+   * machines. `restart`: it starts the new version. `settle`: it must stay healthy for a while.
    */
   phase: z.enum(['install', 'drain', 'restart', 'settle']),
 });
@@ -40,7 +40,7 @@ const stateSchema = z.object({
   indexNumber: z.int().default(0),
   /** The URL and channel to which `indexNumber` belongs, because each channel has its own numbers. */
   indexSource: z.string().default(''),
-  /** The root documents that follow the one in the image. */
+  /** The root documents that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).default([]),
   turn: turnSchema.nullable().default(null),
   /** Versions that have failed on a machine. No machine of the cluster tries them again. */
@@ -62,7 +62,10 @@ export function readState(text: string | undefined): RolloutState | null {
   }
 }
 
-/** Returns the state for reading this source: without the index number of another source or channel. */
+/**
+ * Returns the state to use with this source. The index number is reset if it belongs to another source or
+ * channel.
+ */
 export function forSource(
   state: RolloutState,
   { url, channel }: { readonly url: string; readonly channel: string },

@@ -24,9 +24,7 @@ const factsSchema = z.object({
   target: z.string(),
   version: z.string(),
   state: z.enum(['good', 'trial', 'unknown']),
-  /**
-   * The version in the slot that does not run. `trial`: the next start tries it. `failed`: it was given up.
-   */
+  /** The version in the inactive slot. `trial`: the next start tries it. `failed`: it was given up. */
   other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
   /** Why the machine cannot install the version of its turn; null if there is no problem. */
   problem: z.string().nullable(),

@@ -22,7 +22,7 @@ t.test('a window can end on the next day', async (t) => {
   t.equal(isOpen(['00:00-24:00'], '2026-12-27T13:00:00Z'), true, 'a window can cover the whole day');
 });
 
-t.test('a window follows the time zone, also in summer', async (t) => {
+t.test('a window follows the time zone, including daylight saving time', async (t) => {
   t.equal(isOpen(['02:00-03:00'], '2026-12-26T01:30:00Z', 'Europe/Berlin'), true);
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T00:30:00Z', 'Europe/Berlin'), true);
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T01:30:00Z', 'Europe/Berlin'), false);

@@ -7,7 +7,9 @@ import { readSchedule } from '../controllers/cron-jobs/schedule.ts';
 const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
 
-/** A clock that shows an earlier time was never set, because this version of Trivet did not exist then. */
+/**
+ * This version of Trivet did not exist before this date. So a clock that shows an earlier time was never set.
+ */
 const earliestMs = Date.UTC(2026, 11, 1);
 
 export interface Windows {

@@ -121,7 +121,7 @@ t.test('chooseNode adds up the requests of containers as kube-scheduler does', a
       false,
     ],
     [
-      'a sidecar does not run with earlier ones',
+      'a sidecar does not run with earlier init containers',
       { initContainers: [container('1'), sidecar('1')] },
       '1',
       true,

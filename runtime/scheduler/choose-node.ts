@@ -11,7 +11,7 @@ export type Choice =
   | { readonly kind: 'node'; readonly name: string }
   | {
       readonly kind: 'none';
-      /** The number of nodes for each reason, in the words of the upstream scheduler. */
+      /** Says how many nodes were refused for each reason, in the words of the upstream scheduler. */
       readonly message: string;
       /** Changes after which the pod may fit. */
       readonly helpedBy: ReadonlySet<ClusterChange>;
@@ -19,7 +19,7 @@ export type Choice =
       readonly candidates: readonly string[];
     };
 
-/** The search for nodes ends early only after it has found at least this many on which the pod fits. */
+/** The search for nodes ends early only after it has found at least this many suitable nodes. */
 const minFitting = 100;
 
 /** @param random returns a number from 0 to 1. It chooses between nodes that are equally good. */
@@ -56,8 +56,8 @@ export function chooseNode(pod: PodFacts, cluster: Snapshot, profile: Profile, r
 }
 
 /**
- * Returns after how many fitting nodes the search ends. If `percentage` is 0, Kubernetes' formula derives it
- * from the number of nodes.
+ * Returns the number of suitable nodes at which the search stops. If `percentage` is 0, Kubernetes' formula
+ * derives the percentage from the number of nodes.
  */
 function enoughFitting(nodeCount: number, percentage: number): number {
   const used = percentage > 0 ? percentage : Math.max(5, 50 - Math.floor(nodeCount / 125));

@@ -7,8 +7,8 @@ import type { PodFacts } from './cluster/pod-facts.ts';
 import type { Snapshot } from './cluster/snapshot.ts';
 
 /**
- * Returns an event for each of the pod's local claims that is tied to a node. That is the node of the claim's
- * volume, or, if there is no volume yet, the node of a pod that uses the claim.
+ * Returns an event for each of the pod's local claims that is tied to a node. A claim is tied to the node of
+ * its volume. A claim without a volume is tied to the node of a pod that uses the claim.
  */
 export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapshot): readonly EventText[] {
   return claims.flatMap((name) => {

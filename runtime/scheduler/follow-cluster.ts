@@ -78,8 +78,8 @@ function hasEnded(pod: ApiObject): boolean {
 }
 
 /**
- * Returns the profile with which this scheduler must find a node for the pod. Null if the pod needs none, or
- * belongs to another scheduler. Scheduling gates hold a pod back until users remove them.
+ * Returns the profile with which this scheduler must find a node for the pod. Null if the pod needs no node,
+ * belongs to another scheduler, or still has scheduling gates.
  */
 export function profileFor(profiles: FollowedProfiles, pod: ApiObject): Profile | null {
   const isWaiting =

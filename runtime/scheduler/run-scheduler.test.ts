@@ -102,7 +102,7 @@ t.test('runScheduler tries a failed binding again', async (t) => {
     },
   }));
   await client.create(resources.nodes, testNode('n1'));
-  // The second attempt succeeds only if the first one gave the CPUs back.
+  // The second attempt succeeds only if the first attempt has released the CPUs.
   await client.create(resources.pods, testPod('a', { requests: { cpu: '4' } }));
   t.equal(await scheduled(client, 'a'), 'n1');
   t.equal(failures, 1);

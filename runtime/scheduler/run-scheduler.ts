@@ -153,8 +153,8 @@ export function runScheduler(
     profiles,
     assumed,
     onWaiting: (pod) => {
-      // If the status names a node, a scheduler has already made room for the pod there. It may have been the
-      // scheduler on another machine, which led before.
+      // If the status names a node, a scheduler has already made room for the pod there. That scheduler may
+      // have run on the previous leader.
       const nodeName = stringAt(pod, 'status', 'nominatedNodeName');
       if (nodeName !== '') nominations.put(podFacts(pod), nodeName);
     },

@@ -1,6 +1,6 @@
 /**
  * Works on one pod after the other, while the writes for earlier pods are still on their way to the server.
- * The API server runs in the same process, so the loop regularly lets it work.
+ * The API server runs in the same process, so the loop regularly yields to the event loop.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError } from '../apiserver/status.ts';

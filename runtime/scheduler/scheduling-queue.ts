@@ -1,7 +1,8 @@
 /**
  * The pods that wait for a node. Ready pods are ordered by priority, then by the time at which they became
- * ready. A pod that fitted nowhere pauses. It becomes ready again after a change that can help it, but not
- * before its pause is over. Pauses grow with each failure. (pkg/scheduler/backend/queue)
+ * ready. A pod that fitted nowhere gets a back-off pause. The pod becomes ready again when the pause is over
+ * and a change has happened that can help the pod. Pauses grow with each failure.
+ * (pkg/scheduler/backend/queue)
  */
 import type { Clock } from '../controllers/machinery/clock.ts';
 import type { ClusterChange } from './filters/filter.ts';

@@ -1,7 +1,7 @@
 /**
- * Creates the virtual machines of a run, and does the agent's part: it restarts nodes that ended, adds a new
- * machine for each one that lost its disk, changes the voters, and makes spares delete their data. A spare is
- * a node that is neither a voter nor a learner.
+ * Creates the virtual machines of a run, and stands in for the agent: it restarts nodes that ended, adds a
+ * new machine for each one that lost its disk, changes the voters, and makes spares delete their data. A
+ * spare is a node that is neither a voter nor a learner.
  */
 import { LogStorageError } from '../datastore/log/errors.ts';
 import { pick, type Random } from '../raft/testing/seeded-random.ts';

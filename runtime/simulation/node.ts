@@ -60,9 +60,9 @@ export type NodeState = 'down' | 'starting' | 'running' | 'lost';
 const quiet = createLog(() => {}, 'silent');
 const logDirectory = '/log';
 /**
- * Stands for the node's term while the node starts, because its real term is not known yet. It is higher than
- * every term. `Invariants` therefore does not check whether later leaders have the entries that the node
- * applies now.
+ * A placeholder for the node's term while the node starts, because the real term is not known yet. The
+ * placeholder is higher than every real term. `Invariants` therefore does not check whether later leaders
+ * have the entries that the node applies now.
  */
 const neverLed = Number.MAX_SAFE_INTEGER as Term;
 
@@ -70,8 +70,8 @@ export class VirtualNode implements Endpoint {
   readonly id: NodeId;
   readonly disk: DiskFaults = { full: false, errorShare: 0, slowness: 1 };
   /**
-   * The rate of this machine's clock, the time that the clock showed when the rate was set, and the virtual
-   * time of that moment.
+   * `rate` is the speed of this machine's clock. When the rate was last set, the clock showed `shown`, and
+   * the virtual time was `since`.
    */
   #clock = { rate: 1, shown: 0, since: 0 };
   state: NodeState = 'down';

@@ -106,7 +106,7 @@ export function formatRows(rows: readonly (readonly [string, string])[]): string
 
 /**
  * Describes the broken rule, how to repeat the run, and the last events before the failure.
- * @param options the options of the command that repeat the run
+ * @param options the command-line options that are needed to repeat the run
  */
 export function describeFailure({ seed, failure, steps }: RunResult, options: string): string {
   if (failure === null) return '';

@@ -31,7 +31,7 @@ export interface SeedResult extends RunResult {
   readonly checks: number;
 }
 
-/** Virtual time in which a cluster without faults must reach each step of the recovery. */
+/** After the faults have ended, each step of the recovery must complete within this much virtual time. */
 const maxRecoveryMilliseconds = 120_000;
 /** More events than this in one step of the recovery mean that there is an endless loop. */
 const maxRecoverySteps = 400_000;

@@ -1,7 +1,7 @@
 /**
  * The storage for a node's state, in memory. The state machine is the real one, but its SQLite database is in
- * memory. A copy of the database's bytes stands for the disk. After a power failure, the state of the last
- * checkpoint is left, or by chance a newer state that had already reached the disk.
+ * memory. A copy of the database's bytes stands for the disk. A power failure leaves the state of the last
+ * checkpoint. At random, it leaves a newer state instead, as if that state had already reached the disk.
  */
 import { createHash } from 'node:crypto';
 import { StateView } from '../datastore/state-machine/reading.ts';
@@ -101,7 +101,7 @@ export class VirtualState implements StateStorage {
   /**
    * Simulates the end of the process.
    * @param keepsPresent whether the present state reaches the disk: always true after a crash of the process,
-   *   and by chance after a power failure. Ignored if a received state is about to replace the present one.
+   *   and random after a power failure. Ignored if a received state is about to replace the present one.
    */
   crash(keepsPresent: boolean, random: () => number): void {
     const machine = this.#machine;

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /**
- * The pause between two checks. It grows, so that a condition that starts a process does not keep the machine
- * busy.
+ * The pause between two checks. The pause grows, because some conditions start a process for each check,
+ * which would keep the machine busy.
  */
 const [firstPauseMilliseconds, longestPauseMilliseconds] = [5, 100];
 

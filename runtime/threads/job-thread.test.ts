@@ -51,7 +51,7 @@ t.test('JobThread ends an idle worker, and starts another for the next job', asy
   const second = await thread.run('wait', 0);
   t.equal(started.length, 2);
   t.not(second.threadId, first.threadId);
-  t.equal(second.done, 1, 'the new worker has no state of the first');
+  t.equal(second.done, 1, 'the new worker starts without the state of the first worker');
 });
 
 t.test('JobThread rejects the jobs of a worker that has ended, and starts another', async (t) => {

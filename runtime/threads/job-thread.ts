@@ -35,7 +35,9 @@ export class JobThread<Known extends Jobs> {
     this.#options = options;
   }
 
-  /** Runs a job after those that wait already. Rejects with the job's error, or if the worker ends. */
+  /**
+   * Runs a job after the jobs that are already queued. Rejects with the job's error, or if the worker ends.
+   */
   async run<Name extends keyof Known & string>(
     name: Name,
     ...parameters: Parameters<Known[Name]>

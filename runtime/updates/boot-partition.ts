@@ -51,9 +51,9 @@ export async function markGood(device: Device, slot: Slot): Promise<void> {
 }
 
 /**
- * Copies the kernel image to its name without a counter, and removes the file with the counter after the copy
- * is complete. If there is no room for a copy, the file is renamed instead. After a power cut during the
- * rename, the machine may start the previous version.
+ * Copies the kernel image to a file name without a counter. Removes the old file after the copy is complete.
+ * If there is no room for a copy, the file is renamed instead. After a power cut during the rename, the
+ * machine may start the previous version.
  */
 async function takeCounterAway(device: Device, slot: Slot): Promise<void> {
   const good = path.join(entriesDirectory(device), `trivet-${slot}.efi`);
@@ -74,8 +74,8 @@ async function takeCounterAway(device: Device, slot: Slot): Promise<void> {
 }
 
 /**
- * Removes the kernel image with a counter in its name if a complete copy without a counter exists. A power
- * cut may have left both.
+ * A power cut may have left two copies of a kernel image: one with a counter in its name, and one without.
+ * Removes the copy with the counter if the other copy is complete.
  */
 export async function removeCountedCopies(device: Device): Promise<void> {
   if (device.image.bootChain === 'u-boot' || !existsSync(entriesDirectory(device))) return;
@@ -86,9 +86,9 @@ export async function removeCountedCopies(device: Device): Promise<void> {
 }
 
 /**
- * Writes a kernel image under its final name, except for its first sector. Until `makeStartable` writes that
- * sector, no firmware takes the file for a program. The usual way, to write another file and rename it, is
- * not safe here: on FAT, Linux may store the new name before the content, so a power cut can leave an empty
+ * Writes a kernel image under its final name, but leaves out the first sector. No firmware recognizes the
+ * file as a program until `makeStartable` writes that sector. Writing a temporary file and renaming it would
+ * not be safe: on FAT, Linux may store the new name before the content, so a power cut could leave an empty
  * file.
  * @returns the first sector.
  */

@@ -1,6 +1,6 @@
 /**
- * Reads from the boot partition what each slot holds and whether it has proved itself, for both boot chains
- * (docs/updates.md, "Files on the boot partition").
+ * Reads the version in each slot, and whether that version has passed its trial, from the boot partition.
+ * Supports systemd-boot and u-boot (docs/updates.md, "Files on the boot partition").
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,7 +10,7 @@ import { isStartable, readImageVersion } from './kernel-image.ts';
 import { UpdateError } from './update-error.ts';
 
 /**
- * `empty`: the slot has nothing that can be started. `good`: the slot has proved itself, or was never on
+ * `empty`: the slot has nothing that can be started. `good`: the slot has passed its trial, or was never on
  * trial. `trial`: the slot is being tried, now or at the next start. `failed`: all its tries are used up.
  */
 export type SlotState = 'empty' | 'good' | 'trial' | 'failed';

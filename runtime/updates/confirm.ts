@@ -1,8 +1,8 @@
 /**
  * Implements `trivet update confirm`, which `trivet-health.service` runs at every start. If the version is on
- * trial, the command waits until the machine is healthy, and then marks the version good. If the machine is
- * not healthy in time, and this version can be the cause, the command fails and systemd restarts the machine.
- * If this version cannot be the cause, the command marks it good, too.
+ * trial, the command waits until the machine is healthy, and then marks the version good. If the machine does
+ * not become healthy in time, there are two cases. If this version can be the cause, the command fails and
+ * systemd restarts the machine. Otherwise the version is still marked good.
  */
 import { readdirSync } from 'node:fs';
 import { markGood, removeCountedCopies } from './boot-partition.ts';

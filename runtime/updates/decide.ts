@@ -13,7 +13,7 @@ import { compareVersions } from './version-order.ts';
 export interface InstallObservation {
   readonly image: ImageFacts;
   readonly boot: BootState;
-  /** Partition sizes of the slot that does not run. */
+  /** Partition sizes of the inactive slot. */
   readonly rootBytes: number;
   readonly verityBytes: number;
   /** Free space on the boot partition after the other slot's kernel image and device trees are removed. */

@@ -44,7 +44,7 @@ export interface DevicePaths {
   readonly notes: string;
   /** If this file exists, the initrd resets the machine to its factory state. */
   readonly factoryReset: string;
-  /** A systemd unit restarts the machine, or switches it off, when such a file appears. */
+  /** When one of these files appears, a systemd unit restarts the machine or switches it off. */
   readonly powerRequests: { readonly reboot: string; readonly shutdown: string };
   /** The result of the last attempt to install, kept until the machine restarts. */
   readonly lastOutcome: string;

@@ -137,7 +137,7 @@ export function decodeHead(bytes: Uint8Array): UpdateHead {
 }
 
 /**
- * A machine calls it only with bytes whose signature was checked.
+ * Reads the manifest. On a machine, this function is called only with bytes whose signature was checked.
  * @throws `UpdateError` `notAnUpdate`.
  */
 export function decodeManifest(bytes: Uint8Array): UpdateManifest {

@@ -1,6 +1,7 @@
 /**
- * Computes the hash tree of dm-verity as `veritysetup format` does, with SHA-256 and blocks of 4 KiB. So a
- * patch does not need to contain the tree, which zstd cannot compress. Pure.
+ * Computes the hash tree of dm-verity as `veritysetup format` does, with SHA-256 and blocks of 4 KiB. This
+ * way, a patch does not need to contain the tree. That saves space, because zstd cannot compress the tree.
+ * Pure.
  */
 import { createHash } from 'node:crypto';
 

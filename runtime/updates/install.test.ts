@@ -84,7 +84,12 @@ t.test('installUpdate refuses a wrong update, says why, and changes nothing', as
   const cases: readonly (readonly [string, Buffer, string, RegExp])[] = [
     ['another file', Buffer.from('hello'), 'notAnUpdate', /not a Trivet update file/],
     ['an empty file', Buffer.alloc(0), 'notAnUpdate', /not a Trivet update file/],
-    ['a strange key', makeUpdate({ version: '2.0', stranger: true }), 'signature', /not signed with the key/],
+    [
+      'an unknown key',
+      makeUpdate({ version: '2.0', stranger: true }),
+      'signature',
+      /not signed with the key/,
+    ],
     ['a changed manifest', changedManifest, 'signature', /changed afterwards/],
     ['a cut manifest', good.subarray(0, 200), 'damaged', /ends too soon/],
     ['a cut file', good.subarray(0, good.length - 10), 'damaged', /ends too soon/],

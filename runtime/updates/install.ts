@@ -1,6 +1,6 @@
 /**
- * Installs an update into the slot that does not run. That slot's kernel image is removed first and written
- * last. So the machine can start at any time, even after a power cut in the middle of a step.
+ * Installs an update into the inactive slot. That slot's kernel image is removed first and written last. This
+ * order keeps the machine bootable at all times, even after a power cut in the middle of a step.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
@@ -196,8 +196,8 @@ function badDisk(file: string): UpdateError {
 
 /**
  * Removes the files, if necessary in two attempts. A power cut may leave a file whose content is missing.
- * When Linux removes such a file, it makes the file system read-only. A second attempt makes it writable
- * again and removes the remaining files.
+ * When Linux removes such a file, it makes the file system read-only. The second attempt makes the file
+ * system writable again and removes the remaining files.
  */
 async function removeSlotFiles(device: Device, files: readonly string[]): Promise<void> {
   const remove = (): Promise<void> => withWritableBootPartition(device, () => removeDurably(files));

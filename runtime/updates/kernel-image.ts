@@ -1,6 +1,6 @@
 /**
- * Reads what a kernel image (UKI) says about itself: its section `.osrel`, the os-release of the system that
- * it starts. If the file is damaged, `readImageVersion` returns null.
+ * Reads the section `.osrel` of a kernel image (UKI). This section is the os-release file of the system that
+ * the image starts. If the file is damaged, `readImageVersion` returns null.
  */
 import { closeSync, openSync, readSync } from 'node:fs';
 

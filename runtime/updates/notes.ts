@@ -17,7 +17,7 @@ export type LastOutcome = z.infer<typeof outcomeSchema>;
 
 /**
  * Records the machine's state before the update. During the trial, `judgeHealth` compares the new state with
- * it.
+ * this record.
  */
 export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
   mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
@@ -49,8 +49,8 @@ export function readBootLoaderOutcome(paths: DevicePaths): LastOutcome | null {
 }
 
 /**
- * Counts the network devices that have a driver. Bridges, tunnels and the links of pods have none, so they do
- * not hide that a version lacks the driver of the network card.
+ * Counts the network devices that have a driver. Bridges, tunnels and the links of pods have no driver, and
+ * are not counted. So the count drops if a new version lacks the driver of the network card.
  */
 export function countNetworkDevices({ networkDevices }: DevicePaths): number {
   const hasDriver = (name: string): boolean => existsSync(path.join(networkDevices, name, 'device'));

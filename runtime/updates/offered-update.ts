@@ -1,6 +1,7 @@
 /**
  * An update that an operator offers from another machine. The device reads the file over the connection,
- * piece by piece and twice: once to check it, and once to write it. So it needs no space for the file.
+ * piece by piece and twice: once to check it, and once to write it. So the device needs no disk space for the
+ * file.
  *
  * The operator's program sends an `Offer` in one line. The device then sends `DeviceLine`s. Each `read` is
  * answered by exactly as many bytes of the file as it asks for.
@@ -18,7 +19,7 @@ const offerSchema = z.object({
   sizeBytes: z.int().min(0),
   retry: z.boolean(),
   restart: z.boolean(),
-  /** The root documents of the update source that follow the one in the image. */
+  /** The root documents of the update source that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).max(100).optional(),
 });
 export type Offer = z.infer<typeof offerSchema>;

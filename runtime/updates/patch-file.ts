@@ -1,6 +1,6 @@
 /**
  * Reads a patch: makes the parts of the new version from the running version and the pieces in the patch.
- * Every part must have the digest in the signed manifest, as with a full update.
+ * Every part must match its digest in the signed manifest, as with a full update.
  */
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -118,8 +118,8 @@ export class PatchFile {
   }
 
   /**
-   * Yields the part's content. The digest is checked only after the last piece, so a caller can have used
-   * wrong content before the error.
+   * Yields the part's content. The digest is checked only after the last piece, so the caller may already
+   * have used wrong content before the error.
    * @throws `UpdateError` `otherBase` or `damaged`
    */
   async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {
@@ -192,7 +192,7 @@ export class PatchFile {
   }
 
   /**
-   * @throws `UpdateError` `damaged` if the stored pieces do not have the digest in the patch's description
+   * @throws `UpdateError` `damaged` if the stored pieces do not match the digest in the patch's description
    */
   async #checkStored(): Promise<void> {
     const hash = createHash('sha256');

@@ -3,8 +3,8 @@
  * description, the beginning of the full update (its head and its signed manifest), then the stored pieces.
  * The README.md in this folder describes it in words. Pure.
  *
- * The description is not signed. A reader relies only on the signed manifest, and uses the description to
- * make content that has the manifest's digests.
+ * The description is not signed. A reader relies only on the signed manifest. The description only says how
+ * to reconstruct the content, which must then match the manifest's digests.
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
@@ -48,7 +48,7 @@ const pieceSchema = z.strictObject({
 });
 const descriptionSchema = z.strictObject({
   format: z.literal('trivet-patch-1'),
-  /** The version that must run, and its root hash. */
+  /** The version that the machine must be running, and its root hash. */
   fromVersion: z.string().max(64),
   fromRootHash: digest,
   /** One digest over all stored pieces. */

@@ -1,6 +1,6 @@
 /**
- * Writes the content of a partition. Only blocks that differ are written, and slowly enough that other
- * programs can use the disk. `sha256OfStart` reads the result back for a check.
+ * Writes the content of a partition. Only blocks that differ are written. The writes are throttled, so that
+ * other programs can use the disk. `sha256OfStart` reads the result back for a check.
  */
 import { createHash } from 'node:crypto';
 import { readFileSync, realpathSync, statSync } from 'node:fs';
@@ -10,8 +10,8 @@ import { setTimeout as pause } from 'node:timers/promises';
 
 const blockBytes = 1024 * 1024;
 /**
- * At most this much is written between two syncs. Another program that syncs the disk must wait until this
- * data is written too.
+ * At most this much is written between two syncs. The amount is small, because any other program that syncs
+ * the disk must wait until this data is written too.
  */
 const syncedBytes = 4 * blockBytes;
 

@@ -84,8 +84,8 @@ export class UpdateFile {
   }
 
   /**
-   * Yields the part's unpacked content. The digest is checked only after the last piece, so a caller can have
-   * used damaged content before the error.
+   * Yields the part's unpacked content. The digest is checked only after the last piece, so the caller may
+   * already have used damaged content before the error.
    * @throws `UpdateError` `damaged`.
    */
   async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {

@@ -57,8 +57,8 @@ export function signManifest(text: string, batchPrivateKey: KeyObject): Buffer {
 }
 
 /**
- * The manifest, or a part of a sentence that says what is wrong with it. The manifest itself names the key
- * that must have signed it.
+ * Returns the manifest, or a clause that says what is wrong with it. The manifest itself names the key that
+ * must have signed it.
  */
 export function readSignedManifest(
   text: string,

@@ -20,8 +20,8 @@ import { voucherIdOf } from './voucher-id.ts';
 
 const payloadSchema = z.strictObject({
   /**
-   * `device` admits one machine, or lets it start the cluster. `claim` lets an existing cluster take the
-   * batch over.
+   * `device` lets one machine join or create the cluster. `claim` lets an existing cluster take the batch
+   * over.
    */
   kind: z.enum(['device', 'claim']),
   /** The voucher's own public key: 32 bytes in base64url. */
@@ -51,7 +51,7 @@ export interface Voucher extends PublicVoucher {
 }
 
 const longestPayload = 2_048;
-/** The beginning of the signed bytes. Nothing else that a batch's key signs begins with it. */
+/** The beginning of the signed bytes. No other document that a batch's key signs begins with this text. */
 const purpose = 'trivet voucher v1\n';
 
 /** Makes a new voucher. `secretText` contains its private key, but `text` does not. */

@@ -1,14 +1,15 @@
 /**
  * Converts the metrics of an autoscaler between v1 and v2. In v1, they are JSON in an annotation, with other
- * field names. A client can write anything there, so no value can be trusted to have the right type.
+ * field names. A client can write anything into that annotation, so no value can be trusted to have the right
+ * type.
  * (pkg/apis/autoscaling/v1/conversion.go) Pure.
  */
 import { isSet, numberAt, objectAt, type Reader, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { JsonObject, JsonValue } from '../../apiserver/schemas/protobuf/json-value.ts';
 
 /**
- * Whether the metrics are targets in the spec, or current values in the status. This word is also in the
- * names of fields: `target` in v2, `targetValue` in v1.
+ * Whether the metrics are targets in the spec, or current values in the status. The value also appears in
+ * field names: `target` in v2, `targetValue` in v1.
  */
 type Tense = 'target' | 'current';
 
@@ -128,7 +129,7 @@ interface Amount {
 }
 
 /**
- * Adds the type to a target: the type says which of the target's numbers counts. A current value has no type.
+ * Adds the type to a target: the type says which of the target's values applies. A current value has no type.
  */
 function typed(tense: Tense, amount: Amount): JsonObject {
   if (tense === 'current') return present({ ...amount });

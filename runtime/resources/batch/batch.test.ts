@@ -190,7 +190,7 @@ for (const [before, after, ...errors] of statuses) {
   });
 }
 
-t.test('the start time of a job can change when the job continues, but not while it runs', async (t) => {
+t.test('the start time of a job can change when the job is resumed, but not while it runs', async (t) => {
   const suspended = (status: string) => ({ conditions: [{ type: 'Suspended', status }] });
   const paused = { startTime: start, ...suspended('True') };
   t.same(errorsOfStatus(jobs, job, paused, { startTime: end, ...suspended('False') }), []);

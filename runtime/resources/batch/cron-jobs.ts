@@ -14,8 +14,8 @@ import { warnOfJobSpec } from './job-warnings.ts';
 import { checkTimeZone } from './time-zone.ts';
 
 /**
- * The name of each job is the name of the cron job and 11 characters for the time. Together they must be a
- * DNS label, which has at most 63 characters.
+ * The name of each job consists of the cron job's name and 11 characters for the time. The whole name must be
+ * a DNS label, which has at most 63 characters.
  */
 const maxNameLength = 52;
 
@@ -79,8 +79,8 @@ function checkScheduleField(schedule: string): FieldError[] {
 }
 
 /**
- * Checks the time zone of a cron job. An update may keep an unknown `timeZone`. It may use TZ in `schedule`
- * only if the old schedule did so and `timeZone` is not set.
+ * Checks the time zone of a cron job. An update may keep an unknown `timeZone`. An update may use TZ in
+ * `schedule` only if the old schedule used TZ too and `timeZone` is not set.
  * @param old undefined if the object is being created
  */
 function checkZones(

@@ -1,6 +1,6 @@
 /**
  * Refuses job conditions that exclude each other, such as `Complete` and `Failed`. Also refuses a condition
- * without the one that it requires, such as `Failed` without `FailureTarget`.
+ * whose prerequisite is missing, such as `Failed` without `FailureTarget`.
  * (pkg/apis/batch/validation/validation.go) Pure.
  */
 import type { JobSpec, JobStatus } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';

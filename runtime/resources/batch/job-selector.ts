@@ -14,8 +14,8 @@ import { selects } from '../meta/selection.ts';
 const uidLabel = 'batch.kubernetes.io/controller-uid';
 
 /**
- * Returns the labels with the job's name and UID. Each value has two labels: one whose key has a domain, and
- * an older one without a domain, which is still in use.
+ * Returns the labels with the job's name and UID. Each value is written to two labels: a label whose key has
+ * a domain, and a legacy label without a domain.
  */
 function ownLabels({ metadata }: Job): Readonly<Record<string, string>> {
   const { uid = '', name = '' } = metadata ?? {};
@@ -35,7 +35,7 @@ export function withSelector(job: Job): Job {
     spec.manualSelector === true
       ? template?.metadata?.labels
       : { ...ownLabels(job), ...template?.metadata?.labels };
-  // The kube-apiserver copies the labels of the pod template to a job without labels each time it reads the
+  // If a job has no labels, kube-apiserver gives it the labels of its pod template each time it reads the
   // job. `fillInJob` has made the first copy, before `ownLabels` were added. So if the labels of the job are
   // still those of the template, copy them again.
   const isOpen =

@@ -17,8 +17,8 @@ import { checkSuccessPolicy } from './success-policy.ts';
 const maxParallelism = 100_000;
 const maxFailedIndexesAllowed = 100_000;
 /**
- * If a job has a `backoffLimitPerIndex` and more completions than this, the limit of `parallelism` and
- * `maxFailedIndexes` is `maxWithManyCompletions`.
+ * Above this number of completions, a job with a `backoffLimitPerIndex` has stricter limits: `parallelism`
+ * and `maxFailedIndexes` must not exceed `maxWithManyCompletions`.
  */
 const manyCompletions = 100_000;
 const maxWithManyCompletions = 10_000;

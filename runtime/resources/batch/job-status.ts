@@ -141,7 +141,7 @@ function checkIndexes(change: Change): FieldError[] {
 
 /**
  * Checks that an update does not remove final conditions, decrease counters or change the completion time.
- * The start time can change only while the job is suspended, and when it continues.
+ * The start time can change only while the job is suspended, and when it is resumed.
  */
 function checkGoneBack(change: Change): FieldError[] {
   const { spec, next, old } = change;

@@ -15,8 +15,8 @@ export function checkTimeZone(name: string): readonly string[] {
 }
 
 /**
- * Returns whether the time zone exists. Refuses wrong capital letters, because kube-apiserver reads a file
- * with this name. The capital letters of an alias are not checked, because `Intl` returns only the main name.
+ * Returns whether the time zone exists. The name is case-sensitive, because kube-apiserver reads a file with
+ * this name. The case of an alias is not checked, because `Intl` returns only the canonical name.
  */
 function isKnown(name: string): boolean {
   try {

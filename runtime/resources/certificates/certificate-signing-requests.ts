@@ -23,8 +23,8 @@ import { checkConditions, checkConditionsUpdate } from './request-conditions.ts'
 import { checkSignerName } from './signer-name.ts';
 
 /**
- * The shortest lifetime that a client may request. It is counted from the moment of signing, although the
- * validity begins 5 minutes before.
+ * The shortest lifetime that a client may request. The lifetime is counted from the moment of signing,
+ * although certificates are backdated by 5 minutes.
  */
 const minLifetimeSeconds = 600;
 const legacySigner = 'kubernetes.io/legacy-unknown';
@@ -87,7 +87,7 @@ function withClientIdentity(object: ApiObject, { name: username, uid, groups, ex
   return { ...object, spec: { ...spec, username, uid, groups, ...more } };
 }
 
-/** Returns the old object with the conditions of the sent one. */
+/** Returns the old object with the conditions that the client has sent. */
 function takeApproval(sent: ApiObject, old: ApiObject): ApiObject {
   const { conditions } = objectAt(sent, 'status');
   const { conditions: _, ...status } = objectAt(old, 'status');
@@ -103,8 +103,8 @@ function checkApproval(next: ApiObject, old: ApiObject): FieldError[] {
 }
 
 /**
- * Adds missing times to the conditions. The transition time is that of the old condition with the same type
- * and status, else `now`.
+ * Adds missing times to the conditions. The transition time is copied from the old condition with the same
+ * type and status. If there is no such condition, it is `now`.
  */
 function withConditionTimes(next: ApiObject, old: ApiObject, now: string): ApiObject {
   const { status } = asRequest(next);

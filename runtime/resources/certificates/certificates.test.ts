@@ -77,7 +77,7 @@ t.test('updates cannot change the spec of a request', async (t) => {
 });
 
 t.test(
-  'only the subresource `approval` can approve or deny a request (not both), and it changes only the conditions',
+  'a request is either approved or denied, and only through `approval`, which changes nothing but the conditions',
   async (t) => {
     const old = created(requests, request);
     const sent = patched(old, { spec: { username: 'x' }, status: { conditions: [approved], certificate } });

@@ -32,7 +32,7 @@ t.test('the finalize subresource changes only the finalizers of a namespace, and
   ]);
 });
 
-t.test('a status update must report Terminating for a namespace being deleted, else Active', async (t) => {
+t.test('the phase of a namespace must be Terminating during its deletion, and Active before', async (t) => {
   const old = created(namespaces, namespace);
   const check = (metadata: object, phase: string) =>
     describeErrors(

@@ -40,7 +40,7 @@ export const endpoints: Strategy = {
 
 /**
  * If an object has more pairs of address and port than this, its subsets are stored as the client sent them.
- * Real services have fewer pairs, and `repackSubsets` is still fast with this many.
+ * Real services have fewer pairs, and `repackSubsets` is still fast at this limit.
  */
 const maxSortedPairs = 1_000_000;
 

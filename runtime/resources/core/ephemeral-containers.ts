@@ -13,7 +13,7 @@ import { mirrorAnnotation } from './pods/profile-annotations.ts';
 
 export const ephemeralContainers: Part = {
   writesOnly: ['spec.ephemeralContainers'],
-  /** Returns the old pod with the ephemeral containers of the sent one. */
+  /** Returns the old pod with the ephemeral containers that the client has sent. */
   take: (sent, old) => {
     const { ephemeralContainers: containers } = podSpecOf(sent);
     const { ephemeralContainers: _, ...spec } = podSpecOf(old);

@@ -28,7 +28,7 @@ const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'
 
 /**
  * Rounds all quantities up to whole thousandths. If the item is for containers, also fills in `default` from
- * `max`, and `defaultRequest` from `default`, or else from `min`.
+ * `max`, and `defaultRequest` from `default` (or from `min` if there is no `default`).
  */
 function fillIn(item: LimitRangeItem): LimitRangeItem {
   const rounded = { ...item };

@@ -1,4 +1,7 @@
-/** Namespaces. The server deletes a namespace after all objects in it. (pkg/registry/core/namespace) Pure. */
+/**
+ * Namespaces. The server deletes a namespace only after all objects in it are gone.
+ * (pkg/registry/core/namespace) Pure.
+ */
 import type { Strategy } from '../../apiserver/handlers/served-kind.ts';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Namespace } from '../../apiserver/schemas/generated/types/api-core-v1.ts';

@@ -1,5 +1,5 @@
 /**
- * Checks two old node annotations that `spec.taints` has replaced, because kube-apiserver still checks them.
+ * Checks two old node annotations. `spec.taints` has replaced them, but kube-apiserver still checks them.
  * (pkg/apis/core/validation, ValidateNodeSpecificAnnotations) Pure.
  */
 import type { Taint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
@@ -34,7 +34,7 @@ export function checkNodeAnnotations(annotations: Readonly<Record<string, string
   ];
 }
 
-/** @param at the field of the error if the annotation cannot be read */
+/** @param at the field that the error names if the annotation cannot be read */
 function checkAnnotation(
   annotations: Readonly<Record<string, string>>,
   key: string,

@@ -52,7 +52,7 @@ function fillIn(object: ApiObject): ApiObject {
   };
 }
 
-/** Removes `configSource`, from which kubelets no longer take their configuration. */
+/** Removes `configSource`, which kubelets no longer use. */
 function withoutConfigSource(object: ApiObject): ApiObject {
   const { configSource: _, ...spec } = ((object as unknown as Node).spec ?? {}) as NodeSpec;
   return { ...object, spec };

@@ -54,8 +54,8 @@ function addAddresses(
 }
 
 /**
- * Returns a key by which equal addresses are found. It includes the pod, because a new pod can get the
- * address of a deleted one.
+ * Returns a key that is the same for equal addresses. The key includes the pod, because a new pod can get the
+ * address of a deleted pod.
  */
 function keyOf({ ip, targetRef }: EndpointAddress): string {
   return `${ip}\0${targetRef?.uid ?? ''}`;

@@ -105,7 +105,7 @@ function whyNoJsonObject(text: string): string {
   }
 }
 
-/** Maps the beginning of V8's error message to the words with which Go says where the fault is. */
+/** Maps the beginning of V8's error message to Go's wording for the position of the error. */
 const faultPlaces: readonly (readonly [begin: RegExp, place: string])[] = [
   [/^Unexpected token/, 'looking for beginning of value'],
   [/^Expected (property|double-quoted)/, 'looking for beginning of object key string'],

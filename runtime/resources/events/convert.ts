@@ -1,6 +1,6 @@
 /**
- * Converts events between the core group and `events.k8s.io`. The two have the same fields, but some have
- * different names. (pkg/apis/events/v1/conversion.go) Pure.
+ * Converts events between the core group and `events.k8s.io`. Both groups have the same fields, but some
+ * fields have different names. (pkg/apis/events/v1/conversion.go) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 

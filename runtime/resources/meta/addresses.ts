@@ -47,8 +47,8 @@ export function checkRangeOfAddresses(text: string | undefined, field: string): 
 }
 
 /**
- * Refuses unspecified, loopback and link-local addresses, because they mean different machines in different
- * places.
+ * Refuses unspecified, loopback and link-local addresses, because such an address means a different machine
+ * depending on where it is used.
  */
 export function checkOrdinaryAddress(text: string, field: string): readonly FieldError[] {
   const address = readAddress(text);
@@ -129,8 +129,8 @@ export function warnOfAddress(text: string, field: string): readonly string[] {
 }
 
 /**
- * Writes an IPv6 address by RFC 5952: in lower case, without leading zeros, and with the longest run of zeros
- * left out. If two runs are equally long, the first one is left out.
+ * Writes an IPv6 address according to RFC 5952: in lower case, without leading zeros, and with the longest
+ * run of zeros left out. If two runs are equally long, the first one is left out.
  */
 function formatIpv6(bits: bigint): string {
   const groups = Array.from({ length: 8 }, (_, index) => (bits >> BigInt(112 - 16 * index)) & 0xffffn);

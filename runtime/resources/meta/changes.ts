@@ -1,6 +1,6 @@
 /**
  * Describes the differences between an old and a new value, for the error about a change that is not allowed.
- * The text is our own, because that of kube-apiserver differs from run to run. Pure.
+ * The text does not imitate kube-apiserver, whose text differs from run to run. Pure.
  */
 import { stringifyJson } from '../../apiserver/schemas/json-text.ts';
 import { isObject, isSameJson, type JsonValue } from '../../apiserver/schemas/protobuf/json-value.ts';

@@ -52,7 +52,10 @@ export function goTime(time: string): string {
   return `${time.replace('T', ' ').replace(/Z$/, '')} +0000 UTC`;
 }
 
-/** Writes a pointer. Its address is invented, because in kube-apiserver it differs each time. */
+/**
+ * Writes a pointer. The memory address is made up, because kube-apiserver prints a different address each
+ * time.
+ */
 export function goPointer(type: string, value: unknown): string {
   return `(*${type})(${value === undefined || value === null ? 'nil' : '0xc000000000'})`;
 }
@@ -71,8 +74,9 @@ const scales: Readonly<Record<string, number>> = {
 };
 
 /**
- * Writes a quantity as Go prints a `resource.Quantity`, if it is a whole number of at most 18 digits with a
- * decimal unit or none. Other quantities are written as the client sent them, in quotes.
+ * Writes a quantity as Go prints a `resource.Quantity`. This works only for whole numbers of at most 18
+ * digits that have a decimal unit or no unit. Other quantities are written as the client sent them, in
+ * quotes.
  */
 export function goQuantity(quantity: string): string {
   const [, digits = '', unit = ''] = /^(-?\d{1,18})([numkMGTPE]?)$/.exec(quantity) ?? [];

@@ -9,8 +9,8 @@ export type Quantities = Readonly<Record<string, string>>;
 const nanosOfOne = 10n ** 9n;
 const nanosOfMilli = 10n ** 6n;
 /**
- * Larger exponents count as this one. The result exceeds every real resource, and is still fast to compute
- * with.
+ * Larger exponents are clamped to this value. The clamped quantity still exceeds every real resource, but is
+ * small enough for fast arithmetic.
  */
 const maxExponent = 40;
 

@@ -15,7 +15,8 @@ type Labels = Readonly<Record<string, string>> | null | undefined;
 const operators = { In: 'in', NotIn: 'notIn', Exists: 'exists', DoesNotExist: 'doesNotExist' } as const;
 
 /**
- * Returns null if the selector is not valid. A missing selector selects nothing, and an empty one everything.
+ * Returns null if the selector is not valid. A missing selector selects nothing, and an empty selector
+ * selects everything.
  */
 export function selects(selector: Selector, labels: Labels): boolean | null {
   if (!selector) return false;

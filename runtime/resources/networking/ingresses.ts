@@ -34,7 +34,7 @@ export const ingresses = kindStrategy<Ingress>({
 
 /**
  * Checks that the annotation `kubernetes.io/ingress.class` and the field `ingressClassName` of a new ingress
- * are equal. An ingress may have both, because some clients know only the annotation, which is older.
+ * are equal. An ingress may have both, because some clients know only the older annotation.
  */
 function checkClassNames({ metadata, spec }: Ingress): readonly FieldError[] {
   const annotation = metadata?.annotations?.[classAnnotation];

@@ -1,7 +1,7 @@
 /**
- * Decides whether a pod may be evicted. The pod's disruption budget must allow a disruption, and allows one
- * less afterwards. (pkg/registry/core/pod/storage/eviction.go) Pure: the caller stores the budget before it
- * deletes the pod.
+ * Decides whether a pod may be evicted. The pod's disruption budget must allow a disruption. The eviction
+ * lowers the number of allowed disruptions by one. (pkg/registry/core/pod/storage/eviction.go) Pure: the
+ * caller stores the budget before it deletes the pod.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';

@@ -73,34 +73,37 @@ t.test('evictPod lowers the number of disruptions that the budget allows', async
   });
 });
 
-t.test('evictPod refuses a pod if its budget is spent, outdated, invalid or not the only one', async (t) => {
-  const refused = evictPod(pod, [patched(budget, { status: { disruptionsAllowed: 0 } })], now);
-  t.ok(refused instanceof ApiError);
-  t.match((refused as ApiError).toStatus(), {
-    code: 429,
-    reason: 'TooManyRequests',
-    message: "Cannot evict pod as it would violate the pod's disruption budget.",
-    details: {
-      causes: [
-        {
-          reason: 'DisruptionBudget',
-          message: 'The disruption budget b needs 1 healthy pods and has 2 currently',
-        },
-      ],
-    },
-  });
-  const stale = evictPod(pod, [patched(budget, { metadata: { generation: 2 } })], now) as ApiError;
-  t.match(stale.details, {
-    retryAfterSeconds: 10,
-    causes: [{ message: 'The disruption budget b is still being processed by the server.' }],
-  });
-  t.equal((evictPod(pod, [budget, budget] as ApiObject[], now) as ApiError).code, 500);
-  const below = patched(budget, { status: { disruptionsAllowed: -1 } });
-  t.equal(
-    (evictPod(pod, [below], now) as ApiError).message,
-    'poddisruptionbudget.policy "b" is forbidden: pdb disruptions allowed is negative',
-  );
-});
+t.test(
+  'evictPod refuses a pod that has several budgets, or whose budget is spent, outdated or invalid',
+  async (t) => {
+    const refused = evictPod(pod, [patched(budget, { status: { disruptionsAllowed: 0 } })], now);
+    t.ok(refused instanceof ApiError);
+    t.match((refused as ApiError).toStatus(), {
+      code: 429,
+      reason: 'TooManyRequests',
+      message: "Cannot evict pod as it would violate the pod's disruption budget.",
+      details: {
+        causes: [
+          {
+            reason: 'DisruptionBudget',
+            message: 'The disruption budget b needs 1 healthy pods and has 2 currently',
+          },
+        ],
+      },
+    });
+    const stale = evictPod(pod, [patched(budget, { metadata: { generation: 2 } })], now) as ApiError;
+    t.match(stale.details, {
+      retryAfterSeconds: 10,
+      causes: [{ message: 'The disruption budget b is still being processed by the server.' }],
+    });
+    t.equal((evictPod(pod, [budget, budget] as ApiObject[], now) as ApiError).code, 500);
+    const below = patched(budget, { status: { disruptionsAllowed: -1 } });
+    t.equal(
+      (evictPod(pod, [below], now) as ApiError).message,
+      'poddisruptionbudget.policy "b" is forbidden: pdb disruptions allowed is negative',
+    );
+  },
+);
 
 const free = { kind: 'allow', budget: null };
 const spent = patched(budget, { status: { disruptionsAllowed: 0, currentHealthy: 0 } });

@@ -1,6 +1,6 @@
 /**
- * Adds quantities as Go does: the sum has a binary unit, such as `Mi`, if the first quantity that is not 0
- * has one. (k8s.io/apiserver/pkg/quota/v1) Pure.
+ * Adds quantities as Go does. The first nonzero quantity decides whether the sum has a binary unit, such as
+ * `Mi`. (k8s.io/apiserver/pkg/quota/v1) Pure.
  */
 import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
 import { nanosOf, type Quantities } from '../meta/quantities.ts';

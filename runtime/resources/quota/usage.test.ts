@@ -17,7 +17,7 @@ function podOf(spec: object, more: object = {}): Pod {
   return { kind: 'Pod', apiVersion: 'v1', metadata: { name: 'p' }, spec: spec as Pod['spec'], ...more };
 }
 
-t.test('addQuantities uses a binary unit only if the first quantity that is not 0 has one', async (t) => {
+t.test('addQuantities uses a binary unit only if the first nonzero quantity has a binary unit', async (t) => {
   for (const [a, b, sum] of [
     ['1Gi', '512Mi', '1536Mi'],
     ['500m', '1', '1500m'],

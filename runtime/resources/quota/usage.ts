@@ -32,8 +32,8 @@ export function usageOf(of: GroupResource, object: ApiObject, nowMs: number): Qu
 }
 
 /**
- * Kinds that a quota can also name without the newer prefix `count/`. Pods, services and volume claims have
- * such names too, but other functions add them.
+ * Kinds that a quota can name with or without the newer prefix `count/`. The same is true of pods, services
+ * and volume claims, but other functions handle those kinds.
  */
 const oldNames = new Set(['configmaps', 'resourcequotas', 'replicationcontrollers', 'secrets']);
 

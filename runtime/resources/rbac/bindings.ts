@@ -47,8 +47,8 @@ export function checkBinding(
 }
 
 /**
- * Refuses a change of the role, because a user who may change the subjects of a binding is perhaps not
- * allowed to bind other roles.
+ * Refuses a change of the role, because permission to change the subjects of a binding does not imply
+ * permission to bind other roles.
  */
 export function checkRoleKept(next: Binding, old: Binding): FieldError[] {
   if (isSame(next.roleRef, old.roleRef)) return [];

@@ -1,7 +1,4 @@
-/**
- * Roles and role bindings, both those in a namespace and those of the whole cluster. (pkg/apis/rbac,
- * pkg/registry/rbac) Pure.
- */
+/** Roles, cluster roles, and their bindings. (pkg/apis/rbac, pkg/registry/rbac) Pure. */
 
 import { pathSegment } from '../../apiserver/objects/name-rules.ts';
 import type {

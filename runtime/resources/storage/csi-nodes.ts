@@ -54,7 +54,7 @@ function checkDriver(
   ];
 }
 
-/** Like kube-apiserver, names the driver in the errors, and not the list `topologyKeys`. */
+/** As in kube-apiserver, the errors name the driver instead of the list `topologyKeys`. */
 function checkTopologyKeys(keys: readonly string[], field: string): FieldError[] {
   const repeated = repeatedPlaces(keys);
   return keys.flatMap((key, index) => [

@@ -30,8 +30,8 @@ export function nodeFacts(object: ApiObject): NodeFacts {
 }
 
 /**
- * Adds the taint of a node that is not ready. The node controller writes the same taint, but a little later
- * than the condition.
+ * Returns the node's taints, plus the not-ready taint if the node is not ready. The node controller writes
+ * the same taint, but only a little after the condition has changed.
  */
 function taintsOf({ spec, status }: Node): readonly Taint[] {
   const taints = spec?.taints ?? [];

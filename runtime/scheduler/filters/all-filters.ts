@@ -1,6 +1,6 @@
 /**
  * The filters in the order in which they are tried. The first filter that refuses a node gives the reason.
- * Profiles name a filter by its plugin in Kubernetes.
+ * Profiles refer to a filter by the name of the equivalent Kubernetes plugin.
  */
 import type { PluginArguments, PluginName } from '../../config/scheduler-schema.ts';
 import type { Filter } from './filter.ts';

@@ -7,8 +7,8 @@ const isOther = ["node(s) didn't match Pod's node affinity/selector"];
 const isOutside = ["node(s) didn't match scheduler-enforced node affinity"];
 
 /**
- * Checks only the names in the affinity. It comes before all other filters, so that the message for a pod of
- * a DaemonSet does not list the problems of nodes for which the pod was not made.
+ * Checks only the node names in the affinity. This filter comes first, so that the message for a DaemonSet's
+ * pod does not list the problems of nodes that the pod is not meant for.
  */
 export const nodeNames: Filter = {
   helpedBy: [],

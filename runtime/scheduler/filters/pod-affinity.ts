@@ -34,9 +34,9 @@ export const podAffinity: Filter = {
 };
 
 /**
- * Applies the required affinity of the new pod. For each term, the node's topology must have a pod that all
- * terms select. If no such pod runs and the terms select the new pod itself, the new pod may run anywhere.
- * Without this exception, the first pod of a group could never start.
+ * Applies the required affinity of the new pod. For each term, the node's topology domain must contain a pod
+ * that matches all terms. If no such pod runs and the terms select the new pod itself, the new pod may run
+ * anywhere. Without this exception, the first pod of a group could never start.
  */
 function affinityTest(terms: readonly PodAffinityTerm[], pod: PodFacts, cluster: Snapshot): NodeTest | null {
   const [first, ...others] = terms.map((term) => selectedPods(term, pod.namespace, cluster));

@@ -1,6 +1,6 @@
 /**
- * Applies topology spread constraints with `DoNotSchedule`: a topology may have at most `maxSkew` more pods
- * than the topology with the fewest pods. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
+ * Applies topology spread constraints with `DoNotSchedule`: a topology domain may have at most `maxSkew` more
+ * pods than the domain with the fewest pods. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
  */
 import type { TopologySpreadConstraint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { PluginArguments } from '../../config/scheduler-schema.ts';

@@ -1,6 +1,6 @@
 /**
- * Two filters for volumes: only one pod may use a `ReadWriteOncePod` claim, and a pod must run in a zone that
- * the labels of its volume name.
+ * Two filters for volumes: only one pod may use a `ReadWriteOncePod` claim, and a pod must run in one of the
+ * zones listed in its volume's labels.
  * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
  */
 import { stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';

@@ -37,14 +37,14 @@ t.test('a pod runs where its volumes are', async (t) => {
   );
 });
 
-t.test('a pod waits for a claim that is missing, deleted, or bound without regard to pods', async (t) => {
+t.test('a pod waits for a claim that is missing, deleted, or unbound with immediate binding', async (t) => {
   const stored = [claim('plain', {}), claim('old', {}, { deletionTimestamp: '2026-01-01T00:00:00Z' })];
   t.match(choose(using('p', 'none'), { nodes, stored }), /persistentvolumeclaim "none" not found/);
   t.match(choose(using('p', 'old'), { nodes, stored }), /persistentvolumeclaim "old" is being deleted/);
   t.match(choose(using('p', 'plain'), { nodes, stored }), /unbound immediate PersistentVolumeClaims/);
 });
 
-t.test('each claim without a provisioner needs a free volume of its own on the node', async (t) => {
+t.test('each claim without a provisioner needs its own free volume on the node', async (t) => {
   const claims = ['one', 'two'].map((name) => claim(name, { storageClassName: 'disks' }));
   const stored = [disks, ...claims, volume('v', 'b', 'disks')];
   const none = /2 node\(s\) didn't find available persistent volumes to bind/;

@@ -63,13 +63,13 @@ const budget = (disruptionsAllowed: number, app = 'web'): ApiObject => ({
   status: { disruptionsAllowed },
 });
 
-t.test('findVictims chooses as few and as unimportant pods as possible', async (t) => {
+t.test('findVictims chooses as few pods as possible, and prefers pods with a low priority', async (t) => {
   const small = { name: 'small', cpu: '1', priority: 0 };
   const large = { name: 'large', cpu: '3', priority: 0 };
   t.equal(
     find({ n: [{ name: 'same', cpu: '4', priority: 10 }] }),
     'none',
-    'a pod with the same priority is no victim',
+    'a pod with the same priority is not preempted',
   );
   t.equal(find({ n: [small, large] }), 'n: large', 'deleting only the small pod would free too few CPUs');
   t.equal(

@@ -17,7 +17,7 @@ export interface Victims {
 }
 
 export interface VictimsOptions {
-  /** Pods are removed from it and put back while this module compares nodes. */
+  /** This module temporarily removes pods from the state while it compares nodes. */
   readonly state: ClusterState;
   /** The profile of the pod that needs room. */
   readonly profile: Profile;
@@ -34,7 +34,7 @@ export interface VictimsOptions {
 const maxNodes = 100;
 
 interface Candidate extends Victims {
-  /** The node with the lowest rank is chosen. The first number that differs decides. */
+  /** The node with the lowest rank is chosen. Ranks are compared element by element. */
   readonly rank: readonly number[];
 }
 
@@ -86,8 +86,8 @@ function victimsOn(
 }
 
 /**
- * Returns the pods whose removal would break a disruption budget, if all pods before them in the list are
- * removed too.
+ * Returns the pods whose removal would violate a disruption budget. Assumes that the pods are removed in the
+ * order of the list.
  */
 function beyondBudgets(pods: readonly PodFacts[], { budgetsIn }: VictimsOptions): readonly PodFacts[] {
   const left = new Map<ApiObject, number>();
@@ -120,7 +120,7 @@ function rankOf(
     // sum.
     victims.reduce((sum, { priority }) => sum + priority + 2 ** 31, 0),
     victims.length,
-    // Prefer to remove pods that have started lately.
+    // Prefer to remove pods that have started recently.
     -Math.min(...important.map(startedMs)),
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * Remembers the nominated pods: those for which other pods were removed from a node. Until a nominated pod
- * runs, pods with a lower priority must not take its room on this node.
+ * Remembers the nominated pods. A pod is nominated for a node when other pods were preempted there to make
+ * room for it. Until a nominated pod runs, pods with a lower priority must not take its room on this node.
  * (pkg/scheduler/backend/queue/nominator.go)
  */
 import type { ClusterState } from '../cluster/cluster-state.ts';

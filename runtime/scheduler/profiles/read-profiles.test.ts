@@ -54,8 +54,8 @@ t.test('NodeResourcesFit follows its scoring strategy', async (t) => {
     return chosen({ type: 'RequestedToCapacityRatio', requestedToCapacityRatio: { shape } });
   };
   t.equal(ratio([0, 0], [50, 10], [100, 0]), 'half');
-  t.equal(ratio([60, 0], [70, 10]), 'busy', 'the last point also applies above it');
-  t.equal(ratio([20, 10], [30, 0]), 'empty', 'the first point also applies below it');
+  t.equal(ratio([60, 0], [70, 10]), 'busy', 'above the last point, the score of that point applies');
+  t.equal(ratio([20, 10], [30, 0]), 'empty', 'below the first point, the score of that point applies');
 });
 
 t.test('NodeResourcesFit weighs and ignores extended resources', async (t) => {
@@ -89,30 +89,33 @@ t.test('NodeAffinity adds its affinity to that of the pod', async (t) => {
   t.equal(choose(pod('p'), { nodes, profile: preferred }), 'b');
 });
 
-t.test('PodTopologySpread gives its default constraints to replicas without their own', async (t) => {
-  const ownedBy = (kind: string, name: string) =>
-    pod(name, { metadata: { ownerReferences: [{ kind, uid: kind, controller: true }] } });
-  const nodes = [
-    node('a', { labels: { rack: '1' } }),
-    node('b', { labels: { rack: '2' }, allocatable: { pods: '0' } }),
-  ];
-  const running = { a: [ownedBy('ReplicaSet', 'first'), ownedBy('Job', 'task')] };
-  const profile = withArguments('PodTopologySpread', {
-    defaultingType: 'List',
-    defaultConstraints: [{ maxSkew: 1, topologyKey: 'rack', whenUnsatisfiable: 'DoNotSchedule' }],
-  });
-  t.equal(choose(ownedBy('ReplicaSet', 'p'), { nodes, running }), 'a');
-  t.match(choose(ownedBy('ReplicaSet', 'p'), { nodes, running, profile }), /topology spread constraints/);
-  t.equal(choose(ownedBy('Job', 'p'), { nodes, running, profile }), 'a');
-  const two = { nodes: [node('a'), node('b')], running: { ...running, b: using('large', 2) } };
-  t.equal(choose(ownedBy('ReplicaSet', 'p'), two), 'b');
-  const none = withArguments('PodTopologySpread', { defaultingType: 'List' });
-  t.equal(
-    choose(ownedBy('ReplicaSet', 'p'), { ...two, profile: none }),
-    'a',
-    'an empty list spreads nothing',
-  );
-});
+t.test(
+  'PodTopologySpread applies its default constraints to replicas that have no constraints',
+  async (t) => {
+    const ownedBy = (kind: string, name: string) =>
+      pod(name, { metadata: { ownerReferences: [{ kind, uid: kind, controller: true }] } });
+    const nodes = [
+      node('a', { labels: { rack: '1' } }),
+      node('b', { labels: { rack: '2' }, allocatable: { pods: '0' } }),
+    ];
+    const running = { a: [ownedBy('ReplicaSet', 'first'), ownedBy('Job', 'task')] };
+    const profile = withArguments('PodTopologySpread', {
+      defaultingType: 'List',
+      defaultConstraints: [{ maxSkew: 1, topologyKey: 'rack', whenUnsatisfiable: 'DoNotSchedule' }],
+    });
+    t.equal(choose(ownedBy('ReplicaSet', 'p'), { nodes, running }), 'a');
+    t.match(choose(ownedBy('ReplicaSet', 'p'), { nodes, running, profile }), /topology spread constraints/);
+    t.equal(choose(ownedBy('Job', 'p'), { nodes, running, profile }), 'a');
+    const two = { nodes: [node('a'), node('b')], running: { ...running, b: using('large', 2) } };
+    t.equal(choose(ownedBy('ReplicaSet', 'p'), two), 'b');
+    const none = withArguments('PodTopologySpread', { defaultingType: 'List' });
+    t.equal(
+      choose(ownedBy('ReplicaSet', 'p'), { ...two, profile: none }),
+      'a',
+      'an empty list spreads nothing',
+    );
+  },
+);
 
 t.test('InterPodAffinity can ignore the preferences of running pods', async (t) => {
   const term = { labelSelector: { matchLabels: { app: 'web' } }, topologyKey: 'kubernetes.io/hostname' };
@@ -123,12 +126,15 @@ t.test('InterPodAffinity can ignore the preferences of running pods', async (t) 
     t.equal(choose(pod('p'), { ...cluster, profile: withArguments('InterPodAffinity', args) }), 'a');
 });
 
-t.test('percentageOfNodesToScore ends the search early, but finds a single fitting node', async (t) => {
-  const large = node('large', { allocatable: { cpu: '64', memory: '64Gi' } });
-  const nodes = [...Array.from({ length: 299 }, (_, index) => node(`n${index}`)), large];
-  const small = pod('p', { requests: { cpu: '1', memory: '1Gi' } });
-  t.equal(choose(small, { nodes }), 'n0');
-  t.equal(choose(small, { nodes }, 0.9), 'large', 'the search starts at a random node');
-  t.equal(choose(small, { nodes, profile: { percentageOfNodesToScore: 100 } }), 'large');
-  t.equal(choose(pod('p', { requests: { cpu: '32' } }), { nodes }), 'large');
-});
+t.test(
+  'percentageOfNodesToScore ends the search early, but still finds the only suitable node',
+  async (t) => {
+    const large = node('large', { allocatable: { cpu: '64', memory: '64Gi' } });
+    const nodes = [...Array.from({ length: 299 }, (_, index) => node(`n${index}`)), large];
+    const small = pod('p', { requests: { cpu: '1', memory: '1Gi' } });
+    t.equal(choose(small, { nodes }), 'n0');
+    t.equal(choose(small, { nodes }, 0.9), 'large', 'the search starts at a random node');
+    t.equal(choose(small, { nodes, profile: { percentageOfNodesToScore: 100 } }), 'large');
+    t.equal(choose(pod('p', { requests: { cpu: '32' } }), { nodes }), 'large');
+  },
+);

@@ -1,4 +1,4 @@
-/** Finds the pods that an affinity term selects, and the topologies in which they run. Pure. */
+/** Finds the pods that an affinity term selects, and the topology domains in which they run. Pure. */
 import type { PodAffinityTerm } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../apiserver/selectors/label-selector.ts';
 import type { PodGroup, Snapshot } from '../cluster/snapshot.ts';
@@ -40,7 +40,7 @@ export function selectedPods(
   };
 }
 
-/** A sum for each topology. A topology is the set of nodes with the same value of a label. */
+/** A sum for each topology domain. A domain is the set of nodes with the same value of a label. */
 export class TopologyCounts {
   readonly #counts = new Map<string, Map<string, number>>();
 
@@ -58,7 +58,7 @@ export class TopologyCounts {
     this.#counts.set(key, counts.set(value, (counts.get(value) ?? 0) + amount));
   }
 
-  /** Returns the sum for the topology of a node with these labels; 0 if there is none. */
+  /** Returns the sum for the topology domain of a node with these labels; 0 if there is none. */
   at(key: string, labels: Labels): number {
     const value = labelAt(labels, key);
     return value === undefined ? 0 : (this.#counts.get(key)?.get(value) ?? 0);

@@ -48,8 +48,8 @@ function ownSpread(
 }
 
 /**
- * Returns the pods of the same owner. If the pod has no owner, returns the pods that all its Services select.
- * Null if the pod has no Service either.
+ * Returns the pods of the same owner. If the pod has no owner, returns the pods that are selected by all of
+ * the pod's Services. Null if the pod has no Service either.
  */
 export function relatives(
   { namespace, owner, labels }: PodFacts,

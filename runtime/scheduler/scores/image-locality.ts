@@ -1,11 +1,14 @@
 /**
- * Prefers nodes that have the pod's container images already. An image counts less if few nodes have it, so
- * that the pods of one image do not all run on its first node.
+ * Prefers nodes that have the pod's container images already. An image counts less if few nodes have it.
+ * Otherwise all pods with that image would run on the first node that pulled it.
  * (pkg/scheduler/framework/plugins/imagelocality) Pure.
  */
 import { best, type Score } from './score.ts';
 
-/** Smaller images are downloaded quickly, so they do not count. Larger ones count as `maxBytes`. */
+/**
+ * A total image size below `minBytes` does not count, because small images download quickly. The total is
+ * capped at `maxBytes` times the number of containers.
+ */
 const minBytes = 23 * 1024 * 1024;
 const maxBytes = 1000 * 1024 * 1024;
 

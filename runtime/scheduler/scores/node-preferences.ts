@@ -1,7 +1,4 @@
-/**
- * Applies the preferred node affinity of the pod and of its profile, and the taints that ask to avoid a node.
- * Pure.
- */
+/** Applies the preferred node affinity of the pod and of its profile, and `PreferNoSchedule` taints. Pure. */
 import type { PluginArguments } from '../../config/scheduler-schema.ts';
 import { matchTerm } from '../rules/node-selectors.ts';
 import { tolerates } from '../rules/tolerations.ts';

@@ -36,8 +36,8 @@ export function ownerSpread({ defaultingType }: PluginArguments): Score {
 }
 
 /**
- * Returns for each node the number of pods in its topology. Pods on nodes on which the new pod does not fit
- * are counted, too. A node without the label is a topology of its own.
+ * Returns for each node the number of pods in its topology domain. The count includes nodes on which the new
+ * pod does not fit. A node without the label is a domain of its own.
  */
 function countsByTopology(
   key: string,

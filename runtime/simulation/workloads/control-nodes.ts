@@ -14,7 +14,7 @@ export interface ControlNode {
   readonly name: string;
   isRunning: boolean;
   isConnected: boolean;
-  /** How many times slower than the others the machine is. */
+  /** The factor by which this machine is slower than the others. */
   slowness: number;
 }
 
@@ -42,7 +42,7 @@ export class ControlNodes {
   readonly #processes = new Map<ControlNode, Process>();
   /** All processes, including those that have crashed. */
   readonly #started: Process[] = [];
-  /** Identities of processes that the cluster has noticed as lost. */
+  /** Identities of processes whose loss the cluster has detected. */
   readonly #lost = new Set<string>();
   #starts = 0;
 
@@ -123,7 +123,7 @@ export class ControlNodes {
     for (const { stop } of this.#started) stop();
   }
 
-  /** Ends the process at once. Its requests that are on their way may still be carried out. */
+  /** Ends the process at once. Its requests that are in flight may still be carried out. */
   crash(node: ControlNode): void {
     const process = this.#processes.get(node);
     if (process === undefined || !process.runs) return;
@@ -147,8 +147,8 @@ export class ControlNodes {
   }
 
   /**
-   * Fails the run if the log has a warning with a stack: it comes from a bug in a controller or in the
-   * scheduler.
+   * Fails the run if the log has a warning with a stack trace, because such a warning comes from a bug in a
+   * controller or in the scheduler.
    */
   #noteLog(line: string): void {
     if (/warning:|error:/.test(line) && /\bat .*\.ts:\d+/.test(line))

@@ -20,7 +20,8 @@ export interface Machine {
   isOn: boolean;
   isConnected: boolean;
   /**
-   * Whether the cluster believes that the machine works. It notices a loss and a return only after a while.
+   * Whether the cluster believes that the machine works. The cluster notices the machine's loss, or its
+   * return, only after a delay.
    */
   isOnline: boolean;
   /** Containers take this many times longer to start and to end. */
@@ -155,8 +156,8 @@ export class Machines {
   }
 
   /**
-   * Regularly checks all machines that can reach the API. Each one reports that it is ready if the API shows
-   * something else.
+   * Regularly checks all machines that can reach the API. A machine reports itself as ready if the API shows
+   * another state.
    */
   #report(): void {
     this.#world.time.after(reportMilliseconds, 'machines', () => {

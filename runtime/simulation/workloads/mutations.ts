@@ -1,6 +1,6 @@
 /**
  * Typical bugs of controllers and schedulers. The simulation of workloads must find each of them. See
- * `../mutations.ts`, which has the same for the datastore.
+ * `../mutations.ts`, which lists such bugs for the datastore.
  */
 import type { Mutation, Patch } from '../mutations.ts';
 

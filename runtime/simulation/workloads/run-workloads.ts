@@ -1,6 +1,6 @@
 /**
  * Runs one seed: the real API server, controllers and scheduler in a virtual cluster with users and faults.
- * Then the faults end, and the cluster must reach the state that its users want, and become quiet.
+ * After the faults have ended, the cluster must reach the state that its users want, and then become idle.
  */
 import { listAt } from '../../apiserver/objects/read-path.ts';
 import { keyOf, resources } from '../../controllers/client/places.ts';

@@ -10,7 +10,7 @@ import type { World } from './world.ts';
 export interface Application {
   readonly of: ResourceName;
   readonly name: string;
-  /** The least number of pods that evictions must leave; null without a budget. */
+  /** The minimum number of pods that must remain after evictions; null without a budget. */
   least: number | null;
 }
 
@@ -31,7 +31,7 @@ export class Users {
   made = 0;
   readonly #world: World;
   readonly #machines: Machines;
-  /** When pods of an application were disrupted for another reason than an eviction. */
+  /** For each application, the times at which its pods were disrupted by something other than an eviction. */
   readonly #disruptions = new Map<string, number[]>();
   readonly #evicted = new Set<string>();
 

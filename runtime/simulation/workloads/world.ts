@@ -99,7 +99,7 @@ export function openWorld(state: Buffer | null, random: Random, fail: World['fai
 
 /**
  * The clock of a participant.
- * @param runs whether the participant still runs. Its timers do not fire after its end
+ * @param runs whether the participant still runs. Its timers do not fire after it has ended
  */
 export function clockOf({ time }: Pick<World, 'time'>, label: string, runs: () => boolean): Clock {
   return {

@@ -37,7 +37,9 @@ export function loaderVersionOf(program: Buffer): string | null {
   return /#### LoaderInfo: systemd-boot ([!-~]+) ####/.exec(program.toString('latin1'))?.[1] ?? null;
 }
 
-/** A copy with the same version but other bytes is outdated: it is damaged, or has another signature. */
+/**
+ * A copy with the same version but different bytes is outdated: it is damaged, or has a different signature.
+ */
 export function judgeCopy({ content }: Copy, loader: Loader): CopyState {
   if (content === null) return 'missing';
   if (content.equals(loader.program)) return 'current';
@@ -73,10 +75,11 @@ function secureBootObstacle(
     case 'revoked':
       return "Secure Boot would refuse it, because it or its key is in the firmware's list dbx. Install a version with a newer boot loader, or with another key.";
     case 'accepted':
-      // The firmware records in the TPM (PCR 7) each certificate with which it has accepted a program. So
-      // another signer changes the value to which the key of the data partition is bound.
+      // The firmware records in the TPM (PCR 7) each certificate with which it has accepted a program. The
+      // key of the data partition is bound to the value of PCR 7, and a different signer would change that
+      // value.
       return loader.encryptsData && outdated.some((copy) => hasOtherSigner(copy, loader))
-        ? `It is signed with another key than the present one, so the TPM would no longer open the data partition. To change the key, copy ${loader.copies.join(' and ')} from the new image to the boot partition, together with the machine's recovery key.`
+        ? `It is signed with a different key than the installed boot loader, so the TPM would no longer open the data partition. To change the signing key, copy ${loader.copies.join(' and ')} from the new image to the boot partition. Also put the machine's decrypted recovery key there, as the file recovery-key, so that the next start can open the data partition.`
         : null;
   }
 }

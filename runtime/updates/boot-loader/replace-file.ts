@@ -2,9 +2,9 @@
  * Replaces a file on FAT so that it has its old or its new content after a power cut at any moment.
  *
  * Firmware finds a file by its directory entry, which names the first cluster and the size. When Linux
- * renames a file onto an existing one, it changes the existing entry in place, and a disk writes that one
- * sector completely or not at all. But Linux does not order this write with the others. So each step here
- * ends with a flush.
+ * renames a file onto an existing file, it changes the existing entry in place. A disk writes that one sector
+ * completely or not at all. But Linux may reorder this write and the other writes, so each step here ends
+ * with a flush.
  *
  * The steps rely on how `fsync` works on Linux' FAT. For a directory, it writes the table of clusters, and
  * the entries that were added or removed. For a file, it also writes the content, and the first cluster and
@@ -34,8 +34,8 @@ export function temporaryFileOf(file: string): string {
 }
 
 /**
- * The file must exist, its temporary file must not, and the file system must be free of damage. After an
- * error, the temporary file may remain.
+ * Preconditions: the file exists, its temporary file does not exist, and the file system is undamaged. After
+ * an error, the temporary file may remain.
  */
 export async function replaceFile(device: Device, file: string, content: Buffer): Promise<void> {
   const temporary = temporaryFileOf(file);
@@ -59,7 +59,7 @@ export async function replaceFile(device: Device, file: string, content: Buffer)
 /**
  * Removes the temporary file of an interrupted `replaceFile`. The temporary file must share no clusters with
  * another file. If its chain of clusters is broken, Linux makes the file system read-only after the name is
- * removed. So the partition is made writable just for this removal, and again for later writes.
+ * removed. So this removal makes the partition writable on its own, and later writes make it writable again.
  */
 export async function removeTemporaryFile(device: Device, file: string): Promise<void> {
   const temporary = temporaryFileOf(file);
@@ -87,8 +87,8 @@ function writeNewFile(file: string, content: Buffer): void {
 
 /**
  * Keeps the file open while `work` removes or replaces its directory entry and flushes that change. Linux
- * frees the file's clusters only when the file is closed. Otherwise, the table of clusters could reach the
- * disk first, and the old entry would point to free clusters.
+ * does not free the clusters of an open file. If they were freed earlier, the table of clusters could reach
+ * the disk first, and the old entry would point to free clusters.
  */
 function keepingClusters(file: string, work: () => void): void {
   const descriptor = openSync(file, 'r');

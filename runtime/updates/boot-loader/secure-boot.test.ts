@@ -19,7 +19,8 @@ const digests = (...items: Buffer[]): Buffer => signatureList(signatureTypes.pro
 const otherDigest = Buffer.alloc(32, 'other');
 
 function certificateDigest(algorithm: 'sha256' | 'sha512', certificate: Buffer): Buffer {
-  // The signed part follows the outer header. Both lengths have two bytes, or the inner one has one byte.
+  // The signed part follows the outer header. The outer length has two bytes, and the inner length has one or
+  // two.
   const size = certificate[5] === 0x82 ? 4 + certificate.readUInt16BE(6) : 3 + certificate[6]!;
   const hash = createHash(algorithm).update(certificate.subarray(4, 4 + size));
   const data = Buffer.concat([hash.digest(), Buffer.alloc(16)]);
@@ -51,7 +52,7 @@ t.test('askSecureBoot refuses a program that dbx names in any way', async (t) =>
   t.equal(ask({ db, dbx: Buffer.concat(others) }), 'accepted');
 });
 
-t.test('askSecureBoot tells a firmware without Secure Boot from variables that cannot be read', async (t) => {
+t.test('askSecureBoot distinguishes between disabled Secure Boot and unreadable variables', async (t) => {
   t.equal(ask({ state: Uint8Array.of(0), db: certificates(stranger) }), 'off');
   const efivars = t.testdir();
   t.equal(askSecureBoot(path.join(efivars, 'missing'), program), 'unknown');

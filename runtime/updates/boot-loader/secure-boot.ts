@@ -85,7 +85,7 @@ function judge(
   return authorities.length > 0 || hasDigest(db) ? 'accepted' : 'untrusted';
 }
 
-/** Returns the certificates in the list that are the signer's own, or that have issued it. */
+/** Returns the certificates in the list that equal the signer's certificate or have issued it. */
 function authoritiesOf(signer: X509Certificate, list: readonly Signature[]): readonly X509Certificate[] {
   return dataOf(list, signatureTypes.certificate).flatMap((data) => {
     try {
@@ -93,7 +93,7 @@ function authoritiesOf(signer: X509Certificate, list: readonly Signature[]): rea
       const isIssuer = listed.ca && signer.checkIssued(listed) && signer.verify(listed.publicKey);
       return isIssuer || listed.raw.equals(signer.raw) ? [listed] : [];
     } catch {
-      // A vendor's certificate that cannot be read is not the signer's.
+      // Skip a vendor's certificate that cannot be read: it cannot be the signer's certificate.
       return [];
     }
   });

@@ -13,7 +13,7 @@ import { removeTemporaryFile, replaceFile } from './replace-file.ts';
 
 /**
  * Copies the running version's boot loader to the boot partition, and notes the outcome for the status.
- * @returns null if there is nothing to do: the version is on trial, starts by u-boot, or has the same loader.
+ * @returns null if there is nothing to do: the version is on trial, u-boot is used, or the loader is current.
  */
 export async function updateBootLoader(device: Device): Promise<LastOutcome | null> {
   if (device.image.bootChain !== 'systemd-boot') return null;
@@ -37,7 +37,8 @@ async function update(device: Device): Promise<LastOutcome | null> {
     return { ok: false, message: `The boot loader ${loader.version} was not installed. ${obstacle}` };
   }
   const fileOf = (name: string): string => path.join(device.paths.bootPartition, name);
-  // Remove all temporary files first, because a broken one points to free clusters that a new file may get.
+  // Remove all temporary files first, because a broken temporary file points to free clusters, which could be
+  // given to a new file.
   for (const name of loader.copies) await removeTemporaryFile(device, fileOf(name));
   for (const copy of outdated) await replaceFile(device, fileOf(copy.path), loader.program);
   return { ok: true, message: [`The boot loader ${loader.version} is installed.`, ...remarks].join(' ') };

@@ -1,4 +1,4 @@
-/** Reads and spoils the slots of a simulated machine, and cuts its power while an update is installed. */
+/** Reads and damages the slots of a simulated machine, and cuts its power while an update is installed. */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';

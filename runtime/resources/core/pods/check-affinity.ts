@@ -87,8 +87,8 @@ function checkKeys(
 }
 
 /**
- * Refuses a selector that has a key from `matchLabelKeys` twice. The server itself adds one expression for
- * each of these keys, so a second expression comes from the client.
+ * Refuses a selector in which a key from `matchLabelKeys` occurs twice. The server itself adds one expression
+ * for each of these keys, so a second expression comes from the client.
  */
 function checkKeysInSelector(term: PodAffinityTerm, field: string): readonly FieldError[] {
   const { labelSelector, matchLabelKeys = [] } = term;

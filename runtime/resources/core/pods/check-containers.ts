@@ -73,8 +73,8 @@ function checkInitContainers(spec: PodSpec, volumes: Volumes, field: string): re
         notSupported(`${at}.restartPolicy`, restartPolicy, ['Always']),
       ),
       ...when(isRepeated && name !== '', duplicate(`${at}.name`, name)),
-      // Init containers run one after the other, so they may use the same ports. Each is checked as a list of
-      // its own, so the errors always have the index 0, as in kube-apiserver.
+      // Init containers run one after the other, so they may use the same ports. Each container is checked as
+      // a list with one item, so the errors always have the index 0, as in kube-apiserver.
       ...checkHostPorts([container], field),
       ...ofHooks,
     ];

@@ -88,7 +88,9 @@ function checkProjection(
   ];
 }
 
-/** @param field the volume's field, under which kube-apiserver reports errors of the path */
+/**
+ * @param field the volume's field. The kube-apiserver reports errors in the token's path under this field.
+ */
 function checkToken(token: ServiceAccountTokenProjection, field: string, at: string): readonly FieldError[] {
   const { expirationSeconds: seconds = 0, path } = token;
   const place = `${at}.expirationSeconds`;

@@ -91,7 +91,7 @@ function checkRest(spec: PodSpec, field: string): readonly FieldError[] {
 }
 
 /**
- * Checks the host ports of a pod in the node's network. Such a pod uses its container ports on the node, so
+ * Checks the host ports of a pod with `hostNetwork`. Such a pod uses its container ports on the node, so
  * `hostPort` must equal `containerPort`. A template may omit `hostPort`, because the server fills it in for
  * the pods.
  */

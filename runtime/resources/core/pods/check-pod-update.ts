@@ -55,8 +55,8 @@ function isGated({ schedulingGates }: PodSpec): boolean {
 }
 
 /**
- * Checks that an update keeps the deadline, adds one or makes it shorter. If `isFinal` is true,
- * kube-apiserver reports only these errors.
+ * Checks that an update only adds or shortens the deadline. If `isFinal` is true, kube-apiserver reports only
+ * these errors.
  */
 function checkDeadline(
   { activeDeadlineSeconds: after }: PodSpec,
@@ -78,7 +78,7 @@ function checkDeadline(
 
 /**
  * Returns the new spec with the old values of all fields that may change. If the result differs from the old
- * spec, another field has changed.
+ * spec, an immutable field has changed.
  */
 function withOldValues(next: PodSpec, old: PodSpec): PodSpec {
   const withImages = (list: 'containers' | 'initContainers'): readonly Container[] | undefined =>
@@ -172,7 +172,7 @@ function checkNodeAffinityKept(
 function onlyAdds(next: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   const lists = ['matchExpressions', 'matchFields'] as const;
   // A term without requirements selects no node. With a new requirement it could select some nodes, so an
-  // update must leave it empty.
+  // update must leave the term empty.
   const wasEmpty = lists.every((list) => (old[list] ?? []).length === 0);
   if (wasEmpty) return lists.every((list) => (next[list] ?? []).length === 0);
   return lists.every((list) => {

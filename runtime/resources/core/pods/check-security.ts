@@ -142,8 +142,8 @@ function isSysctl(name: string): boolean {
 }
 
 /**
- * If the pod shares the network or IPC namespace of the node, refuses kernel settings of that namespace,
- * because they would change the node.
+ * Refuses network or IPC sysctls if the pod shares that namespace with the node, because the sysctls would
+ * then change the node.
  */
 function checkNotOfNode(
   { hostNetwork, hostIPC }: PodSpec,

@@ -147,8 +147,8 @@ function checkSource(volume: Volume, podName: string | null, field: string): rea
 }
 
 /**
- * Checks that the volume does not name a claim that is created for an ephemeral volume of the same pod. Such
- * a claim can be used only through its ephemeral volume.
+ * Refuses a volume that names the generated claim of an ephemeral volume of the same pod. Such a claim can be
+ * used only through its ephemeral volume.
  */
 function checkClaimNotMade(
   { persistentVolumeClaim }: Volume,

@@ -1,5 +1,5 @@
 /**
- * Checks the Windows settings of a pod, and the fields that pods of only one operating system can have.
+ * Checks the Windows settings of a pod, and the fields that are allowed only for Linux or only for Windows.
  * (pkg/apis/core/validation) Pure.
  */
 import { dnsSubdomain } from '../../../apiserver/objects/name-rules.ts';

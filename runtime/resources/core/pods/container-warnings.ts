@@ -40,7 +40,7 @@ function warnOfFraction(quantities: Quantities | undefined, name: string, field:
   ];
 }
 
-/** Warns of a variable that is set twice, unless its second value uses the first one. */
+/** Warns of a variable that is set twice, unless the second value refers to the first value. */
 function warnOfVariables(variables: readonly EnvVar[], field: string): readonly string[] {
   const seen = new Set<string>();
   return variables.flatMap(({ name, value = '', valueFrom }, index) => {

@@ -1,5 +1,6 @@
 /**
- * Checks the selectors that give a container some fields or resources of its pod, as variables or files.
+ * Checks the selectors of the downward API, which exposes a pod's fields and resources to its containers as
+ * variables or files.
  * (pkg/apis/core/validation) Pure.
  */
 import { labelKey } from '../../../apiserver/objects/name-rules.ts';

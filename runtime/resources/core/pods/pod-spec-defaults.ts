@@ -28,8 +28,8 @@ export function fillInPodSpec(spec: PodSpec): PodSpec {
 }
 
 /**
- * Fills in all defaults of a pod. Templates do not get those for `enableServiceLinks`, requests and host
- * ports.
+ * Fills in all defaults of a pod. The defaults for `enableServiceLinks`, requests and host ports apply only
+ * to pods, not to templates.
  */
 export function fillInSpecOfPod(spec: PodSpec): PodSpec {
   const fillIn = (container: Container): Container =>

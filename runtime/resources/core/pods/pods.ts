@@ -83,14 +83,14 @@ function fillInStatus(object: ApiObject): PodStatus {
 }
 
 /**
- * Prepares an update of the status. Keeps the QoS class, which was decided when the pod was created, because
- * some kubelets remove it.
+ * Prepares an update of the status. Keeps the old QoS class, because some kubelets leave it out. The class is
+ * decided when the pod is created.
  */
 function prepareStatusUpdate(next: ApiObject, old: ApiObject): ApiObject {
   const status = removeDisabledStatus((next as unknown as Pod).status ?? {});
   const qosClass = status.qosClass || (old as unknown as Pod).status?.qosClass;
   const kept = { ...status, ...(qosClass === undefined ? {} : { qosClass }) };
-  // Keep the owner references, because old kubelets send back incomplete ones.
+  // Keep the owner references, because old kubelets send back incomplete references.
   return keepOwners({ ...next, status: kept } as Pod, old as unknown as Pod) as ApiObject;
 }
 

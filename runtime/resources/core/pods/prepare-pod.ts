@@ -81,8 +81,8 @@ function withExpressions(term: PodAffinityTerm, labels: Texts): PodAffinityTerm 
 }
 
 /**
- * Copies AppArmor profiles from fields to annotations, which older kubelets read, and from annotations to
- * fields, which newer kubelets read.
+ * Copies AppArmor profiles from fields to annotations, and from annotations to fields. Older kubelets read
+ * the annotations, and newer kubelets read the fields.
  */
 function withProfiles(object: ApiObject): ApiObject {
   const { metadata, spec } = object as unknown as Pod;

@@ -1,6 +1,6 @@
 /**
- * The QoS class of a pod. When a node runs out of memory, the kernel first kills containers of BestEffort
- * pods, and last those of Guaranteed pods. (pkg/apis/core/helper/qos) Pure.
+ * The QoS class of a pod. When a node runs out of memory, the kernel kills containers of BestEffort pods
+ * first, and containers of Guaranteed pods last. (pkg/apis/core/helper/qos) Pure.
  */
 import type { Container, PodSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { nanosOf, type Quantities, sumInNanos } from '../../meta/quantities.ts';

@@ -1,8 +1,8 @@
 /**
- * Allocates the values that no two services may share: addresses within the cluster, and ports of its nodes.
- * They are drawn at random. The transaction that stores the service also stores a key for each value, its
- * claim, and fails if another service has this key. So there is no table of used values that could become
- * wrong. (pkg/registry/core/service/storage/alloc.go) Pure.
+ * Allocates the values that no two services may share: cluster IPs and node ports. They are drawn at random.
+ * The transaction that stores the service also stores one key for each value, called a claim. The transaction
+ * fails if another service already has that key. So there is no separate allocation table that could get out
+ * of sync. (pkg/registry/core/service/storage/alloc.go) Pure.
  */
 import type { ApiObject } from '../../../apiserver/objects/object-bytes.ts';
 import type {
@@ -35,8 +35,8 @@ const nodePorts = { first: 30_000, last: 32_767 };
 /**
  * @param range the addresses for Services in this cluster
  * @param random returns a number from 0 up to, but not including, 1
- * @param free the claims from the last attempt to store this service, without those that another object has.
- *   Their values are used before new ones are drawn
+ * @param free the claims from the last attempt to store this service, except claims that another object
+ * holds. Their values are reused before new values are drawn
  */
 export function allocateService(
   range: AddressRange,

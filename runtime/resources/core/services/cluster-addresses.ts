@@ -46,8 +46,8 @@ export function checkClusterAddresses(spec: ServiceSpec): readonly FieldError[] 
 }
 
 /**
- * Checks that an update keeps the service's addresses. It may add a second address, or remove the second one
- * if `ipFamilyPolicy` is `SingleStack`.
+ * Checks that an update keeps the service's addresses. An update may add a second address. It may remove the
+ * second address if `ipFamilyPolicy` is `SingleStack`.
  */
 export function checkAddressesKept(next: ServiceSpec, old: ServiceSpec): readonly FieldError[] {
   if (next.type === 'ExternalName' || old.type === 'ExternalName') return [];

@@ -1,7 +1,7 @@
 /**
- * Keeps the values that the server allocated to a service, such as addresses, when an update leaves them out.
- * Removes them when the new type of the service does not use them. (pkg/registry/core/service: strategy.go,
- * storage/storage.go) Pure.
+ * Handles the values that the server has allocated to a service, such as addresses. If an update leaves such
+ * a value out, it is kept. If the service's new type does not use the value, it is removed.
+ * (pkg/registry/core/service: strategy.go, storage/storage.go) Pure.
  */
 import type { ServicePort, ServiceSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { isReachedFromOutside } from './service-defaults.ts';

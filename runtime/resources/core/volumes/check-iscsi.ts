@@ -13,8 +13,8 @@ const patterns: Readonly<Record<string, RegExp>> = {
   naa: /^naa.[a-zA-Z0-9]{32}$/,
 };
 /**
- * Longer names are refused before `patterns` are tried, because matching them could take quadratic time. No
- * valid name is refused: RFC 3720 allows only 223 bytes.
+ * Longer names are refused before `patterns` are tried, because matching them could take quadratic time. All
+ * valid names are shorter: RFC 3720 allows only 223 bytes.
  */
 const maxNameLength = 1024;
 
@@ -39,7 +39,7 @@ export function checkIscsi(
 
 /**
  * If the source has an `initiatorName`, limits the total length of the volume's name and the portal. The node
- * names a new iSCSI interface after both.
+ * combines both into the name of a new iSCSI interface.
  * @param name the name of the volume
  */
 export function checkInitiatorLength(

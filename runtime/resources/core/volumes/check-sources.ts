@@ -201,8 +201,8 @@ export function checkDriver(driver: string, field: string): readonly FieldError[
 
 /**
  * Checks the reference to a secret, if there is one.
- * @param isOfCluster true for a persistent volume. It has no namespace, so the reference must contain the
- *   secret's namespace. A pod can only use secrets of its own namespace.
+ * @param isOfCluster true for a persistent volume. Such a volume has no namespace, so the reference must
+ *   contain the secret's namespace. A pod can only use secrets of its own namespace.
  */
 export function checkReference(
   reference: { readonly name?: string | undefined; readonly namespace?: string | undefined } | undefined,

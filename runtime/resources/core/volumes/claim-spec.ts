@@ -1,4 +1,4 @@
-/** Checks the spec of a claim to storage, also in templates. (pkg/apis/core/validation) Pure. */
+/** Checks the spec of a PersistentVolumeClaim, or of a claim template. (pkg/apis/core/validation) Pure. */
 import { dnsSubdomain } from '../../../apiserver/objects/name-rules.ts';
 import type {
   PersistentVolumeClaimSpec,

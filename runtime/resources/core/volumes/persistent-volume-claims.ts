@@ -1,4 +1,4 @@
-/** Claims to storage. (pkg/registry/core/persistentvolumeclaim, pkg/apis/core/validation) Pure. */
+/** PersistentVolumeClaims. (pkg/registry/core/persistentvolumeclaim, pkg/apis/core/validation) Pure. */
 import type { Strategy } from '../../../apiserver/handlers/served-kind.ts';
 import { dnsSubdomain, labelKey } from '../../../apiserver/objects/name-rules.ts';
 import type { ApiObject } from '../../../apiserver/objects/object-bytes.ts';
@@ -70,7 +70,7 @@ function prepareUpdate(next: ApiObject, old: ApiObject): ApiObject {
 
 /**
  * Removes two fields of features that are off by default: `volumeAttributesClassName`, and a `dataSourceRef`
- * with a namespace. Keeps each field that the old claim already has.
+ * with a namespace. A field is kept if the old claim already has it.
  */
 function withoutDisabledFields(
   spec: PersistentVolumeClaimSpec,
@@ -158,7 +158,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
 
 /**
  * Returns the spec of the new claim, with the old values of all fields that can change. If the result differs
- * from the old spec, another field has changed.
+ * from the old spec, an immutable field has changed.
  */
 function withOldValues(next: ApiObject, old: ApiObject): PersistentVolumeClaimSpec {
   const spec: PersistentVolumeClaimSpec = { ...specOf(next) };

@@ -1,5 +1,6 @@
 /**
- * The defaults of volumes and of claims to storage. (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go) Pure.
+ * The defaults of volumes and of PersistentVolumeClaims. (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go)
+ * Pure.
  */
 import type {
   DownwardAPIVolumeFile,

@@ -146,7 +146,7 @@ t.test('NFS volumes can have the annotation with mount options, but hostPath vol
 });
 
 t.test(
-  'an update cannot change the source or affinity of a volume, but can add an affinity or a CSI expansion secret, and replace a beta label in the affinity',
+  'the source and affinity of a volume are immutable, except for a new affinity, a new CSI expansion secret and renamed beta labels',
   async (t) => {
     const nodes = (key: string): object => ({
       nodeAffinity: {
@@ -190,7 +190,7 @@ t.test('persistentVolumes.warn warns of outdated sources and fractional capaciti
 });
 
 t.test(
-  'a new claim gets its defaults and a rounded size; if only one of dataSource and dataSourceRef is set, the other gets the same value; an unsupported dataSource is removed',
+  'a new claim gets defaults, a rounded size and matching dataSource and dataSourceRef, and loses an unsupported dataSource',
   async (t) => {
     t.match(created(persistentVolumeClaims, claim()), {
       spec: { volumeMode: 'Filesystem' },
@@ -244,40 +244,43 @@ t.test('only invalid claims are refused, with the messages of kube-apiserver', a
   }
 });
 
-t.test('a bound claim can only be enlarged, and a pending one can only get a volume or class', async (t) => {
-  const old = (phase: string): ApiObject => ({
-    ...created(persistentVolumeClaims, claim()),
-    status: { phase, capacity: { storage: '1Gi' } },
-  });
-  const update = (spec: object, phase = 'Bound', metadata: object = {}) => {
-    const before = old(phase);
-    const next = {
-      ...updated(persistentVolumeClaims, claim(spec, metadata), before),
-      status: before.status,
+t.test(
+  'a bound claim can only be enlarged, and a pending claim can only get a volume or class',
+  async (t) => {
+    const old = (phase: string): ApiObject => ({
+      ...created(persistentVolumeClaims, claim()),
+      status: { phase, capacity: { storage: '1Gi' } },
+    });
+    const update = (spec: object, phase = 'Bound', metadata: object = {}) => {
+      const before = old(phase);
+      const next = {
+        ...updated(persistentVolumeClaims, claim(spec, metadata), before),
+        status: before.status,
+      };
+      return describeErrors(persistentVolumeClaims.checkUpdate?.(next, before));
     };
-    return describeErrors(persistentVolumeClaims.checkUpdate?.(next, before));
-  };
-  const sized = (storage: string): object => ({ resources: { requests: { storage } } });
-  const fixed =
-    'spec: Forbidden: spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n';
-  t.same(update({}), []);
-  t.same(update({ volumeName: 'v' }, 'Pending'), []);
-  t.same(update({ storageClassName: 'fast' }, 'Pending'), []);
-  t.same(update(sized('2Gi')), []);
-  t.same(update(sized('2Gi'), 'Pending'), [
-    `${fixed}- \tresources.requests.storage: "1Gi"\n+ \tresources.requests.storage: "2Gi"\n`,
-  ]);
-  t.same(update(sized('500Mi')), [
-    'spec.resources.requests.storage: Forbidden: field can not be less than status.capacity',
-  ]);
-  t.same(update({ accessModes: ['ReadOnlyMany'] }), [
-    `${fixed}- \taccessModes[0]: "ReadWriteOnce"\n+ \taccessModes[0]: "ReadOnlyMany"\n`,
-  ]);
-  const annotations = { 'volume.beta.kubernetes.io/storage-class': 'x' };
-  t.same(update({}, 'Bound', { annotations }), [
-    'metadata.annotations.volume.beta.kubernetes.io/storage-class: Invalid value: "x": field is immutable',
-  ]);
-});
+    const sized = (storage: string): object => ({ resources: { requests: { storage } } });
+    const fixed =
+      'spec: Forbidden: spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims\n';
+    t.same(update({}), []);
+    t.same(update({ volumeName: 'v' }, 'Pending'), []);
+    t.same(update({ storageClassName: 'fast' }, 'Pending'), []);
+    t.same(update(sized('2Gi')), []);
+    t.same(update(sized('2Gi'), 'Pending'), [
+      `${fixed}- \tresources.requests.storage: "1Gi"\n+ \tresources.requests.storage: "2Gi"\n`,
+    ]);
+    t.same(update(sized('500Mi')), [
+      'spec.resources.requests.storage: Forbidden: field can not be less than status.capacity',
+    ]);
+    t.same(update({ accessModes: ['ReadOnlyMany'] }), [
+      `${fixed}- \taccessModes[0]: "ReadWriteOnce"\n+ \taccessModes[0]: "ReadOnlyMany"\n`,
+    ]);
+    const annotations = { 'volume.beta.kubernetes.io/storage-class': 'x' };
+    t.same(update({}, 'Bound', { annotations }), [
+      'metadata.annotations.volume.beta.kubernetes.io/storage-class: Invalid value: "x": field is immutable',
+    ]);
+  },
+);
 
 t.test('the status of a claim cannot list allocated resources other than storage', async (t) => {
   const object = created(persistentVolumeClaims, claim());
