@@ -1,14 +1,15 @@
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { resources } from '../controllers/client/places.ts';
 import { realClock } from '../controllers/machinery/clock.ts';
 import { openInformers } from '../controllers/machinery/informers.ts';
 import { openCluster } from '../controllers/testing/open-cluster.ts';
 import { createLog } from '../logging/log.ts';
 import { until } from '../testing/until.ts';
-import { probeNodes } from './node-probes.ts';
+import { type Probe, probeNodes } from './node-probes.ts';
 import { object } from './testing/lab.ts';
 
-t.test('probeNodes reports a node that stops answering, and one that answers again', async (t) => {
+/** Probes two other nodes from node-1. The cluster has lost node-4. */
+async function startProbes(t: Test, probe: Probe): Promise<ReturnType<typeof probeNodes>> {
   const { client } = await openCluster(t);
   for (const number of [1, 2, 3]) {
     const podCIDRs = [`10.42.${number}.0/24`];
@@ -20,10 +21,7 @@ t.test('probeNodes reports a node that stops answering, and one that answers aga
   const log = createLog(() => {});
   const clock = realClock;
   const { signal } = ending;
-  const answering = new Set(['10.42.2.1']);
-  const probed = new Set<string>();
-  let changes = 0;
-  const members = probeNodes(
+  return probeNodes(
     {
       nodeName: 'node-1',
       serviceRanges: [],
@@ -34,11 +32,18 @@ t.test('probeNodes reports a node that stops answering, and one that answers aga
       log,
       signal,
     },
-    async (address) => {
-      probed.add(address);
-      return answering.has(address);
-    },
+    probe,
   );
+}
+
+t.test('probeNodes reports a node that stops answering, and one that answers again', async (t) => {
+  const answering = new Set(['10.42.2.1']);
+  const probed = new Set<string>();
+  let changes = 0;
+  const members = await startProbes(t, async (address) => {
+    probed.add(address);
+    return answering.has(address);
+  });
   members.listen(() => {
     changes += 1;
   });
@@ -54,3 +59,28 @@ t.test('probeNodes reports a node that stops answering, and one that answers aga
   t.equal(changes, 2);
   t.notOk(probed.has('10.42.1.1'), 'a node does not probe itself');
 });
+
+t.test(
+  'probeNodes reports a node when the first of three open probes fails, but not after an answer',
+  async (t) => {
+    const open: ((hasAnswered: boolean) => void)[] = [];
+    const members = await startProbes(t, (address) =>
+      address === '10.42.2.1' ? new Promise((resolve) => open.push(resolve)) : Promise.resolve(true),
+    );
+    const end = async (index: number, hasAnswered: boolean): Promise<void> => {
+      open[index]?.(hasAnswered);
+      await new Promise(setImmediate);
+    };
+    await until('a probe was sent', async () => open.length >= 1);
+    await end(0, true);
+    const first = open.length;
+    await until('three probes are open', async () => open.length >= first + 3);
+    await end(first + 2, true);
+    await end(first, false);
+    t.ok(members.isOnline('node-2'), 'a later probe was answered');
+    const next = open.length;
+    await until('three more probes are open', async () => open.length >= next + 3);
+    await end(next, false);
+    t.notOk(members.isOnline('node-2'));
+  },
+);

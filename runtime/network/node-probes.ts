@@ -1,5 +1,5 @@
 /**
- * Detects within three seconds that another machine has stopped answering. This does not wait for the
+ * Detects within two seconds that another machine has stopped answering. This does not wait for the
  * cluster's leader, because the leader itself may be lost, and an election takes longer on slow machines.
  *
  * A probe opens a connection to a closed port of the other node's address in the pod network. The other
@@ -10,7 +10,6 @@ import net from 'node:net';
 import { stringsAt } from '../apiserver/objects/read-path.ts';
 import { keyOf, resources } from '../controllers/client/places.ts';
 import { pause } from '../controllers/machinery/clock.ts';
-import { startPatientTimer } from '../peers/patient-timer.ts';
 import type { Members } from './members.ts';
 import { rangesOfNode } from './node-network.ts';
 import type { Surroundings } from './surroundings.ts';
@@ -26,8 +25,11 @@ const maxProbesPerSecond = 40;
  * that time.
  */
 const answerMilliseconds = 1_500;
-/** A node counts as silent after this number of unanswered probes in a row. */
-const maxUnanswered = 3;
+/**
+ * A node counts as silent when a probe fails, and at least this many probes were sent since its last answer.
+ * The later probes may still be under way.
+ */
+const minUnanswered = 3;
 /** The service `tcpmux`, which no machine offers. */
 const closedPort = 1;
 
@@ -40,24 +42,26 @@ export function probeNodes(
   probe: Probe = probeAddress,
 ): Members {
   const nodes = informers.of(resources.nodes);
-  /**
-   * How many of a node's last probes were not answered. Only nodes that have answered before have an entry.
-   */
-  const unanswered = new Map<string, number>();
+  /** Only nodes that have answered before have an entry. */
+  const states = new Map<string, { unanswered: number; isSilent: boolean }>();
   const listeners: (() => void)[] = [];
-  const isSilent = (name: string): boolean => (unanswered.get(name) ?? 0) >= maxUnanswered;
+  const isSilent = (name: string): boolean => states.get(name)?.isSilent ?? false;
 
   const ask = async (name: string, address: string): Promise<void> => {
+    const state = states.get(name);
+    if (state !== undefined) state.unanswered += 1;
+    const hasAnswered = await probe(address);
     const before = isSilent(name);
-    if (await probe(address)) unanswered.set(name, 0);
-    else if (unanswered.has(name)) unanswered.set(name, (unanswered.get(name) ?? 0) + 1);
+    // An answer replaces the state. So a failed probe has no effect if the node has answered in the meantime.
+    if (hasAnswered) states.set(name, { unanswered: 0, isSilent: false });
+    else if (state !== undefined && state.unanswered >= minUnanswered) state.isSilent = true;
     if (isSilent(name) !== before) for (const listener of listeners) listener();
   };
   void (async () => {
     while (!signal.aborted) {
       const others = nodes.lister.all().filter((node) => keyOf(node) !== nodeName);
       const names = new Set(others.map(keyOf));
-      for (const name of unanswered.keys()) if (!names.has(name)) unanswered.delete(name);
+      for (const name of states.keys()) if (!names.has(name)) states.delete(name);
       for (const node of others) {
         const [range] = rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'));
         if (range !== undefined) void ask(keyOf(node), range.nodeAddress);
@@ -78,11 +82,12 @@ function probeAddress(address: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = net.connect({ host: address, port: closedPort });
     const end = (answers: boolean): void => {
-      stopTimer();
+      clearTimeout(timer);
       socket.destroy();
       resolve(answers);
     };
-    const stopTimer = startPatientTimer(answerMilliseconds, () => end(false));
+    // If this thread was busy, the answer may be waiting. `setImmediate` lets the event loop read it first.
+    const timer = setTimeout(() => setImmediate(end, false), answerMilliseconds);
     socket.once('connect', () => end(true));
     // Only a refused connection is an answer. Other errors, such as a missing route, come from this machine.
     socket.once('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED'));

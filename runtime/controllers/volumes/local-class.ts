@@ -7,7 +7,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 export const localProvisioner = 'trivet.local/directory';
 /** Keeps a deleted PersistentVolume until its node has removed the directory. */
 export const directoryFinalizer = 'trivet.local/directory';
-/** Each directory has the name of its PersistentVolume. */
+/** The annotation of a PersistentVolume that names the provisioner which created it. */
 export const provisionerAnnotation = 'pv.kubernetes.io/provisioned-by';
 
 export const localClass: ApiObject = {
