@@ -26,7 +26,9 @@ const boards: Readonly<Record<ArchitectureName, Board>> = {
     firmwareCode: '/usr/share/OVMF/OVMF_CODE_4M.fd',
     firmwareVariables: '/usr/share/OVMF/OVMF_VARS_4M.fd',
     machine: 'q35,hpet=off',
-    processor: 'max',
+    // Model 28 is an Atom that does not speculate. So the kernel omits its defences against speculative
+    // execution, which only slow down an emulator.
+    processor: 'Westmere,model=28,+rdrand',
     tpmDevice: 'tpm-crb',
     hostArchitecture: 'x64',
   },

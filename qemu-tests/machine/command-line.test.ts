@@ -20,6 +20,17 @@ t.test('qemuArguments boots with firmware whose variables can be written', async
   t.notMatch(line, '-kernel');
 });
 
+t.test(
+  'qemuArguments gives the emulator a sixteenth of the host memory as cache, within limits',
+  async (t) => {
+    const lineFor = (gibibytes: number): string =>
+      qemuArguments({ ...options, hostMemoryBytes: gibibytes * 2 ** 30 }).join(' ');
+    t.match(lineFor(1), 'tb-size=128 ');
+    t.match(lineFor(8), 'tb-size=512 ');
+    t.match(lineFor(64), 'tb-size=1024 ');
+  },
+);
+
 t.test('qemuArguments lets only the firmware write its variables if Secure Boot requires this', async (t) => {
   const boot = { ...options.boot, protectsVariables: true } as QemuOptions['boot'];
   const line = qemuArguments({ ...options, boot }).join(' ');

@@ -33,6 +33,8 @@ export interface QemuOptions {
   readonly board: Pick<Board, 'machine' | 'processor' | 'tpmDevice'>;
   readonly accelerator: Accelerator;
   readonly memoryMebibytes: number;
+  /** The memory of the host. Default: so little that the emulator gets its smallest cache. */
+  readonly hostMemoryBytes?: number;
   readonly diskFile: string;
   /**
    * The file in which every write and flush of the guest is recorded, in addition to its effect on the disk.
@@ -70,8 +72,18 @@ export interface QemuOptions {
  */
 const unmerged = ',request-merging=off';
 
+/**
+ * Returns the size of the emulator's cache of translated code. QEMU empties the whole cache when it is full.
+ * With 128 MiB, this happens so often that a container needs twice as long to start. The cache takes host
+ * memory only as it fills.
+ */
+function translationCacheMebibytes(hostMemoryBytes = 0): number {
+  return Math.min(1024, Math.max(128, Math.floor(hostMemoryBytes / 2 ** 20 / 16)));
+}
+
 export function qemuArguments(options: QemuOptions): string[] {
-  const accelerator = options.accelerator === 'kvm' ? 'kvm' : 'tcg,thread=multi,tb-size=128';
+  const cache = translationCacheMebibytes(options.hostMemoryBytes);
+  const accelerator = options.accelerator === 'kvm' ? 'kvm' : `tcg,thread=multi,tb-size=${cache}`;
   return [
     '-name',
     options.name,

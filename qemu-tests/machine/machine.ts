@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants, copyFileSync, existsSync, writeFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import path from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { openCache } from '../../image/cache/cache.ts';
@@ -216,6 +217,7 @@ export class Machine {
       ...this.#options,
       ...options,
       board: this.#board,
+      hostMemoryBytes: totalmem(),
       accelerator: acceleratorFor(this.#board, await detectAccelerator()),
       diskFile: this.#file('qcow2'),
       boot: this.#bootWay(direct),
