@@ -1,4 +1,4 @@
-/** Shared code of this folder's long commands: reading options, and ending with an exit code. */
+/** Shared code of this folder's long commands: reading options, and exiting with the right code. */
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import { type ParseArgsConfig, parseArgs } from 'node:util';
@@ -32,7 +32,7 @@ export function readNumber(name: string, text: string, least: number, most: numb
   throw new UsageError(`--${name} ${text}: it must be a whole number from ${least} to ${most}`);
 }
 
-/** Reads known names that are separated by commas. Without the option, returns all names. */
+/** Parses a comma-separated list of known names. If the option is not given, returns all known names. */
 export function chooseFrom(
   name: string,
   text: string | undefined,
@@ -53,7 +53,7 @@ export function recipeNames(): readonly string[] {
     .map((file) => path.basename(file, '.yaml'));
 }
 
-/** Runs the command. An error becomes one message and an exit code. */
+/** Runs the command. If it throws, prints one message and sets the exit code. */
 export function runCommand(name: string, main: () => Promise<void>): void {
   main().catch((error: unknown) => {
     process.stderr.write(`${name}: ${messageOf(error)}\n`);

@@ -39,7 +39,7 @@ agent:
 # hostname: edge-{id}
 
 network:
-  # The driver, the firmware and the program for Wi-Fi, which need 14 MB. The Wi-Fi network of a machine can be named when its
+  # Includes the driver, the firmware and the program for Wi-Fi (14 MB). You can set the Wi-Fi network for one machine when its
   # card is written (trivet flash --wifi), or for all machines here.
   wifi: {} # or { country: DE, networks: [{ ssid: kitchen, password: "…" }] }
   # Links that are not listed here get an address by DHCP.

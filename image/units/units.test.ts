@@ -13,7 +13,7 @@ t.test('an error in the data partition restarts the machine', async (t) => {
   t.match(read('system/var.mount'), /^Options=.*\berrors=panic\b/m);
 });
 
-t.test('the network settings leave the metadata service of every cloud reachable', async (t) => {
+t.test('the metadata service of every cloud stays reachable with the network settings', async (t) => {
   const network = read('network/20-ethernet.network');
   const routes = [...network.matchAll(/^Destination=(169\.254\.\d+)\.(\d+)\/(24|32)\nGateway=_dhcp4$/gm)];
   const initrd = read('../root/initrd/init');

@@ -1,7 +1,7 @@
 /**
  * Represents one part of the old version, such as its root file system. For each piece of the new version,
- * this class finds the range of old bytes that is the best dictionary for zstd. That range can be at another
- * offset than the piece, because adding a file shifts all later files.
+ * this class finds the range of old bytes that is the best dictionary for zstd. That range can be at a
+ * different offset from the piece, because adding a file shifts all later files.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -11,8 +11,8 @@ import { pieces } from '../disk/write-disk.ts';
 /** The file system stores files in blocks of this size, so unchanged files have the same blocks. */
 const blockBytes = 4096;
 /**
- * The range at the expected offset is preferred. Another range wins only if its count of equal blocks is
- * higher by more than this number.
+ * The range at the expected offset is preferred. Another range is chosen only if its lead in matching blocks
+ * is greater than this number.
  */
 const strayBlocks = 16;
 

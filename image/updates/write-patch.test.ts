@@ -48,7 +48,7 @@ function partsOf({ root, verity, kernel, files }: Content): readonly Buffer[] {
   return [root, verity, kernel, ...Object.values(files)];
 }
 
-t.test('writePatch stores only differences, and writes the same bytes again', async (t) => {
+t.test('writePatch stores only differences, and its output is reproducible', async (t) => {
   const old = { ...makeContent('1.0'), root: noise(5 * mebibyte, 'old') };
   const root = Buffer.concat([old.root, noise(4096, 'added')]);
   root.fill('changed', 3 * mebibyte, 3 * mebibyte + 100);

@@ -1,6 +1,6 @@
 /**
  * Writes a patch: a small file that updates machines from one particular version to a newer version.
- * `runtime/updates/patch-format.ts` defines the format. The same updates give the same bytes.
+ * `runtime/updates/patch-format.ts` defines the format. The same two updates always give an identical patch.
  */
 import { createHash } from 'node:crypto';
 import { open, stat, writeFile } from 'node:fs/promises';

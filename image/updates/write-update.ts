@@ -1,6 +1,6 @@
 /**
  * Writes `trivet-NAME-VERSION.update`, with which devices update themselves to this version of the image.
- * `runtime/updates/format.ts` defines the format. The same parts and the same key give the same bytes.
+ * `runtime/updates/format.ts` defines the format. The same parts and key always give an identical file.
  */
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import path from 'node:path';

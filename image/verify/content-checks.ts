@@ -180,7 +180,7 @@ async function checkRoot(options: ContentOptions): Promise<CheckResult> {
   });
 }
 
-/** Copies the partition to a file and keeps its holes. */
+/** Copies the partition to a sparse file. */
 async function extract(options: ContentOptions, name: string): Promise<string> {
   const partition = options.table.partitions.find((candidate) => candidate.name === name);
   if (partition === undefined) throw new Error(`there is no partition ${name}`);

@@ -1,6 +1,6 @@
 /**
- * Chooses the keys with which an image must be signed: the keys that the user names, else those in the image
- * and beside it.
+ * Chooses the keys with which an image must be signed: the keys that the user specifies or, by default, the
+ * keys in the image and in the files beside it.
  */
 import type { X509Certificate } from 'node:crypto';
 import path from 'node:path';
@@ -13,7 +13,9 @@ import { publicKeyFile, readCertificate, readPublicKey } from '../signing/key-fi
 export interface KeySource {
   /** A directory with keys. The public halves are enough. */
   readonly keysDirectory: string | null;
-  /** The file with the public key for SHA256SUMS and updates. It does not cover the boot programs. */
+  /**
+   * The file with the public key for SHA256SUMS and updates. This key is not used to check the boot programs.
+   */
   readonly publicKeyFile: string | null;
 }
 

@@ -80,7 +80,7 @@ export async function checkRebuild(options: RebuildOptions): Promise<CheckResult
 
 /**
  * Returns the advice to show if the rebuilt image differs. The executable contains the id of the commit from
- * which it was built, so another commit gives another image.
+ * which it was built, so a different commit produces a different image.
  */
 async function adviceFor(image: ImageFile, commit: string): Promise<string> {
   const made = await commitOfReport(path.join(image.directory, 'build.json'));

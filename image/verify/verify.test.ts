@@ -52,35 +52,38 @@ function flip(file: string, at: number): void {
   writeFileSync(file, bytes);
 }
 
-t.test('verifyImage accepts an unchanged image, and reads a compressed one if it is complete', async (t) => {
-  const copy = copyOf(t);
-  const results = await verify(copy.file, { keysDirectory, publicKeyFile: null });
-  t.strictSame(failures(results), []);
-  t.strictSame(
-    results.map(({ name }) => name),
-    [
-      'signature',
-      'digests',
-      'partition table',
-      'boot partition',
-      'enrolment keys',
-      'EFI/BOOT/BOOTX64.EFI',
-      'EFI/Linux/trivet-a.efi',
-      'EFI/systemd/systemd-bootx64.efi',
-      'root hash',
-      'root file system',
-      'description',
-    ],
-  );
-  writeFileSync(`${copy.file}.zst`, zstdCompressSync(readFileSync(copy.file)));
-  t.strictSame(
-    failures(await verify(`${copy.file}.zst`)),
-    ['digests'],
-    'only the check of the digests fails, because SHA256SUMS does not name the compressed file',
-  );
-  truncateSync(`${copy.file}.zst`, 50_000);
-  await t.rejects(verify(`${copy.file}.zst`), { code: 'not-an-image', message: /not complete|damaged/ });
-});
+t.test(
+  'verifyImage accepts an unchanged image, and reads a compressed image unless it is truncated',
+  async (t) => {
+    const copy = copyOf(t);
+    const results = await verify(copy.file, { keysDirectory, publicKeyFile: null });
+    t.strictSame(failures(results), []);
+    t.strictSame(
+      results.map(({ name }) => name),
+      [
+        'signature',
+        'digests',
+        'partition table',
+        'boot partition',
+        'enrolment keys',
+        'EFI/BOOT/BOOTX64.EFI',
+        'EFI/Linux/trivet-a.efi',
+        'EFI/systemd/systemd-bootx64.efi',
+        'root hash',
+        'root file system',
+        'description',
+      ],
+    );
+    writeFileSync(`${copy.file}.zst`, zstdCompressSync(readFileSync(copy.file)));
+    t.strictSame(
+      failures(await verify(`${copy.file}.zst`)),
+      ['digests'],
+      'only the check of the digests fails, because SHA256SUMS does not name the compressed file',
+    );
+    truncateSync(`${copy.file}.zst`, 50_000);
+    await t.rejects(verify(`${copy.file}.zst`), { code: 'not-an-image', message: /not complete|damaged/ });
+  },
+);
 
 const kernelText = Buffer.from('kernelkernelkernelkernel');
 /** Where to flip a bit, and which checks must fail in addition to `digests`, which always fails. */

@@ -23,7 +23,10 @@ export interface VerifyOptions {
   readonly onResult: (result: CheckResult) => void;
 }
 
-/** @throws BuildError when the image, a tool to read it, or a key that the user names is missing. */
+/**
+ * @throws BuildError if any of these is missing: the image, a tool that reads it, or a key that the user
+ * specified.
+ */
 export async function verifyImage(options: VerifyOptions): Promise<readonly CheckResult[]> {
   const { cache, keys, progress } = options;
   const results: CheckResult[] = [];

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:containers`: measures what containers cost on a machine that is a cluster of its own. It
- * prints the time and the processor time until a container runs, the memory of each pod, and how much the
- * idle machine writes to its disk. A privileged pod reads the kernel's counters for the whole machine.
+ * `npm run bench:containers`: measures what containers cost on a single-node cluster. It prints the elapsed
+ * time and the CPU time needed to start a container, the memory of each pod, and how much the idle machine
+ * writes to its disk. A privileged pod reads the kernel's counters for the whole machine.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -30,7 +30,7 @@ const help = `npm run bench:containers -- [options]
 /** Counters of the whole machine since its start. */
 interface Counters {
   readonly uptimeSeconds: number;
-  /** Time in which a processor worked. */
+  /** CPU time that was not idle. */
   readonly busySeconds: number;
   /** Memory in use, without the page cache. */
   readonly usedMebibytes: number;

@@ -1,7 +1,7 @@
 /**
  * Measures the time from power-on until a machine is ready. A Trivet machine is ready when its agent is
  * healthy. A stock Debian with the same kernel is ready when it reaches multi-user.target. Both use the same
- * firmware and boot loader, start from a disk that has never been booted, and take turns.
+ * firmware and boot loader, start from a disk that has never been booted, and are measured alternately.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

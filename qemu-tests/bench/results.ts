@@ -1,4 +1,4 @@
-/** The results of the benchmark, and their form on a terminal. Pure. */
+/** The results of the benchmark, and pure functions that format them for a terminal. */
 
 export interface ImageSizes {
   readonly image: string;

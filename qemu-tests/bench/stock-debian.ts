@@ -249,7 +249,7 @@ function runFromRoot(
   runProgram(path.join(root, 'usr', architecture.loader), own, environment);
 }
 
-/** Makes a file system in which everything belongs to root, whichever user runs this. */
+/** Makes a file system in which root owns every file, no matter which user runs the benchmark. */
 function makeFileSystem(root: string, output: string): void {
   const words = ['-q', '-t', 'ext4', '-L', 'root', '-d', root, output, `${rootBytes / 1024}k`];
   if (process.getuid?.() === 0) runProgram('mke2fs', words);

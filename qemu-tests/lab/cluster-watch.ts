@@ -19,7 +19,7 @@ export interface MachineView {
 const pauseMilliseconds = 500;
 
 /**
- * An answer is too old after `staleMilliseconds`, or after `margin` times the duration of its request,
+ * An answer is too old after `staleMilliseconds` or after (`margin` * the time that the request took),
  * whichever is longer.
  */
 const staleMilliseconds = 20_000;

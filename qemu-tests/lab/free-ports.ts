@@ -1,4 +1,4 @@
-/** Finds free ports of the host's loopback. */
+/** Finds free ports on the host's loopback interface. */
 import net from 'node:net';
 
 /** Returns ports that no program uses at the moment. Another program may take one before the caller does. */

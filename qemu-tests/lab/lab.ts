@@ -36,8 +36,8 @@ export interface AddMachineOptions {
   /** The machine resumes from this memory snapshot, which was saved together with `copyOfDisk`. */
   readonly savedMemory?: string;
   /**
-   * The machine is connected to a network of its own instead of the switch, and this port of the host's
-   * loopback is forwarded to its peer port.
+   * The machine is connected to a network of its own instead of the switch, and this loopback port on the
+   * host is forwarded to the machine's peer port.
    */
   readonly forwardedPort?: number;
   /** Strings in the firmware's table (SMBIOS type 11). */

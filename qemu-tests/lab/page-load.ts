@@ -5,9 +5,9 @@
 import http from 'node:http';
 
 export interface PageSource {
-  /** The machine, for the results. */
+  /** The name of the machine, as shown in the results. */
   readonly name: string;
-  /** The port of the host's loopback that leads to the page on this machine. */
+  /** The loopback port on the host that is forwarded to this machine's page. */
   readonly port: number;
 }
 

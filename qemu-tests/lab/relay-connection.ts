@@ -1,6 +1,6 @@
 /**
- * Connects the program's standard input and output with a port of the host's loopback. The router starts this
- * program.
+ * Connects the program's standard input and output to a loopback port on the host. The lab's router starts
+ * this program.
  */
 import net from 'node:net';
 

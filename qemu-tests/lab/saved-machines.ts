@@ -43,8 +43,8 @@ export async function startCluster(lab: Lab, options: StartOptions): Promise<rea
 }
 
 /**
- * Returns the name of the directory for this many saved machines of the image. The name includes the time at
- * which the image was built, because saved machines of an older image must not be used.
+ * Returns the name of the directory that holds `count` saved machines of the image. The name includes the
+ * time at which the image was built, because saved machines of an older image must not be used.
  */
 function directoryNameOf(image: BootImage, count: number): string {
   return `${path.basename(image.file, '.raw')}-${Math.round(statSync(image.file).mtimeMs)}-${count}`;

@@ -1,7 +1,8 @@
 /**
  * Finds out whether KVM works here. It is not enough that /dev/kvm opens, because under some hypervisors a
  * machine dies in its first instructions. So the check starts a probe machine with the same UEFI firmware as
- * our machines, and requires the firmware to run to its end. Running a BIOS would not be a sufficient test.
+ * our machines, and requires the firmware to run to completion. Running a BIOS would not be a sufficient
+ * test.
  */
 import { spawn } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
@@ -27,7 +28,7 @@ const processorFailed = /KVM internal error|emulation failure/;
 let known: Promise<Accelerator> | undefined;
 
 /**
- * Returns `kvm` if a machine really runs under it, otherwise `tcg`, QEMU's own translation. The test runs
+ * Returns `kvm` if a machine really runs under it, otherwise `tcg`, QEMU's software emulation. The test runs
  * once per process.
  */
 export function detectAccelerator(): Promise<Accelerator> {

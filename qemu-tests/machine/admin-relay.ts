@@ -1,8 +1,8 @@
 /**
- * Connects clients with the agent in a machine. The machine's console is a single stream without connections.
- * The relay's socket lets several clients send requests at the same time, and stays open while the machine is
- * switched off and on. Every answer is sent to all clients. Each client recognises its own answers by the
- * request's id.
+ * Connects clients with the agent in a machine. The machine's console is a single byte stream and has no
+ * concept of separate connections. The relay's socket lets several clients send requests at the same time,
+ * and stays open while the machine is switched off and on. Every answer is sent to all clients. Each client
+ * recognises its own answers by the request's id.
  */
 import { rmSync } from 'node:fs';
 import net from 'node:net';

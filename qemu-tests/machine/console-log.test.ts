@@ -4,7 +4,7 @@ import t from 'tap';
 import { ConsoleLog } from './console-log.ts';
 
 t.test(
-  'ConsoleLog writes a timestamp before each line and removes colours, however the input is split',
+  'ConsoleLog writes a timestamp before each line and removes colours, no matter how the input is split',
   async (t) => {
     const log = new ConsoleLog(path.join(t.testdir({}), 'n1.console'));
     const heard: string[] = [];

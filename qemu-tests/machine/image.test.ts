@@ -31,7 +31,7 @@ t.test('openImage tells images apart by their partition types, and refuses unkno
   writeFileSync(file, diskStart({ bootType: basicData, rootType: 'b921b045-1df0-41c3-af44-4c6f280d3fae' }));
   t.match(openImage(file), { architecture: 'arm64', bootChain: 'u-boot' });
   writeFileSync(file, diskStart({ bootType: basicData, rootType: basicData }));
-  t.throws(() => openImage(file), { code: 'badImage', message: /is no image of Trivet/ });
+  t.throws(() => openImage(file), { code: 'badImage', message: /is not a Trivet image/ });
 });
 
 t.test('openImage says why a file is not an image', async (t) => {

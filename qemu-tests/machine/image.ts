@@ -29,7 +29,10 @@ export interface BootImage {
 export function openImage(file: string): BootImage {
   const absolute = path.resolve(file);
   if (!existsSync(absolute)) {
-    throw new MachineError('badImage', `There is no image ${file}. trivet build makes one and says where.`);
+    throw new MachineError(
+      'badImage',
+      `There is no image ${file}. trivet build makes one and prints its path.`,
+    );
   }
   const status = statSync(absolute);
   if (!status.isFile())
@@ -72,7 +75,7 @@ function kindOf(table: PartitionTable, file: string): Pick<BootImage, 'architect
     return { architecture, bootChain: target.bootChain };
   throw new MachineError(
     'badImage',
-    `${file} is no image of Trivet: its partitions esp and root-a are missing or have unknown types.`,
+    `${file} is not a Trivet image: its partitions esp and root-a are missing or have unknown types.`,
   );
 }
 

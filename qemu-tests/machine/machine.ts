@@ -1,6 +1,6 @@
 /**
- * A virtual machine with a power button. It consists of a QEMU process, a disk that stays from one power-on
- * to the next, a log of its console, and a connection to the agent inside.
+ * A virtual machine with a power button. It consists of a QEMU process, a disk that persists from one
+ * power-on to the next, a log of its console, and a connection to the agent inside.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants, copyFileSync, existsSync, writeFileSync } from 'node:fs';
@@ -38,8 +38,8 @@ export interface MachineOptions {
   readonly memoryMebibytes: number;
   readonly diskBytes: number;
   /**
-   * The disk starts as a copy of this file, which is the disk of another machine with the same image. The
-   * other machine must be off, or `save` must have written the file.
+   * The disk starts as a copy of this file. The file is the disk of another machine with the same image.
+   * Either that machine must be off, or the file must have been written by `save`.
    */
   readonly copyOfDisk?: string;
   /**
@@ -61,7 +61,7 @@ export interface MachineOptions {
    * waits for this.
    */
   readonly endsAtRestart?: boolean;
-  /** Raw disks that are attached in addition to its own. */
+  /** Raw disks that are attached in addition to the machine's own disk. */
   readonly extraDiskFiles?: readonly string[];
   /** How the disk is attached: as a virtio disk, or as a card, whose size must be a power of two. */
   readonly diskBus?: 'virtio' | 'sd-card';
@@ -310,7 +310,9 @@ export class Machine {
     await this.#running?.control.execute('system_reset');
   }
 
-  /** Sends a request to the agent. Rejects with `AdminError`, also if the agent has not started yet. */
+  /**
+   * Sends a request to the agent. Rejects with `AdminError`, for example if the agent has not started yet.
+   */
   async request(
     method: string,
     params: Record<string, unknown> = {},

@@ -6,8 +6,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 
 /**
- * At least this share of the time always counts, so that a limit is eventually reached even on an overloaded
- * host.
+ * At least this fraction of the elapsed time always counts, so that a limit is eventually reached even on an
+ * overloaded host.
  */
 const leastShare = 0.1;
 

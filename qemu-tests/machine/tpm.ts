@@ -1,6 +1,6 @@
 /**
- * A machine's TPM: a process of swtpm to which QEMU connects. Its state is in a directory and stays when the
- * machine is off.
+ * A machine's TPM: a process of swtpm to which QEMU connects. Its state is kept in a directory and persists
+ * while the machine is off.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
@@ -16,8 +16,8 @@ export interface Tpm {
 }
 
 /**
- * Starts a TPM, which ends with this process at the latest. If `directory` is empty, the TPM is new. Rejects
- * with `MachineError` if swtpm does not start.
+ * Starts a TPM, which never outlives this process. If `directory` is empty, the TPM is new. Rejects with
+ * `MachineError` if swtpm does not start.
  * @param socket the path at which QEMU connects.
  */
 export async function startTpm(directory: string, socket: string): Promise<Tpm> {

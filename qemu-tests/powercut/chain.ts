@@ -1,7 +1,7 @@
 /**
- * Tests one disk with many power cuts, one after the other. Each power-on checks the disk that the last cut
- * left, and then writes to the datastore until the next cut. The disk for the next power-on is made from the
- * machine's write log, up to a random entry.
+ * Tests one disk with many power cuts, one after the other. After each power-on, the test checks the disk as
+ * the last cut left it, and then writes to the datastore until the next cut. The disk for the next power-on
+ * is made from the machine's write log, up to a random entry.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync, statSync, truncateSync } from 'node:fs';
@@ -60,11 +60,11 @@ const bootLimitSeconds = 600;
 const shortestLoadMilliseconds = 500;
 const longestLoadMilliseconds = 3_500;
 /**
- * The share of cuts that can happen anywhere in the write log, even while the machine starts. The other cuts
- * are under load.
+ * The fraction of cuts that may fall anywhere in the write log, even during the boot. The other cuts happen
+ * under load.
  */
 const anywhereProbability = 0.25;
-/** The probability with which a cut directly after a flush is moved to directly before that flush. */
+/** If a cut falls just after a flush, it is moved to just before that flush with this probability. */
 const beforeFlushProbability = 0.7;
 
 export class Chain {
@@ -163,8 +163,8 @@ export class Chain {
   }
 
   /**
-   * Waits until the node leads its cluster and has returned all keys. The limit is long, because a machine
-   * that is slow on an overloaded host has not lost anything.
+   * Waits until the node leads its cluster and has returned all keys. The limit is long, so that a slow
+   * machine on an overloaded host is not mistaken for one that has lost data.
    */
   async #untilServing(machine: Machine): Promise<{ status: ClusterStatus; found: Map<string, Counter> }> {
     const waiting = {

@@ -13,7 +13,7 @@ import { sectorBytes } from './layout.ts';
 import type { LogEntry } from './write-log.ts';
 
 const fates = ['none', 'all', 'first', 'some', 'torn'] as const;
-/** The part of the unflushed writes that the disk has stored. */
+/** Which of the unflushed writes the disk has stored. */
 export type Fate = (typeof fates)[number];
 
 /** A range of sectors to copy from the log to the disk. `dataOffset` is the offset of the data in the log. */

@@ -11,7 +11,7 @@ import type { LogEntry } from './write-log.ts';
 const maxSectorsForAll = 8;
 const randomSelections = 50;
 
-/** Splits the writes into single sectors, and groups the sectors that no flush separates. */
+/** Splits the writes into single sectors, and groups the sectors into batches. Each flush ends a batch. */
 export function batchesOf(entries: readonly LogEntry[]): readonly (readonly Piece[])[] {
   const batches: Piece[][] = [[]];
   for (const entry of entries) {

@@ -8,8 +8,8 @@ import { decodeTable, primarySectors } from '../../image/formats/gpt/gpt.ts';
 import { sectorBytes } from './layout.ts';
 
 /**
- * e2fsck(8) exits with this code if it has cleaned up after a journal or an interrupted deletion. This is no
- * error.
+ * e2fsck(8) exits with this code if it has cleaned up after a journal or an interrupted deletion. This is not
+ * an error.
  */
 const correctedExitCode = 1;
 

@@ -36,7 +36,7 @@ export class PartitionReplay {
     writeFileSync(file, before);
   }
 
-  /** The sectors that were written to the partition, in groups that no flush separates. */
+  /** The sectors that were written to the partition, in batches. Each flush ends a batch. */
   get batches(): readonly (readonly Piece[])[] {
     return this.#batches;
   }

@@ -16,7 +16,9 @@ export function textOf(key: string, counter: Counter): string {
     .slice(0, length)}`;
 }
 
-/** Returns the counter of the write from which the value comes, or null when nobody wrote this value. */
+/**
+ * Returns the counter of the write from which the value comes, or null if the test never wrote this value.
+ */
 export function counterOf(key: string, value: string): Counter | null {
   const counter = Number(value.slice(0, value.indexOf(':')));
   return Number.isInteger(counter) && value === textOf(key, counter) ? counter : null;

@@ -32,11 +32,13 @@ export interface CellResult {
 }
 
 export interface CellOptions {
-  /** Whether the new version has only its last try left. This saves the time of the other tries. */
+  /**
+   * Start with only one boot attempt left for the new version, so that the test need not wait for the others.
+   */
   readonly lastTry?: boolean;
-  /** More options of the machine. */
+  /** Additional options for the machine. */
   readonly machine?: Partial<MachineOptions>;
-  /** Called once the machine runs its final version. */
+  /** Called when the machine runs the version that it will keep. */
   readonly check?: (machine: Machine) => Promise<void>;
 }
 
@@ -62,8 +64,8 @@ export async function runCell(
 }
 
 /**
- * Expects exactly this many tries of the new version. Then the old version must run again, and report the
- * other slot as failed.
+ * Expects exactly `tries` boot attempts of the new version. Then the old version must run again, and report
+ * the other slot as failed.
  */
 async function expectOldVersion(
   subject: Subject,

@@ -2,7 +2,7 @@
  * The ways to break a new version, with their titles in the result table. `cell.ts` has the expected results.
  */
 
-/** Replaces a text in the initrd's script by another one. */
+/** Replaces one string with another in the initrd's script. */
 export interface InitChange {
   readonly kind: 'init';
   readonly replace: string;
@@ -30,7 +30,7 @@ const handOver = 'exec switch_root /sysroot /usr/lib/systemd/systemd';
  */
 function agentRuns(command: string): InitChange {
   const directory = '/run/systemd/system/trivet.service.d';
-  // When the script reaches `handOver`, /run is already below the new root.
+  // When the script reaches `handOver`, /run has already been moved into the new root.
   const lines = `[Service]\\nExecStart=\\nExecStart=${command}\\n`;
   return {
     kind: 'init',
@@ -82,7 +82,7 @@ export const failures: readonly Failure[] = [
   { name: 'agent-crashes', title: 'agent crashes', change: agentRuns('/usr/bin/busybox false') },
 ];
 
-/** External failures that hit an intact version during its installation or trial boot. */
+/** External failures that affect a working version during its installation or trial boot. */
 export const installFailures = [
   { name: 'esp-full', title: 'boot partition full' },
   { name: 'power-cut', title: 'power cut during the installation' },

@@ -1,7 +1,8 @@
 /**
  * Cuts the power while a device installs a version, or while it tries the version and marks it good. The cuts
  * are at random places in the record of the device's writes. Every second cut is directly after a write to
- * the boot partition. From each resulting disk, one of the two versions must start and be good.
+ * the boot partition. Each resulting disk must boot one of the two versions, and that version must be marked
+ * good.
  */
 import { closeSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
 import path from 'node:path';

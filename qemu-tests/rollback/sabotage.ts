@@ -20,10 +20,7 @@ import type { InitChange } from './failures.ts';
 import type { Subject } from './subject.ts';
 
 const initScript = path.resolve(import.meta.dirname, '../../image/root/initrd/init');
-/**
- * Shortens the watchdog's timeout in the init script of the broken version. The only purpose is a faster
- * test.
- */
+/** Shortens the watchdog's timeout in the init script of the broken version, only to make the test faster. */
 const watchdogSeconds = { replace: /\b90\b/g, by: '30' };
 
 /** Replaces slot B's kernel image by one whose initrd is changed as `change` says. */

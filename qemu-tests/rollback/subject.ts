@@ -85,8 +85,8 @@ function variablesOf(subject: Subject): string {
 }
 
 /**
- * Creates a machine of the subject. It is switched off, has no network, and is started by firmware like a
- * device.
+ * Creates a machine with the image under test. It is switched off, has no network, and is started by firmware
+ * like a device.
  */
 export function makeMachine(
   subject: Subject,

@@ -6,8 +6,8 @@ export interface CellOutcome {
   readonly ok: boolean;
   readonly seconds: number;
   /**
-   * How often the machine started. For power cuts, how often each version started. For a failed test, the
-   * reason.
+   * The number of boots. For power cuts, the number of boots of each version. For a failed test, why it
+   * failed.
    */
   readonly remark: string;
 }

@@ -11,7 +11,7 @@ export const longestFrameBytes = 4096 + 65_536;
 
 const lengthBytes = 4;
 
-/** The stream contains something that cannot be a frame, so the start of the next one is unknown. */
+/** The stream contains something that cannot be a frame, so the start of the next frame is unknown. */
 export class FrameError extends Error {
   override readonly name = 'FrameError';
   readonly code = 'badLength';
@@ -29,7 +29,7 @@ export function encodeFrame(frame: Uint8Array): Buffer {
 export class FrameReader {
   #pending: Buffer = Buffer.alloc(0);
 
-  /** @returns the frames that are complete now, each with the length before it. Throws `FrameError`. */
+  /** @returns the frames that are complete now, each with its length prefix. Throws `FrameError`. */
   push(chunk: Buffer): Buffer[] {
     let rest = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);
     const frames: Buffer[] = [];
@@ -58,7 +58,7 @@ export function addressesOf(encoded: Buffer): { readonly destination: string; re
   };
 }
 
-/** Whether the address is for broadcast or multicast: then the lowest bit of the first byte is set. */
+/** Whether this is a broadcast or multicast address, which has the lowest bit of its first byte set. */
 export function isGroupAddress(address: string): boolean {
   return (Number.parseInt(address.slice(0, 2), 16) & 1) === 1;
 }

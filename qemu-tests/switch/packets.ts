@@ -21,7 +21,7 @@ export const tcpFlags = { syn: 0x02, reset: 0x04, synAck: 0x12 } as const;
 export type Packet =
   | { readonly kind: 'arp'; readonly isRequest: boolean; readonly sender: Host; readonly wanted: Buffer }
   | { readonly kind: 'tcp'; readonly from: Buffer; readonly port: number; readonly flags: number }
-  /** A machine reports that its own port is closed. */
+  /** ICMP "port unreachable": the scanned machine reports that this port is closed. */
   | { readonly kind: 'unreachable'; readonly from: Buffer; readonly port: number };
 
 const broadcast = Buffer.alloc(6, 0xff);

@@ -1,6 +1,6 @@
 /**
- * Acts as a stranger on the switch: tries all TCP ports and selected UDP ports of a machine, and finds out on
- * which of them the machine listens.
+ * Acts as an untrusted host on the switch: tries all TCP ports and selected UDP ports of a machine, and finds
+ * out on which of them the machine listens.
  */
 import net from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -22,8 +22,7 @@ import {
  */
 const tcpPace = { burst: 256, milliseconds: 20 };
 /**
- * Linux reports at most a thousand closed UDP ports per second to all addresses together, in bursts of at
- * most fifty.
+ * Linux sends at most a thousand "port unreachable" messages per second in total, in bursts of at most fifty.
  */
 const udpPace = { burst: 20, milliseconds: 50 };
 const addressesPerRound = 250;
@@ -32,7 +31,7 @@ const settleMilliseconds = 1_500;
 const rounds = 4;
 /** An ARP request is repeated at this interval, until the time limit. */
 const [arpEveryMilliseconds, arpLimitMilliseconds] = [1_000, 120_000];
-/** The number of TCP rounds in a row without any answer after which the remaining ports count as silent. */
+/** After this many consecutive TCP rounds without any answer, the remaining ports count as silent. */
 const silentRounds = 3;
 const ownPort = 40_000;
 const mac = bytesOf('52:54:00:ff:00:01');
@@ -222,7 +221,9 @@ export class PortScan {
   }
 }
 
-/** Returns the lowest third byte of a block of addresses that none of the machines uses. */
+/**
+ * Finds a block of addresses that none of the machines uses, and returns the third byte of its first address.
+ */
 function freeBlock(addresses: readonly string[]): number {
   const taken = addresses.map((address) => Math.floor(bytesOf(address)[2]! / blockSize));
   for (let block = 1; ; block += 1) if (!taken.includes(block)) return block * blockSize;

@@ -37,7 +37,7 @@ interface Port {
   readonly server: net.Server;
   socket: net.Socket | null;
   delayMilliseconds: number;
-  /** The share of frames to lose, between 0 and 1. */
+  /** The fraction of frames to drop, between 0 and 1. */
   loss: number;
   isCut: boolean;
   received: number;
@@ -136,7 +136,7 @@ export class VirtualSwitch {
     this.#port(name).delayMilliseconds = milliseconds;
   }
 
-  /** Loses this share of the frames to a machine, between 0 and 1. */
+  /** Drops this fraction (between 0 and 1) of the frames that are sent to a machine. */
   lose(name: string, share: number): void {
     this.#port(name).loss = share;
   }

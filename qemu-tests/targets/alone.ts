@@ -1,6 +1,6 @@
 /**
  * Starts a single machine. Waits until its agent answers and reports that the running slot is good. A slot is
- * the place of one version on the disk.
+ * the part of the disk that holds one version.
  */
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
 import { askStatus } from '../lab/observe.ts';

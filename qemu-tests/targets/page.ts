@@ -41,7 +41,7 @@ export async function showPage(subject: RecipeImage, directory: string): Promise
   }
 }
 
-/** Builds the subject's recipe with the image of the page, for a cluster of one machine. */
+/** Builds the recipe under test with the container image of the demo's page, for a cluster of one machine. */
 async function buildWithPage({ recipe, architecture }: RecipeImage, directory: string): Promise<string> {
   const own = path.join(directory, 'page');
   mkdirSync(own, { recursive: true });

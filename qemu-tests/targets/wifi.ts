@@ -14,9 +14,9 @@ import { buildRecipe } from '../trivet-command.ts';
 export const wifiRecipe = 'recipes/raspberry-pi-4.yaml';
 
 /**
- * The access point uses channel 13, which a device without a country must not use. So the test shows that the
- * rules of the country apply. The network's name and password contain characters that usually need escaping
- * in a configuration file.
+ * The access point uses channel 13, which a device may use only if a country is configured. So the test shows
+ * that the country's radio regulations are applied. The network's name and password contain characters that
+ * usually need escaping in a configuration file.
  */
 const settings = `network:
   wifi:

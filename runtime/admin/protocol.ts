@@ -1,7 +1,7 @@
 /**
  * The local administration protocol: one JSON object per line, over the unix socket and over a hypervisor's
- * console device. A console has no connections and may carry noise. Therefore every answer names its request,
- * and a line is skipped unless it is JSON and names a known request.
+ * console device. A console is a single stream that may also carry unrelated output. Therefore every answer
+ * has the id of its request. A line is skipped unless it is JSON and has the id of a known request.
  */
 
 export interface AdminRequest {
@@ -62,7 +62,7 @@ export interface ClusterStatus {
    * leader. Older versions omit it.
    */
   readonly time?: number | null;
-  /** Features that the cluster uses because every member's version knows them. Older versions omit it. */
+  /** Features that are enabled because every member's version supports them. Older versions omit it. */
   readonly features?: readonly string[];
   /** Problems that a person should know about and act on, in full sentences. */
   readonly warnings: readonly string[];
@@ -81,7 +81,7 @@ export interface LogsAnswer {
   readonly cursor: string | null;
 }
 
-/** The state of a service on the machine (`system.services`), in systemd's words. */
+/** The state of a service on the machine (`system.services`), as systemd reports it. */
 export interface ServiceState {
   readonly name: string;
   readonly description: string;
@@ -149,7 +149,7 @@ export interface ResetAnswer {
     /** The name that the user must repeat to confirm. */
     readonly name: string;
     readonly losses: readonly string[];
-    /** Whether the cluster keeps working without this machine, in a full sentence. */
+    /** A full sentence that says whether the cluster keeps working without this machine. */
     readonly quorum: string;
   };
 }
@@ -179,13 +179,13 @@ export interface SettingsAnswer {
 /** The answer to `nodes.enrolment`. */
 export interface EnrolmentAnswer {
   /**
-   * Why the enrolment secret admits no more machines, as a sentence without its full stop. Null while
+   * Why no more machines can join with the enrolment secret, as a sentence without a full stop. Null while
    * enrolment is open.
    */
   readonly closed: string | null;
   /** Whether a machine needs a voucher in addition to the secret. */
   readonly vouchers: boolean;
-  /** Machines that the secret has admitted since enrolment was opened. */
+  /** The number of machines that have joined with the secret since enrolment was opened. */
   readonly admitted: number;
   /** Machines that know the secret and wait for a person's approval. */
   readonly applicants: readonly {
@@ -219,8 +219,8 @@ export interface VouchersAnswer {
   /** The batch that this request has claimed; null if it claimed none. */
   readonly claimed: string | null;
   /**
-   * Keys of the batches whose vouchers admit machines. If the list is empty, the enrolment secret alone
-   * admits machines.
+   * Keys of the batches whose vouchers are accepted. If the list is empty, a machine needs only the enrolment
+   * secret to join.
    */
   readonly keys: readonly { readonly key: string; readonly fingerprint: string }[];
   /** All vouchers of claimed batches, and any other voucher that was used or refused. */
@@ -239,7 +239,7 @@ export interface VouchersAnswer {
 export interface AuthorityAnswer {
   /** The beginning of the SHA-256 of the CA's certificate, in the form used in tokens. */
   readonly authority: string;
-  /** While this CA replaces another: the nodes that have no certificate from it yet. Otherwise null. */
+  /** During a CA rotation: the nodes that have no certificate from the new CA yet. Otherwise null. */
   readonly waitingFor: readonly string[] | null;
 }
 
@@ -249,7 +249,7 @@ export interface ApiKeysAnswer {
   readonly secrets: string;
   /** How many earlier keys are kept, to read Secrets that they encrypted. */
   readonly earlier: number;
-  /** While a new key is being introduced: the nodes that do not know it yet. Otherwise null. */
+  /** During a key rotation: the nodes that do not have the new key yet. Otherwise null. */
   readonly waitingFor: readonly string[] | null;
 }
 

@@ -26,9 +26,9 @@ import { Watchdog } from './watchdog.ts';
 import { type Logging, pause, startNode, startWaiting, type Work } from './work.ts';
 
 /**
- * Runs until SIGTERM or SIGINT, or until the node cannot continue (exit code 1). An agent that waits for its
- * cluster also ends when a source of configuration names the cluster. The service manager then starts it
- * again. After `trivet join`, the machine becomes a node without a restart of the agent.
+ * Runs until SIGTERM or SIGINT, or until the node cannot continue (exit code 1). An agent that has no cluster
+ * configured also exits as soon as a configuration source provides one. The service manager then restarts the
+ * agent. After `trivet join`, the machine becomes a node without a restart of the agent.
  */
 export async function runAgent(places: ConfigPlaces): Promise<void> {
   let saving: Saving | null = null;
@@ -67,8 +67,8 @@ export async function runAgent(places: ConfigPlaces): Promise<void> {
 }
 
 /**
- * Holds the configuration in force and the agent's work, which is to run a node or to wait for a cluster.
- * `trivet join` replaces the configuration and the work.
+ * Holds the active configuration and the agent's current work: either running a node or waiting for a
+ * cluster. `trivet join` replaces both.
  */
 class Running {
   readonly #places: ConfigPlaces;

@@ -1,8 +1,8 @@
 /**
  * Handles a node whose data is damaged, or whose cluster was replaced by another. A damaged node must not
  * keep its identity, because it may have lost log entries that it had confirmed to the leader. In both cases,
- * the node's files are set aside, and it starts again as a blank node that can only join a cluster. A damaged
- * node that is the only member keeps its files.
+ * the node's files are set aside, and it starts again as a blank node that can only join a cluster. The
+ * exception is a damaged node that is the only member: it keeps its files.
  */
 import { existsSync } from 'node:fs';
 import { openAddressKeeper } from '../cluster/address-keeper.ts';

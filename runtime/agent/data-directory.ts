@@ -1,4 +1,4 @@
-/** Lists the files that belong to a node's membership, and moves them aside. They are never deleted. */
+/** Lists the files that belong to a node's membership, and moves them aside. The files are never deleted. */
 import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { syncDirectory } from '../files/durable.ts';

@@ -44,9 +44,8 @@ export function forgetKeptSecrets({ home, keptFiles }: Home, log: Log): void {
 
 /**
  * Replaces the file with one without secrets, and then wipes the old file. A power cut at any moment leaves a
- * complete file. The old file may remain beside it, and the next call then overwrites the old file. If the
- * secrets cannot be removed from the text, the whole file is wiped instead, and a power cut may leave zeros
- * in it.
+ * complete file. If the old file is left behind as well, the next call wipes it. If the secrets cannot be
+ * removed from the text, the whole file is wiped instead, and a power cut may leave zeros in it.
  */
 function forgetInCopy(file: string): void {
   const old = `${file}.old`;
@@ -76,7 +75,7 @@ function forgetOnBootPartition(file: string, request: string, log: Log): void {
   }
 }
 
-/** The message for a file whose notation is too unusual to change automatically. */
+/** The message for a file whose syntax is too unusual to be edited automatically. */
 export function unableMessage(file: string): string {
   return `The enrolment secret cannot be taken out of ${file} automatically, because of the way it is written there. This machine does not need the secret any more: to remove it, edit the file on another computer.`;
 }

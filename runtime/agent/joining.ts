@@ -120,8 +120,8 @@ export class Joining {
   }
 
   /**
-   * Tries until a node answers or the time is over, because the network needs some time after the machine's
-   * start.
+   * Retries until a node answers or the time limit is reached, because the network takes a while to come up
+   * after a boot.
    */
   async #find(
     { addresses }: JoinParams,

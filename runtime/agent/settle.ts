@@ -17,7 +17,7 @@ const delaysSeconds = [20, 180];
  */
 export async function settleAfterStart(): Promise<void> {
   for (const seconds of delaysSeconds) {
-    // `ref: false` lets a stopped agent end.
+    // With `ref: false`, the timer does not keep a stopped agent from exiting.
     await sleep(seconds * 1000, undefined, { ref: false });
     // This kind of collection also frees compiled code that has not run recently.
     globalThis.gc?.({ type: 'major', flavor: 'last-resort', execution: 'sync' });

@@ -4,7 +4,9 @@ import type { Log } from '../../logging/log.ts';
 
 /** These requests are not logged, because one command sends many of them. */
 const repeated: readonly string[] = ['ping', 'backup.piece', 'restore.piece'];
-/** The parameters that say what is changed. The others may be secret or large. */
+/**
+ * Only these parameters are logged. They identify what a request changes. The others may be secret or large.
+ */
 const shownParams = ['action', 'node', 'key', 'id', 'unit', 'force', 'prefix'] as const;
 
 /** Writes one line for a request that an operator sent from another machine. */

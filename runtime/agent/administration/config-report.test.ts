@@ -53,7 +53,7 @@ t.test(
 );
 
 t.test(
-  'reportConfig shows only settings in force: some take effect immediately, others at the next start',
+  'reportConfig shows only active settings: some take effect immediately, others at the next start',
   async (t) => {
     const { places, setCloud, setCluster } = makeMember(t);
     setCloud('cluster: { name: edge }');

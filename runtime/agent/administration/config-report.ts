@@ -1,5 +1,6 @@
 /**
- * Reports the agent's configuration in force, and whether its sources have changed since the agent read them.
+ * Reports the configuration that the agent is using, and whether the sources of that configuration have
+ * changed since the agent read them.
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';

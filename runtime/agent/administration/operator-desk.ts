@@ -1,6 +1,6 @@
 /**
- * Answers remote requests of an operator whose key is verified. There are only three requests: the
- * node's identity, its status, and a certificate. All other requests use the administration protocol
+ * Answers remote requests of an operator whose key is verified. There are only three requests: for the node's
+ * identity, for its status, and for a certificate. All other requests use the administration protocol
  * (`operator-relay.ts`).
  */
 import type { TLSSocket } from 'node:tls';

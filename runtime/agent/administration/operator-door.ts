@@ -8,8 +8,8 @@ import { type OperatorDesk, serveOperator } from './operator-desk.ts';
 import { relayOperator } from './operator-relay.ts';
 
 /**
- * Returns the handlers for operators. If the configuration names no operators, returns none, and the peer
- * port then refuses all operators.
+ * Returns the handlers for operators. If the configuration lists no operators, there are no handlers, and the
+ * peer port refuses all operators.
  */
 export function openOperatorDoor(
   { operators, admin }: Pick<Config, 'operators' | 'admin'>,

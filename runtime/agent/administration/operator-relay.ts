@@ -8,7 +8,7 @@ import { operatorMethod } from '../../admin/protocol.ts';
 
 /**
  * Copies all bytes in both directions until one side ends.
- * @param operator the name of the operator, which the local server gets in the first line
+ * @param operator the name of the operator, which is sent to the local server in the first line
  */
 export function relayOperator(remote: TLSSocket, localSocket: string, operator: string): void {
   const local = net.connect(localSocket);

@@ -20,7 +20,7 @@ export function planReset(status: ClusterStatus, hasSecret: boolean): ResetAnswe
           ]
         : []),
     ],
-    quorum: isMember ? explainQuorum(status) : 'This machine is in no cluster.',
+    quorum: isMember ? explainQuorum(status) : 'This machine is not in a cluster.',
   };
 }
 

@@ -94,7 +94,7 @@ export class SystemMethods {
     this.#requireImage('A factory reset', ' To remove Trivet from another machine: trivet uninstall');
     const { values } = this.#config.report();
     // Whether the machine can join the cluster again after the reset. A voucher in its configuration is not
-    // enough: it works only once, and only together with the secret.
+    // enough, because a voucher works only once, and only together with the secret.
     const hasSecret = values.some(({ path }) => ['cluster.secret', 'cluster.token'].includes(path.join('.')));
     const plan = planReset(await this.#askStatus(), hasSecret);
     if (confirm === null) return { done: false, plan };

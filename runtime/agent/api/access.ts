@@ -190,7 +190,7 @@ function signingKeys(keys: () => ApiKeys) {
   };
 }
 
-/** The identity behind a connection's certificate is remembered for this time. */
+/** How long the identity from a connection's certificate is cached. */
 const rememberedMilliseconds = 5_000;
 
 /**
@@ -213,8 +213,8 @@ function identifyQuickly(options: ApiAccessOptions, authentication: () => Authen
     const hasOther = request.headers.authorization !== undefined || isForwarded(request);
     if (isKnown && !hasOther) return known.identity;
     const identity = await identify(options, authentication, request, certificates);
-    // Remember the identity only if the certificate alone decides. A front proxy sends requests of many users
-    // over one connection.
+    // Cache the identity only if the certificate alone determines the user. A front proxy sends requests of
+    // many users over one connection.
     if (options.config.frontProxy === undefined && certificates.length > 0 && !hasOther) {
       const untilMs = Date.now() + rememberedMilliseconds;
       remembered.set(certificates, { identity, authorities, untilMs });

@@ -82,7 +82,7 @@ function auditOf({ config, registry, log, nowMs }: ApiMiddlewareOptions, onEvent
   if (audit === undefined) return null;
   const { policy } = audit;
   const wanted = { fileBytes: audit.maxSizeBytes, maxFiles: audit.maxFiles };
-  // Limit the log by the size of the data disk only if it is at its default path. A configured file is
+  // The size of the data disk limits the log only if the log is at its default path. A configured file is
   // usually on another disk, so only the configured limits apply to it.
   const size = audit.file === undefined ? limitAuditSize(wanted, diskBytesOf(config.dataDirectory)) : wanted;
   return openAudit({
@@ -150,7 +150,7 @@ function countObjects(store: Store, kinds: Kinds): (info: RequestInfo) => number
     known.set(prefix, next);
     const key = Buffer.from(prefix);
     const counting = store.range({ key, end: prefixEnd(key), countOnly: true });
-    // Do not wait for the number. Without it, a list costs as much as any other request.
+    // Do not wait for the number. While the number is unknown, a list costs the same as any other request.
     counting.then(
       ({ count }) => {
         next.count = count;

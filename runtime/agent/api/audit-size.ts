@@ -1,5 +1,5 @@
 /**
- * Limits the audit log to a share of its disk, because the datastore is on the same disk and cannot store
+ * Limits the audit log to a fraction of its disk, because the datastore is on the same disk and cannot store
  * data when the disk is full. Pure.
  */
 export interface AuditSize {
@@ -9,7 +9,7 @@ export interface AuditSize {
   readonly maxFiles: number;
 }
 
-/** The share of the disk that all files together may take. */
+/** The fraction of the disk that all files together may use. */
 const share = 1 / 16;
 const leastFileBytes = 65_536;
 

@@ -45,8 +45,8 @@ const refusedMilliseconds = 60_000;
 const validSeconds = 365 * 24 * 3600;
 const usages = ['digital signature', 'server auth'];
 /**
- * The certificate gets at most this many addresses. Its request must stay small, and virtual networks can
- * give a machine hundreds of addresses.
+ * The certificate gets at most this many addresses. The signing request must stay small, and virtual networks
+ * can give a machine hundreds of addresses.
  */
 const maxAddresses = 200;
 const loopback = ['127.0.0.1', '::1'];
@@ -131,7 +131,7 @@ function refusalText(reason: string): string {
   return `The leader refused to sign a certificate with this machine's addresses for the Kubernetes API: ${reason}. Update the leader's system. Until then, clients of this machine must set tls-server-name.`;
 }
 
-/** Returns the names and addresses that the certificate must have: without IPv6 zones and duplicates. */
+/** Returns the names and addresses that the certificate must have, with IPv6 zones and duplicates removed. */
 function wantedNames({ names, addresses }: OwnNames): OwnNames {
   const plain = addresses.map((address) => address.split('%')[0] as string).filter((one) => isIP(one) !== 0);
   return {
@@ -144,7 +144,7 @@ function isHostName(name: string): boolean {
   return /^(?!-)[a-z0-9-]{1,63}(?:\.[a-z0-9-]{1,63})*$/.test(name) && isIP(name) === 0;
 }
 
-/** Whether the certificate is for this node's key and from a CA of the cluster. */
+/** Whether the certificate is for this node's key and was issued by a CA of the cluster. */
 function isUsable(pem: string, { caCertificate, nodeId }: Credentials): boolean {
   const certificate = new X509Certificate(pem);
   const authorities = splitBundle(caCertificate).map((ca) => new X509Certificate(ca));

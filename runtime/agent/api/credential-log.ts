@@ -5,7 +5,7 @@
 import type { Access } from '../../apiserver/http/api-server.ts';
 import type { Log } from '../../logging/log.ts';
 
-/** Each reason is logged once in this time. */
+/** Each reason is logged at most once in this interval. */
 const repeatMilliseconds = 60_000;
 /**
  * At most this many reasons are logged in `repeatMilliseconds`, because anybody can cause many different

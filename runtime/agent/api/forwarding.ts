@@ -1,6 +1,6 @@
 /**
  * Passes requests on to the API server of another member, for example for the log of a pod that runs there.
- * This node shows its own certificate, and names the user in the headers of a front proxy.
+ * This node presents its own certificate, and passes the user's name in headers, as a front proxy does.
  */
 import { passRequest } from '../../apiserver/aggregation/proxy.ts';
 import type { RemoteService } from '../../apiserver/aggregation/remote-services.ts';
@@ -56,7 +56,7 @@ export function openForwarding(options: ForwardingOptions): Forwarding {
   return {
     forward: async (nodeName, request, user) => {
       if (options.hostOf(nodeName) === null)
-        throw new ApiError('ServiceUnavailable', `node ${nodeName} is no member of the cluster now`);
+        throw new ApiError('ServiceUnavailable', `node ${nodeName} is currently not a member of the cluster`);
       const headers = [...headersToPassOn(request, forMembers), ...forwardedHeaders(request)];
       const caller = callerOf(nodeName);
       try {

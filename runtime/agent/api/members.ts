@@ -14,7 +14,8 @@ import type { RolloutCluster } from '../../rollout/run-rollout.ts';
 import type { ObservedMember } from './node-observation.ts';
 
 /**
- * Ask often, because Services leave out the pods of a lost machine only after this node has noticed the loss.
+ * Poll often, because Services keep routing to the pods of a lost machine until this node has noticed the
+ * loss.
  */
 const membersMilliseconds = 2_000;
 

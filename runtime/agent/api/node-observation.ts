@@ -22,7 +22,7 @@ export interface ObservedMember {
 const minFreeMemoryBytes = 100 * 1024 * 1024;
 const minFreeDiskShare = 0.1;
 const minFreeProcessShare = 0.1;
-/** Pods that the node can run, as in a kubelet's default configuration. */
+/** The maximum number of pods on the node, as in a kubelet's default configuration. */
 const maxPods = 110;
 
 export interface ObservedServices {
@@ -116,8 +116,8 @@ function availableMemoryBytes(): number {
 }
 
 /**
- * Returns the number of processes and its limit. Each thread counts as a process, because it needs a process
- * ID.
+ * Returns the current and the maximum number of processes. Each thread counts as a process, because it needs
+ * a process ID.
  */
 function countProcesses(): readonly [now: number, limit: number] {
   const now = /\/(\d+)/.exec(readOrEmpty('/proc/loadavg'))?.[1] ?? '0';

@@ -1,5 +1,6 @@
 /**
- * The port of a member's Kubernetes API. The service behind it starts when the node knows the cluster's keys.
+ * The port of a member's Kubernetes API. The API service on this port starts when the node knows the
+ * cluster's keys.
  */
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
@@ -98,7 +99,8 @@ export class ApiPort {
   }
 
   /**
-   * Opens the port with a member's credentials. If it is open already, new connections use these credentials.
+   * Opens the port with a member's credentials. If the port is open already, new connections use these
+   * credentials.
    */
   use(credentials: Credentials): void {
     this.#credentials = credentials;
@@ -149,14 +151,14 @@ export class ApiPort {
     if (this.#running === null)
       throw new AdminRefusal(
         'unavailable',
-        'This machine does not serve the Kubernetes API now, which has the state of the updates: try again, or ask another machine.',
+        'The state of the updates is in the Kubernetes API, and this machine does not serve the API at the moment: try again, or ask another machine.',
       );
     return await this.#running.serveRollout(checked.data).catch((error: unknown) => {
       throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
     });
   }
 
-  /** Returns the warnings for `trivet status`. Returns none if the API does not answer soon. */
+  /** Returns the warnings for `trivet status`, or an empty list if the API does not answer in time. */
   async warnings(): Promise<readonly string[]> {
     const warnings = this.#running?.warnings().catch(() => []) ?? Promise.resolve([]);
     return (await within(warningsMilliseconds, warnings)) ?? [];

@@ -1,6 +1,6 @@
 /**
- * Finds an address at which this node can reach a service. It prefers one of the service's endpoints, because
- * not every node can route to the service's own address. (k8s.io/apiserver/pkg/util/proxy)
+ * Finds an address at which this node can reach a service. One of the service's endpoints is preferred,
+ * because not every node can route to the service's own address. (k8s.io/apiserver/pkg/util/proxy)
  */
 
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';

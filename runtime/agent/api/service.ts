@@ -70,7 +70,9 @@ import { resolveServices } from './service-addresses.ts';
 import { openUpdates, readImage } from './updates.ts';
 
 export interface ApiService extends ApiServer {
-  /** If the machine shuts down, resolves when the pods have ended. Otherwise the pods continue to run. */
+  /**
+   * If the machine is shutting down, resolves when the pods have stopped. Otherwise, leaves the pods running.
+   */
   stopContainers(): Promise<void>;
   /** Answers an operator's request about the updates of the cluster. */
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;

@@ -37,7 +37,7 @@ export interface Updates {
   /** Updates the cluster, until `context.signal` aborts. Writes only through `server`. */
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
   readonly serve: (params: RolloutParams) => Promise<RolloutAnswer>;
-  /** Answers another machine that copies an update from this one. */
+  /** Serves an update file to another machine that downloads it from this machine. */
   readonly share: (name: string, query: URLSearchParams) => HttpAnswer;
   readonly stop: () => void;
 }

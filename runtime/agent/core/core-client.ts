@@ -90,7 +90,7 @@ export class CoreClient {
   async close(): Promise<void> {
     this.#stopping ??= () => {};
     await this.#worker.terminate();
-    const refusal = new AdminRefusal('stopped', 'The node stops: ask again in a moment.');
+    const refusal = new AdminRefusal('stopped', 'The node is stopping: ask again in a moment.');
     for (const { reject } of this.#waiting.values()) reject(refusal);
     this.#waiting.clear();
   }

@@ -1,7 +1,7 @@
 /**
- * The entry point of the agent's worker threads: the core, work on the datastore's files, certificates, and
- * sources of manifests. Each thread loads only the modules that it needs. This matters because the core is
- * most of the agent's code, and the other threads do not need it.
+ * The entry point of the agent's worker threads. There are threads for the core, for work on the datastore's
+ * files, for certificates, and for fetching manifests. Each thread loads only the modules that it needs. This
+ * matters because the core is most of the agent's code, and the other threads do not need it.
  */
 import { type MessagePort, parentPort, workerData } from 'node:worker_threads';
 import { raisePriority, resetPriority } from './thread-priority.ts';

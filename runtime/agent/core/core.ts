@@ -1,6 +1,7 @@
 /**
- * The core thread. On every node it has the identity, the peer port, discovery and formation. On a member it
- * also has everything in `member-node.ts`. A blank node becomes a member without a restart.
+ * The core thread. On every node, it handles the node's identity, the peer port, discovery and cluster
+ * formation. On a member, it also runs everything in `member-node.ts`. A blank node becomes a member without
+ * a restart.
  */
 
 import type { MessagePort } from 'node:worker_threads';
@@ -55,9 +56,12 @@ import { MainAsker } from './main-asker.ts';
 import { startWorker } from './start-worker.ts';
 
 const statusTextMilliseconds = 2_000;
-/** The agent stops only after this time, so that its last answer can still be sent. */
+/** The agent waits this long before it stops, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
-/** After this time without a leader, the node may leave its cluster and join that cluster's successor. */
+/**
+ * After this time without a leader, the node may leave its cluster and join the cluster that has replaced it
+ * (the successor).
+ */
 const withoutLeaderMilliseconds = 8_000;
 
 /** Runs the core until it is stopped. Call it once, in the core thread. */
@@ -343,7 +347,7 @@ class Core implements AdminTarget {
 
   /**
    * Makes a self-signed certificate if the configuration names operators and this machine is not a member
-   * yet. With the certificate, the machine proves its key to operators.
+   * yet. The machine uses this certificate to authenticate itself to operators.
    */
   async #showIdentity(): Promise<void> {
     if (this.#config.operators.length === 0 || this.#member !== null) return;
@@ -353,8 +357,8 @@ class Core implements AdminTarget {
   }
 
   /**
-   * Returns the pre-shared key with this name, to check that an enrolling machine has the same key. Voters
-   * also know the keys of the cluster's tokens. Null if the name is unknown.
+   * Returns the pre-shared key with this name, so that the caller can check that an enrolling machine has the
+   * same key. Voters also know the keys of the cluster's tokens. Null if the name is unknown.
    */
   #findKey(name: string): Buffer | null {
     const keys = this.#provedKeys();

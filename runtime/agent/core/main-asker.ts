@@ -6,8 +6,8 @@ import { RpcError } from '../../peers/rpc.ts';
 import type { FromCore, ToCore } from './core-protocol.ts';
 
 /**
- * The main thread must answer in this time. The limit is long, because a slow machine needs much time after
- * its start. But it is shorter than the 60 s for which operators' commands wait.
+ * The main thread must answer in this time. The limit is long, because a slow machine can take that long just
+ * after it has started. It is still shorter than the 60 s timeout of operators' commands.
  */
 const answerMilliseconds = 50_000;
 

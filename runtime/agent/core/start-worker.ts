@@ -1,5 +1,6 @@
 /**
- * Starts the agent's worker threads: in a checkout from their sources, in the executable from their bundles.
+ * Starts the agent's worker threads. In a checkout, they run from source files. In the executable, they run
+ * from bundles.
  */
 import path from 'node:path';
 import { type MessagePort, Worker } from 'node:worker_threads';

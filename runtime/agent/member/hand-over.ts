@@ -53,8 +53,8 @@ export async function handOver(parts: HandOverParts): Promise<void> {
 }
 
 /**
- * Tries to make another voter the leader. Returns true if this node may stop immediately, because all other
- * voters are stopping too and no standby can replace this node.
+ * Tries to make another voter the leader. Returns true if this node may stop immediately. That is the case
+ * when all other voters are stopping too and no standby can replace this node.
  */
 function giveLeadership({ replica, duties }: HandOverParts, status: RaftStatus): boolean {
   const isLeaving = (id: NodeId): boolean => duties.isLeaving(id);
@@ -65,8 +65,8 @@ function giveLeadership({ replica, duties }: HandOverParts, status: RaftStatus):
   if (status.transferTarget === null) replica.transferLeadership(heir);
   return false;
 
-  // Whether the voter is another node that is not stopping. A silent voter counts too, because it may only be
-  // slow. If too many voters are silent, this node soon loses its leadership anyway.
+  // Whether the voter is another node that is not stopping. A voter that does not answer counts too, because
+  // it may only be slow. If too many voters are silent, this node soon loses its leadership anyway.
   function mayStay(id: NodeId): boolean {
     return id !== status.id && !isLeaving(id);
   }

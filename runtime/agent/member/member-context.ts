@@ -39,8 +39,8 @@ export interface MemberParts {
 }
 
 /**
- * If certificates are valid for fewer hours than this, the cluster's clock must be exact, and is stored
- * often.
+ * If certificates are valid for fewer hours than this, the cluster needs an accurate clock. The cluster's
+ * time is then stored often.
  */
 const exactBelowHours = 24;
 

@@ -30,8 +30,8 @@ export interface MemberDoorOptions {
 }
 
 /**
- * A connection that is refused, or may only renew a certificate, is closed this long after its first answer.
- * The pause lets the answer arrive.
+ * The delay between the first answer and closing the connection, so that the answer can arrive. It applies to
+ * refused connections, and to connections that may only renew a certificate.
  */
 const refusalMilliseconds = 1_000;
 

@@ -259,7 +259,7 @@ export class MemberNode {
     return this.#duties.status();
   }
 
-  /** The charter, by which the machines of a factory's batch recognize their cluster. */
+  /** Returns the charter. Machines of a factory's batch use it to recognize their cluster. */
   charter(): Charter | null {
     return readCharter(this.view) ?? this.#options.membership.charter?.charter ?? null;
   }
@@ -287,9 +287,9 @@ export class MemberNode {
   }
 
   /**
-   * Called if this node cannot continue. First closes the connections for consensus, so that the others elect
-   * a new leader if this node was the leader. Then tells the leader the reason, because nobody can ask this
-   * node afterwards.
+   * Called if this node cannot continue. First closes the Raft connections, so that the others elect a new
+   * leader if this node was the leader. Then tells the leader the reason, because nobody can ask this node
+   * afterwards.
    */
   async end(message: string): Promise<void> {
     this.#raftLinks.close();

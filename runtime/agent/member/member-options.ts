@@ -26,8 +26,8 @@ export interface MemberNodeOptions {
   /** The keys from the enrolment secret; null if the configuration has none. */
   readonly secretKeys: SecretKeys | null;
   /**
-   * Called when the cluster has stored the key that is derived from the secret, so this machine does not need
-   * the secret any more. It can be called several times.
+   * Called when the cluster has stored the key that is derived from the secret. From then on, this machine no
+   * longer needs the secret. May be called several times.
    */
   readonly onSecretKept: () => void;
   /** Possible addresses of other nodes, from discovery. */

@@ -70,7 +70,9 @@ const statusMilliseconds = 3_000;
 /** A request waits at most this long until there is a leader. Several elections fit into this time. */
 const leaderMilliseconds = 5_000;
 const leaderPauseMilliseconds = 100;
-/** A removal may take this long, because it may need an election and a standby that has to catch up. */
+/**
+ * A removal may take this long, because it may have to wait for an election, and for a standby to catch up.
+ */
 const removalMilliseconds = 60_000;
 const removalPauseMilliseconds = 200;
 
@@ -188,7 +190,7 @@ export class MemberRequests {
       try {
         if (leader !== null) return await this.#askLeader(leader, method, params);
       } catch (error) {
-        // Try again after `notLeader`, because the node that answered has done nothing.
+        // It is safe to retry after `notLeader`, because the node that answered has not acted on the request.
         if (!(error instanceof RpcError) || error.code !== 'notLeader' || performance.now() > deadline)
           throw error;
       }

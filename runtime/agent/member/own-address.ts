@@ -27,7 +27,7 @@ export class OwnAddress {
   }
 
   /**
-   * Returns `host:port`. The host is a guess until a peer has connected, and again after the machine has lost
+   * Returns `host:port`. The host is only a guess if no peer has connected yet, or if the machine has lost
    * the address that the peer used.
    */
   current(): string {

@@ -14,10 +14,10 @@ const maxAddresses = 256;
  * counted.
  */
 const maxNamed = 5;
-/** The second half of the warning about further addresses. The first half gives their number. */
+/** The end of the warning about the addresses beyond `maxNamed`. That warning begins with their number. */
 const did = {
   wrongSecret: 'offered a wrong enrolment secret, too',
-  unknownKey: "asked with a key that is no operator's, too",
+  unknownKey: "asked with a key that is not an operator's, too",
 } as const;
 
 interface Tries {
@@ -63,7 +63,7 @@ export class RefusalLog {
         return `${address} offered a wrong enrolment secret ${often} and was refused: if it is yours, give it this cluster's secret.`;
       }),
       ...this.#warningsOf('unknownKey', (address, often) => {
-        return `${address} asked ${often} with a key that is no operator's, and was refused: if it is yours, name its operator.pub in the configuration (operators).`;
+        return `${address} asked ${often} with a key that is not an operator's, and was refused: if it is yours, name its operator.pub in the configuration (operators).`;
       }),
     ];
   }

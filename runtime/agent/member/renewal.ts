@@ -56,8 +56,8 @@ export function beginRenewal(dataDirectory: string): string {
 }
 
 /**
- * Changes the prepared state to that of a new cluster with only this node. The cluster begins at the next
- * start. Throws `StateError`.
+ * Rewrites the prepared state so that it describes a new cluster with this node as its only member. The
+ * cluster begins at the next start. Throws `StateError`.
  */
 export function prepareRenewal(
   dataDirectory: string,
@@ -109,8 +109,8 @@ export function countEncrypted(dataDirectory: string): number {
 /**
  * Writes all data of this node's log and state into one new state file. The file also includes entries that
  * may be uncommitted, because the leader may already have confirmed them to a client. These entries are
- * applied only to the copy: if the recovery fails, the node continues as a member, and its cluster may have
- * replaced these entries. The replica must be closed.
+ * applied only to the copy, not to the node's own state. If the recovery fails, the node continues as a
+ * member of its cluster, and that cluster may have replaced these entries. The replica must be closed.
  */
 export async function copyOwnState(dataDirectory: string): Promise<void> {
   const paths = storagePaths(dataDirectory);

@@ -7,8 +7,8 @@ import { readSystemStatus } from '../../updates/status.ts';
 const lookEveryMilliseconds = 10_000;
 
 /**
- * Returns a function that tells whether the version is on trial. After it has returned false for the first
- * time, it does not check again, because no new trial begins before the machine restarts.
+ * Returns a function that tells whether the version is on trial. Once that function has returned false, it
+ * does not check again, because no new trial begins before the machine restarts.
  */
 export function watchTrial(read: () => { readonly state: string } | null = readSystemStatus): () => boolean {
   let isOnTrial = true;

@@ -169,7 +169,7 @@ export class Upkeep {
     fsyncSync(handle);
     this.#abandon();
     if (written !== sizeBytes || hash.digest('hex') !== digest)
-      throw new AdminRefusal('invalid', 'The backup was damaged on its way: nothing was changed. Try again.');
+      throw new AdminRefusal('invalid', 'The backup was damaged in transit: nothing was changed. Try again.');
     if (member() !== null)
       throw new AdminRefusal('notBlank', 'This node has joined a cluster meanwhile: nothing was changed.');
     if (apiKeys === null && !withoutSecrets) requireNoSecrets(dataDirectory, hasKeys);

@@ -15,8 +15,8 @@ import { makeNodes, type TestNode } from './testing/test-cluster.ts';
 t.setTimeout(300_000);
 
 /**
- * The agent's memory may grow by this much during the tests. It would grow more if every invalid request
- * leaked memory.
+ * The agent's memory may grow by this much during the tests. A leak on every invalid request would exceed
+ * this limit.
  */
 const maxGrowthMebibytes = 150;
 

@@ -40,7 +40,7 @@ async function serveProvider(t: Test, authority: Issued): Promise<string> {
   return issuer;
 }
 
-t.test('an agent accepts the users that a provider or an allowed proxy names', async (t) => {
+t.test('an agent accepts users who were authenticated by a provider or an allowed proxy', async (t) => {
   const [ofProvider, ofProxies] = [await makeAuthority('CN=id'), await makeAuthority('CN=proxies')];
   const issuer = await serveProvider(t, ofProvider);
   const oidc = [

@@ -57,7 +57,7 @@ function readSecret({ kubectl }: Operator, node: TestNode) {
 }
 
 t.test(
-  'a backup contains Secrets only encrypted, and a machine with the same enrolment secret restores them',
+  'a backup contains Secrets only in encrypted form, and a machine with the same enrolment secret restores them',
   async (t) => {
     const { before, after, more } = operatorsOf(t as Test);
     const [source] = (await makeNodes(t as Test, { size: 1, expect: 1, api: true, more })) as [TestNode];

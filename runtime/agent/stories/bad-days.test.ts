@@ -225,7 +225,7 @@ function fill(file: string): void {
       try {
         for (;;) writeSync(handle, Buffer.alloc(size));
       } catch {
-        // The disk is full for blocks of this size. The next, smaller size uses the rest.
+        // No more blocks of this size fit. Fill the remaining space with the next smaller size.
       }
     }
   } finally {

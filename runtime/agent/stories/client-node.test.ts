@@ -28,8 +28,8 @@ const nodes = await makeNodes(t, { size: 3, api: true, more: { operators } });
 for (const node of nodes) node.start();
 await untilHighlyAvailable(nodes);
 /**
- * Combine the kubeconfigs of all nodes. These nodes share one address and differ only in their ports, which a
- * single kubeconfig of the cluster cannot express.
+ * Combine the kubeconfigs of all nodes. The nodes share one address and differ only in their ports, so a
+ * single kubeconfig for the whole cluster cannot be used.
  */
 const contexts = await Promise.all(
   nodes.map(async (node) => {
@@ -74,8 +74,8 @@ async function codeOf(asked: Promise<unknown>): Promise<number> {
 }
 
 /**
- * Repeats a write until it succeeds, because a node without a leader refuses writes. The status code
- * `alsoDone` also means success: an earlier attempt was executed although its answer was lost.
+ * Repeats a write until it succeeds, because a node without a leader refuses writes. The status code in
+ * `alsoDone` also counts as success. It means that an earlier attempt took effect, but its answer was lost.
  */
 async function insist(write: () => Promise<unknown>, alsoDone: number): Promise<void> {
   await until('a write is accepted', async () => {

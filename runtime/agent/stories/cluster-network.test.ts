@@ -17,7 +17,7 @@ async function stored(node: TestNode, key: string): Promise<ApiObject | null> {
   return text === null ? null : (JSON.parse(text) as ApiObject);
 }
 
-/** Returns the address of a Service when it exists. */
+/** Waits until a Service exists, and returns its address. */
 function addressOf(node: TestNode, name: string): Promise<unknown> {
   return until(`the Service ${name} exists`, async () => {
     const service = await stored(node, `services/specs/${name}`).catch(() => null);

@@ -179,7 +179,7 @@ t.test('an agent refuses, counts and throttles clients with unknown keys, but no
   t.equal(await knock(node!, null, Buffer.from('x')), 0, 'a client without a key gets no answer');
   t.match(
     (await node!.status()).warnings.join(),
-    /127\.0\.0\.1 asked 8\d times with a key that is no operator's/,
+    /127\.0\.0\.1 asked 8\d times with a key that is not an operator's/,
   );
   const right = await trivet(operator.home, 'status', '--server', node!.address);
   t.equal(right.code, 0, right.err);

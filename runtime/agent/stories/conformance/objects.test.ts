@@ -301,71 +301,74 @@ await t.test('scales can be read, updated and patched', async (t) => {
   }
 });
 
-await t.test('garbage collection deletes or orphans dependents, even in a circle of owners', async (t) => {
-  const namespace = await makeNamespace('garbage');
-  const place = `${core}/namespaces/${namespace}/configmaps`;
-  const owned = async (name: string, owners: readonly string[]) => {
-    const ownerReferences = await Promise.all(
-      owners.map(async (owner) => {
-        const { uid } = (await ask('GET', `${place}/${owner}`)).object.metadata;
-        return { apiVersion: 'v1', kind: 'ConfigMap', name: owner, uid, blockOwnerDeletion: true };
-      }),
-    );
-    await ask('POST', place, { body: { ...configMap(name), metadata: { name, ownerReferences } } });
-  };
-  const untilGone = (name: string) =>
-    until(`${name} is gone`, async () => (await ask('GET', `${place}/${name}`)).code === 404);
-  const remove = (name: string, propagationPolicy: string) =>
-    ask('DELETE', `${place}/${name}`, {
-      body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy },
-    });
-  await owned('a', []);
-  await owned('a-1', ['a']);
-  await remove('a', 'Background');
-  await untilGone('a-1');
-  await owned('b', []);
-  await owned('b-1', ['b']);
-  await remove('b', 'Orphan');
-  await untilGone('b');
-  await until(
-    'the orphaned dependent has no owner any more',
-    async () => (await ask('GET', `${place}/b-1`)).object.metadata.ownerReferences === undefined,
-  );
-  await owned('c', []);
-  await owned('d', []);
-  await owned('c-1', ['c']);
-  await owned('cd', ['c', 'd']);
-  await remove('c', 'Foreground');
-  await untilGone('c');
-  t.equal((await ask('GET', `${place}/c-1`)).code, 404, 'the dependent was deleted before its owner');
-  t.match((await ask('GET', `${place}/cd`)).object.metadata, {
-    ownerReferences: [{ name: 'd' }],
-    deletionTimestamp: undefined,
-  });
-  const pods = `${core}/namespaces/${namespace}/pods`;
-  const uids = new Map<string, string>();
-  for (const name of ['pod1', 'pod2', 'pod3'])
-    uids.set(name, (await ask('POST', pods, { body: pod(name) })).object.metadata.uid);
-  for (const [name, owner] of [
-    ['pod1', 'pod3'],
-    ['pod2', 'pod1'],
-    ['pod3', 'pod2'],
-  ] as const) {
-    const reference = {
-      apiVersion: 'v1',
-      kind: 'Pod',
-      name: owner,
-      uid: uids.get(owner),
-      controller: true,
-      blockOwnerDeletion: true,
+await t.test(
+  'garbage collection deletes or orphans dependents, even if the owners form a cycle',
+  async (t) => {
+    const namespace = await makeNamespace('garbage');
+    const place = `${core}/namespaces/${namespace}/configmaps`;
+    const owned = async (name: string, owners: readonly string[]) => {
+      const ownerReferences = await Promise.all(
+        owners.map(async (owner) => {
+          const { uid } = (await ask('GET', `${place}/${owner}`)).object.metadata;
+          return { apiVersion: 'v1', kind: 'ConfigMap', name: owner, uid, blockOwnerDeletion: true };
+        }),
+      );
+      await ask('POST', place, { body: { ...configMap(name), metadata: { name, ownerReferences } } });
     };
-    t.equal((await patch(`${pods}/${name}`, { metadata: { ownerReferences: [reference] } })).code, 200);
-  }
-  await ask('DELETE', `${pods}/pod1`, {
-    body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Foreground' },
-  });
-  await until('there are no pods any more', async () => (await ask('GET', pods)).object.items.length === 0);
-});
+    const untilGone = (name: string) =>
+      until(`${name} is gone`, async () => (await ask('GET', `${place}/${name}`)).code === 404);
+    const remove = (name: string, propagationPolicy: string) =>
+      ask('DELETE', `${place}/${name}`, {
+        body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy },
+      });
+    await owned('a', []);
+    await owned('a-1', ['a']);
+    await remove('a', 'Background');
+    await untilGone('a-1');
+    await owned('b', []);
+    await owned('b-1', ['b']);
+    await remove('b', 'Orphan');
+    await untilGone('b');
+    await until(
+      'the orphaned dependent has no owner any more',
+      async () => (await ask('GET', `${place}/b-1`)).object.metadata.ownerReferences === undefined,
+    );
+    await owned('c', []);
+    await owned('d', []);
+    await owned('c-1', ['c']);
+    await owned('cd', ['c', 'd']);
+    await remove('c', 'Foreground');
+    await untilGone('c');
+    t.equal((await ask('GET', `${place}/c-1`)).code, 404, 'the dependent was deleted before its owner');
+    t.match((await ask('GET', `${place}/cd`)).object.metadata, {
+      ownerReferences: [{ name: 'd' }],
+      deletionTimestamp: undefined,
+    });
+    const pods = `${core}/namespaces/${namespace}/pods`;
+    const uids = new Map<string, string>();
+    for (const name of ['pod1', 'pod2', 'pod3'])
+      uids.set(name, (await ask('POST', pods, { body: pod(name) })).object.metadata.uid);
+    for (const [name, owner] of [
+      ['pod1', 'pod3'],
+      ['pod2', 'pod1'],
+      ['pod3', 'pod2'],
+    ] as const) {
+      const reference = {
+        apiVersion: 'v1',
+        kind: 'Pod',
+        name: owner,
+        uid: uids.get(owner),
+        controller: true,
+        blockOwnerDeletion: true,
+      };
+      t.equal((await patch(`${pods}/${name}`, { metadata: { ownerReferences: [reference] } })).code, 200);
+    }
+    await ask('DELETE', `${pods}/pod1`, {
+      body: { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Foreground' },
+    });
+    await until('there are no pods any more', async () => (await ask('GET', pods)).object.items.length === 0);
+  },
+);
 
 await t.test('volumes and claims can be changed and deleted, and a pod can have a CSI volume', async (t) => {
   const namespace = await makeNamespace('volumes');

@@ -44,7 +44,8 @@ async function makePod(namespace: string, body: Json): Promise<Json> {
 }
 
 /**
- * Waits until the scheduler reports that no node fits. Returns the message of its event and its condition.
+ * Waits until the scheduler reports that no node fits. Returns the message that the scheduler has put into
+ * its event and into the pod's condition.
  */
 function unschedulable(namespace: string, name: string): Promise<string> {
   return until(`${name} fits nowhere`, async () => {

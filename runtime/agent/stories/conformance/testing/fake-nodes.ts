@@ -1,7 +1,7 @@
 /**
- * Adds nodes that exist only in the API. Each pod on them starts at once, and ends at once after its
- * deletion. So the scheduler and the controllers can be tested without containers. The command of the first
- * container decides what the pod does:
+ * Adds nodes that exist only in the API. A pod on such a node starts immediately, and stops immediately when
+ * it is deleted. So the scheduler and the controllers can be tested without containers. The command of the
+ * first container decides what the pod does:
  * - `['exit', CODE]`: it ends with this exit code
  * - `['fail-once']`: the first pod of its job fails, and the others succeed
  * - `['run-once']`: for each index of a job, the first pod keeps running, and later pods succeed

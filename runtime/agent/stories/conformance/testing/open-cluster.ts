@@ -113,7 +113,7 @@ function request(
   const given = {
     accept: 'application/json',
     'content-type': 'application/json',
-    // By itself, Node.js sends no Content-Length with a DELETE request. The server would then mistake the
+    // By default, Node.js sends no Content-Length with a DELETE request. The server would then mistake the
     // body for another request.
     'content-length': Buffer.byteLength(sent),
     ...headers,

@@ -3,7 +3,7 @@ import type { Test } from 'tap';
 import { type Review, serveHooks } from '../../../../apiserver/admission/testing/serve-hooks.ts';
 import type { Json } from './open-cluster.ts';
 
-/** Gets the `request` of a review, and returns its `response` without the `uid`, or a promise of it. */
+/** Takes the `request` of a review, and returns the `response` without the `uid`. May be async. */
 export type Hook = (request: Json) => object | Promise<object>;
 
 export interface WebhookServer {

@@ -93,7 +93,10 @@ export async function testStatus(t: Test, client: TypedClient, name: string, wat
   await watch.next('MODIFIED', (one) => conditionOf(one, 'StatusPatched'));
 }
 
-/** Finds the only object with these labels in all namespaces, and deletes it as a collection. */
+/**
+ * Lists all namespaces to find the only object with these labels, and deletes it with a deletecollection
+ * request.
+ */
 export async function testCollection(t: Test, client: TypedClient, chosen: string): Promise<void> {
   t.equal((await client.listAll(chosen)).length, 1);
   await client.removeAll(chosen, { gracePeriodSeconds: 1 });

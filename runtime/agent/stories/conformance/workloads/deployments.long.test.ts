@@ -27,7 +27,10 @@ function isComplete(deployment: Json): boolean {
   return isObserved(deployment) && counts.every((count) => count === deployment.spec.replicas);
 }
 
-/** Waits until the Deployment `web` and its ReplicaSet with this image have the revision. Returns the set. */
+/**
+ * Waits until the Deployment `web` and its ReplicaSet with this image have the given revision. Returns the
+ * ReplicaSet.
+ */
 async function untilRevision(
   { deployments, replicaSets }: Clients,
   revision: string,

@@ -156,5 +156,5 @@ await test('a ReplicaSet with 5,000 failed pods keeps its replicas running', asy
   await pods.remove(nameOf(first));
   await pods.untilList(running, '!failed');
   await replicaSets.until('rs', ({ status }) => status.replicas === 2 && status.availableReplicas === 2);
-  t.ok(await pods.find('failed-0'), 'failed pods stay for their logs');
+  t.ok(await pods.find('failed-0'), 'failed pods are kept, so that their logs can be read');
 });
