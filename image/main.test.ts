@@ -32,9 +32,9 @@ t.test('trivet answers a wrong command line with one line and exit code 2', asyn
     [['statsu'], /Did you mean status\?/],
     [['build'], /^trivet: trivet build needs RECIPE\. See: trivet build --help\n$/],
     [['build', 'a.yaml', 'b.yaml'], /^trivet: trivet build has too many arguments: "b\.yaml"\./],
-    [['build', 'cloud-x8664'], /is no recipe: name a file .*usb-x86_64\. Did you mean cloud-x86_64\?\n$/],
+    [['build', 'cloud-x8664'], /is not a recipe: name a file .*usb-x86_64\. Did you mean cloud-x86_64\?\n$/],
     [['build', '.'], /^trivet: "\." is a folder: name a recipe in it/],
-    [['build', 'recipe.txt'], /^trivet: "recipe\.txt" is no recipe/],
+    [['build', 'recipe.txt'], /^trivet: "recipe\.txt" is not a recipe/],
     [['build', 'bad.yaml', '--colour'], /^trivet: Unknown option `--colour`\. See: trivet build --help\n$/],
     [
       ['build', 'bad.yaml', '--fromat', 'vmdk'],
@@ -87,7 +87,7 @@ t.test(
 t.test('trivet verify answers a file that is not an image with one line and exit code 1', async (t) => {
   const result = trivet(t, 'verify', 'absent.raw');
   t.equal(result.status, 1);
-  t.match(result.stderr, /^trivet: absent\.raw is no image: there is no such file\.\n$/);
+  t.match(result.stderr, /^trivet: absent\.raw is not an image: there is no such file\.\n$/);
 });
 
 t.test('trivet passes the commands for devices to the runtime', async (t) => {

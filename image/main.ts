@@ -28,7 +28,7 @@ cli.option('-v, --version', 'Print version, commit and components of the program
 setHelp(cli, 'Trivet: from a recipe to a highly available Kubernetes cluster', [
   { title: 'Build and write images', commands: [...builderCommands, completion] },
   {
-    title: 'Clusters and machines (--server ADDRESS reaches a machine, --socket PATH one of "trivet boot")',
+    title: 'Clusters and machines (use --server ADDRESS for a machine, or --socket PATH after "trivet boot")',
     commands: deviceCommands,
   },
 ]);

@@ -190,7 +190,7 @@ function bootFiles(
   }
 }
 
-/** The options of the kernel's command line that the initrd reads; see root/initrd/init. */
+/** The options on the kernel's command line that the initrd reads; see root/initrd/init. */
 function rootWords(root: RootFileSystem): string {
   const blocks = root.dataBytes / verityBlockSize;
   return `roothash=${root.rootHash} trivet.root=${root.uuid} trivet.verity=${blocks},${root.salt}`;

@@ -70,7 +70,7 @@ export async function publishImage(options: PublishOptions): Promise<BuildReport
   const sha256 = await writeFormats(options, files);
   await writeDocuments(options, files, sha256);
   // SHA256SUMS lists neither itself nor the report, which contains the times of the build. So a rebuild gives
-  // the same SHA256SUMS, and its signature stays valid.
+  // the same SHA256SUMS, and the original signature is valid for it.
   const { sums: _, ...named } = files;
   const known = Object.entries(sha256).map(([kind, digest]) => [
     files[kind as keyof Digests] ?? kind,
@@ -137,8 +137,8 @@ async function writeFormats(options: PublishOptions, files: Files): Promise<Dige
 }
 
 /**
- * Writes the bills of materials, the files that boot the image without its boot loader, and the files that
- * are needed to build it again.
+ * Writes the bills of materials, the files for booting the image without its boot loader, and the files for
+ * rebuilding the image.
  */
 async function writeDocuments(options: PublishOptions, files: Files, sha256: Digests): Promise<void> {
   const { plan, parts, inputs, outputDirectory: out } = options;

@@ -29,7 +29,7 @@ update: { source: "https://updates.example/edge/" }
 const program = path.join(checkout, 'image/main.ts');
 
 t.test(
-  'verify --rebuild makes the same image without the private keys, and refuses a recipe that makes another image',
+  'verify --rebuild makes the same image without the private keys, and refuses a recipe that gives a different image',
   { timeout: 1_200_000 },
   async (t) => {
     const directory = t.testdir();

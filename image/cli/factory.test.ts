@@ -194,10 +194,7 @@ t.test(
         'labels/x.svg belongs to no device of this batch',
       ].sort(),
     );
-    t.match(
-      trivet('verify', 'other', '--key', 'factory.key').stderr,
-      /signed with another key than the one given/,
-    );
+    t.match(trivet('verify', 'other', '--key', 'factory.key').stderr, /not signed with the given key/);
     t.match(trivet('verify', 'absent').stderr, /^trivet: absent is not a batch/);
   },
 );
@@ -242,7 +239,7 @@ t.test(
         1,
         /there is no such directory/,
       ],
-      [['verify', 'x', '--key', 'rsa.key'], 1, /rsa\.key is no key in PEM/],
+      [['verify', 'x', '--key', 'rsa.key'], 1, /rsa\.key is not a key in PEM format/],
     ] as const) {
       const { status, stderr } = trivet(...words);
       t.equal(status, exitCode, words.join(' '));

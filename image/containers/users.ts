@@ -1,7 +1,7 @@
 /**
- * The users and groups of images from Debian packages, with Debian's fixed numbers. Packages refer to these
- * accounts. Normally, the installation script of the package base-passwd creates them, but the build runs no
- * such scripts.
+ * The users and groups in container images that are built from Debian packages, with Debian's fixed IDs.
+ * Packages refer to these accounts. Normally, the installation script of the package base-passwd creates
+ * them, but the build runs no such scripts.
  */
 
 const fixed: readonly (readonly [name: string, id: number, home: string])[] = [

@@ -1,8 +1,8 @@
 /**
- * Makes the block map of a disk image: the list of blocks that a flasher must write. It includes blocks of
- * zeros that have a meaning: dm-verity needs the zeros in a root file system, and zeros in a FAT mark free
- * clusters. The map also includes the start of empty partitions and the space after the last partition. Old
- * content of the disk must be overwritten in these places, because programs could misread it.
+ * Makes the block map of a disk image: the list of blocks that a flasher must write. The map includes blocks
+ * of zeros where the zeros matter: dm-verity needs the zeros in a root file system, and zeros in a FAT mark
+ * free clusters. The map also includes the start of empty partitions and the space after the last partition.
+ * These places must be overwritten, because programs could misinterpret old data that is left there.
  */
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';

@@ -39,7 +39,7 @@ function compareAll(directory: string, raw: string): void {
   }
 }
 
-t.test('writeFormat writes disks that QEMU finds valid and equal to the raw image', async (t) => {
+t.test('writeFormat writes disks that QEMU accepts and that match the raw image', async (t) => {
   const directory = t.testdir();
   const raw = path.join(directory, 'disk.raw');
   // The content crosses table boundaries (a table covers 512 MiB in qcow2, 32 MiB in vmdk), mixes

@@ -121,8 +121,8 @@ interface Unit {
 }
 
 /**
- * Compresses the units that are not all zero, in ascending order. The units of one piece are compressed at
- * the same time.
+ * Compresses the image in units of `unitSize`, in ascending order, and skips units that contain only zeros.
+ * The units of one piece are compressed in parallel.
  */
 async function* compressedUnits(
   raw: string,

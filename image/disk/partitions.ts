@@ -25,7 +25,7 @@ export interface DiskOptions {
 const alignmentSectors = 2048;
 
 /**
- * The share of a slot that the first version of an image must leave free. The slots of a device keep their
+ * The fraction of a slot that the first version of an image must leave free. The slots of a device keep their
  * size, and later versions of the same packages usually grow.
  */
 const leastFreeShare = 0.15;
@@ -94,7 +94,7 @@ function checkSlot(slotBytes: number, rootBytes: number): void {
   const wanted = Math.ceil(rootBytes / (1 - leastFreeShare) / mebibyte);
   throw new BuildError(
     'does-not-fit',
-    `The root file system has ${root} MiB and ${left} a slot of ${slot} MiB. ${leastFreeShare * 100} % must stay free for later versions: leave out packages or images, or set sizes.slot in the recipe to at least ${wanted}M. Devices that exist keep the slots of their first image.`,
+    `The root file system has ${root} MiB and ${left} a slot of ${slot} MiB. ${leastFreeShare * 100} % must stay free for later versions: leave out packages or images, or set sizes.slot in the recipe to at least ${wanted}M. Existing devices keep the slot size of their first image.`,
   );
 }
 
@@ -103,7 +103,7 @@ function checkHashTree(verityBytes: number, hashBytes: number): void {
   const [room, needed] = [verityBytes, hashBytes].map((bytes) => Math.ceil(bytes / mebibyte));
   throw new BuildError(
     'does-not-fit',
-    `The root file system's hash tree has room for ${room} MiB, but ${needed} MiB are needed: set sizes.slot in the recipe higher.`,
+    `The root file system's hash tree has room for ${room} MiB, but ${needed} MiB are needed: increase sizes.slot in the recipe.`,
   );
 }
 

@@ -75,7 +75,7 @@ function isComment([first = '', ...others]: readonly string[]): boolean {
 /**
  * Chooses the first separator that occurs outside quotes in at least two thirds of the lines. A single
  * occurrence is not enough, because a serial number may contain a comma. If no separator qualifies, returns a
- * character that cannot occur.
+ * character that cannot occur, so that each line is one cell.
  */
 function separatorOf(text: string): string {
   const lines = text.split('\n').filter((line) => line.trim() !== '' && !/^#[\s#]/.test(line));

@@ -7,7 +7,7 @@ import { readPrivateKey, writePrivate } from '../signing/key-files.ts';
 export interface BatchKey {
   readonly file: string;
   readonly privateKey: KeyObject;
-  /** Whether the key was created now. */
+  /** Whether the key has just been created. */
   readonly isNew: boolean;
 }
 
@@ -36,7 +36,7 @@ export async function provideBatchKey(file: string): Promise<BatchKey> {
   return { file, privateKey, isNew: true };
 }
 
-/** The file with the public key, for those who verify a batch. */
+/** The file with the public key, which is needed to verify a batch. */
 export function publicFileOf(file: string): string {
   return file.replace(/(\.key)?$/, '.pub');
 }
@@ -51,7 +51,7 @@ export async function readBatchPublicKey(text: string, file: string): Promise<Ke
     const key = createPublicKey(text);
     if (key.asymmetricKeyType === 'ed25519') return key;
   } catch (cause) {
-    throw new BuildError('keys', `${file} is no key in PEM.`, { cause });
+    throw new BuildError('keys', `${file} is not a key in PEM format.`, { cause });
   }
   throw new BuildError('keys', `${file} is not an Ed25519 key, and batches are signed with Ed25519.`);
 }

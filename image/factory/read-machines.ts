@@ -1,6 +1,7 @@
 /**
  * Reads the settings of each device from a table that a spreadsheet has saved (CSV). The first row names the
- * columns. A wrong setting would be noticed only on site, so any fault is an error that names the line. Pure.
+ * columns. A wrong setting would be noticed only on site, so any mistake causes an error with the line
+ * number. Pure.
  */
 import { nearestWord } from '../../runtime/config/did-you-mean.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';

@@ -1,7 +1,7 @@
 /**
  * Reads serial numbers from a list with one number in each line, or from a table saved by a spreadsheet
- * (CSV). A wrong serial number would bind a device's voucher to a machine that does not exist, which would be
- * noticed only on site. So any doubtful value is an error that names the line. Pure.
+ * (CSV). A wrong serial number would bind a device's voucher to a machine that does not exist, and nobody
+ * would notice until the device is on site. So any doubtful value causes an error with the line number. Pure.
  */
 import { cleanSerial } from '../../runtime/vouchers/clean-serial.ts';
 import { BuildError } from '../build-error.ts';
@@ -104,11 +104,12 @@ function whyNot(text: string): string | null {
   const value = JSON.stringify(text);
   if (/^[+-]?\d+([.,]\d+)?E[+-]\d+$/i.test(text))
     return `${value} is what a spreadsheet shows for a long number: ${asText}`;
-  if (/^\d{5,}[.,]0+$/.test(text)) return `${value} is what a spreadsheet made of a number: ${asText}`;
-  if (failedFormula.test(text)) return `${value} is an error of the spreadsheet: put the serial number there`;
+  if (/^\d{5,}[.,]0+$/.test(text))
+    return `${value} is a number that a spreadsheet has reformatted: ${asText}`;
+  if (failedFormula.test(text)) return `${value} is a spreadsheet error: put the serial number there`;
   if (text.includes(';'))
     return `${value} contains a ";": give every line the same number of columns, or only one column`;
-  if (text.startsWith("'")) return `${value} begins with a spreadsheet's sign for text: remove the '`;
+  if (text.startsWith("'")) return `${value} begins with a spreadsheet's marker for text: remove the '`;
   if (/^[\x20-\x7e]{1,64}$/.test(text) && cleanSerial(text) === null)
     return `${value} is a maker's default text, not a serial number: find the number on the device's label`;
   return /^[\x20-\x7e]{1,64}$/.test(text)

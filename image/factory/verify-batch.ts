@@ -66,7 +66,7 @@ async function readManifest(directory: string, key: KeyObject | null): Promise<M
   if ('fault' in manifest)
     throw new BuildError('verification', `${file} cannot be trusted: ${manifest.fault}.`);
   if (key !== null && formatBatchKey(key) !== manifest.key)
-    throw new BuildError('verification', `${file} is signed with another key than the one given (--key).`);
+    throw new BuildError('verification', `${file} is not signed with the given key (--key).`);
   return manifest;
 }
 

@@ -44,7 +44,7 @@ export async function writeBatch(options: BatchOptions): Promise<Manifest> {
   if (await exists(directory))
     throw new BuildError(
       'factory',
-      `${directory} exists already, and a batch is never overwritten: its devices may be on their way. Name another directory with --out.`,
+      `${directory} exists already, and a batch is never overwritten: its devices may have been shipped. Name another directory with --out.`,
     );
   // A temporary directory beside the output; `resolve` removes a trailing slash.
   const unfinished = `${path.resolve(directory)}.${process.pid}`;

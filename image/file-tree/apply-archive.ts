@@ -18,8 +18,8 @@ import {
 
 export interface ApplyOptions {
   /**
-   * Whether an existing symbolic link to a directory stays if the archive has a directory at that path. dpkg
-   * does this, so that /lib stays a link to /usr/lib. Container tools replace the link.
+   * What to do if the archive has a directory where the tree has a symbolic link to a directory. True keeps
+   * the link. dpkg does this, so that /lib stays a link to /usr/lib. Container tools replace the link.
    */
   readonly keepsDirectoryLinks: boolean;
 }
@@ -28,7 +28,8 @@ const whiteoutPrefix = '.wh.';
 const opaqueMark = '.wh..wh..opq';
 
 /**
- * Keeps references to the archive's content, so the file must stay until the tree has been written.
+ * The tree only refers to the archive's content, so the archive file must exist until the tree has been
+ * written.
  * @param archive the path of an archive that is not compressed.
  * @throws TarError, FileTreeError
  */

@@ -16,7 +16,7 @@ export type Content =
   | { readonly bytes: Uint8Array }
   | { readonly file: string; readonly offset: number; readonly sizeBytes: number };
 
-/** A hard link is a node with several places in the tree. */
+/** Hard links are represented by the same node at several places in the tree. */
 export interface FileNode {
   readonly kind: 'file';
   readonly ownership: Ownership;
@@ -64,7 +64,7 @@ export function namesOf(path: string): readonly string[] {
 }
 
 /**
- * Returns the directory at a path, and creates missing directories. Follows links within the tree, also
+ * Returns the directory at a path, and creates missing directories. Follows links within the tree, including
  * absolute ones. A link can never lead out of the tree, as if the tree were the root directory of a process
  * (chroot).
  */

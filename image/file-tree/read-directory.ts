@@ -7,7 +7,7 @@ export async function readDirectory(directory: string): Promise<DirectoryNode> {
   return readInto(directory, new Map());
 }
 
-/** @param linked files with several names, by their inode. */
+/** @param linked files with several hard links, by inode number. */
 async function readInto(directory: string, linked: Map<number, FileNode>): Promise<DirectoryNode> {
   const tree = newDirectory(ownedByRoot((await lstat(directory)).mode & 0o7777));
   for (const name of await readdir(directory))

@@ -67,8 +67,8 @@ async function resolveTools(
 
 /**
  * Returns the image's pieces with the configuration on the boot partition. The boot partition is kept in a
- * temporary file until it is complete. So the image can come from a pipe. Because the configuration is part
- * of the pieces, it is also verified when the disk is read back.
+ * temporary file until it is complete, so that the image can also come from a pipe. Because the configuration
+ * is part of the pieces, it is also verified when the disk is read back.
  */
 export async function* withBootConfig(
   pieces: AsyncIterable<Piece>,

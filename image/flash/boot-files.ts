@@ -128,7 +128,7 @@ function fieldsOf(values: MachineValues): Readonly<Record<string, unknown>> | nu
   return Object.keys(fields).length === 0 ? null : fields;
 }
 
-/** Turns the faults of a text into an error for the user. */
+/** Calls `read`, and turns a validation failure into an error for the user. */
 function explained<Value>(read: () => Value): Value {
   try {
     return read();

@@ -17,7 +17,7 @@ export interface CheckedImage {
   readonly imageBytes: number;
   /** The content of the `.bmap` file beside the image. */
   readonly map: BlockMap | null;
-  /** Names of the files that the image was checked with, for messages. */
+  /** Names of the files that the image was checked against, for messages. */
   readonly checkedBy: readonly string[];
 }
 
@@ -61,7 +61,7 @@ export function lengthByTable(start: Uint8Array, name: string): number {
     return readImageTable(start.subarray(0, tableBytes)).imageBytes;
   } catch (cause) {
     const reason = messageOf(cause);
-    throw new BuildError('not-an-image', `${name} is no disk image: ${reason}.`, { cause });
+    throw new BuildError('not-an-image', `${name} is not a disk image: ${reason}.`, { cause });
   }
 }
 

@@ -55,7 +55,7 @@ export function chooseDisk(devicePath: string, facts: MachineFacts, force: boole
     throw refusal(`${devicePath} is a partition; an image goes onto a whole disk. Name /dev/${whole}.`);
   const disk = findDisks(facts).find((candidate) => candidate.name === name);
   if (disk === undefined)
-    throw refusal(`${devicePath} is no disk that an image can be written to. Name one, such as /dev/sdb.`);
+    throw refusal(`${devicePath} is not a disk that an image can be written to. Name one, such as /dev/sdb.`);
   const reason = refusalOf(disk, { force });
   if (reason !== null) throw refusal(reason);
   const size = `${(disk.sizeBytes / 2 ** 30).toFixed(1)} GiB`;

@@ -139,7 +139,7 @@ t.test('candidates lists removable disks that are not in use', async (t) => {
 });
 
 t.test(
-  'refusalOf always refuses a disk that the running system uses, also through LUKS, LVM or RAID',
+  'refusalOf always refuses a disk that the running system uses, even through LUKS, LVM or RAID',
   async (t) => {
     for (const force of [false, true]) {
       t.match(
@@ -189,7 +189,7 @@ t.test('chooseDisk accepts only whole disks that the running system does not use
   for (const name of ['dm-1', 'zram0', 'sr0', 'mmcblk0boot0', 'md0', 'nothing'])
     t.throws(
       () => chooseDisk(`/dev/${name}`, laptop, true),
-      { message: /is no disk that an image can be written to/ },
+      { message: /is not a disk that an image can be written to/ },
       name,
     );
   t.throws(() => chooseDisk('/dev/nvme0n1', laptop, true), { code: 'device', message: /never written/ });

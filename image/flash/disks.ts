@@ -123,7 +123,7 @@ function busOf({ name, sysPath }: BlockFacts): Disk['bus'] {
   return /\/mmc_host\//.test(sysPath) ? 'SD/MMC' : 'other';
 }
 
-/** Whether a block device is the disk itself or lies on it, directly or through other devices. */
+/** Whether a block device is the disk itself or is backed by the disk, directly or through other devices. */
 function liesOn(
   block: BlockFacts,
   disk: string,
@@ -148,8 +148,8 @@ function usesByBlock(facts: MachineFacts): ReadonlyMap<string, readonly string[]
   const byNumber = new Map(facts.blocks.map(({ device, name }) => [device, name]));
   for (const { device, source, mountPoint } of parseMounts(facts.mountInfo)) {
     add(byNumber.get(device), mountPoint);
-    // btrfs and other file systems on several disks have a device number that belongs to no disk, so also use
-    // the mount's source device.
+    // btrfs and other file systems on several disks have a device number that does not belong to any disk, so
+    // also use the mount's source device.
     add(facts.resolved[source], mountPoint);
   }
   for (const source of swapSources(facts.swaps)) add(facts.resolved[source], 'swap');

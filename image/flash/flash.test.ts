@@ -132,7 +132,7 @@ t.test('checkImage refuses damaged images, other formats, and wrong checksums or
   const broken = Buffer.from(compressed);
   broken[broken.length >> 1]! ^= 0x55;
   await refused(broken, /damaged|does not match/, 'bad.raw.zst');
-  await refused(Buffer.alloc(0), /no disk image: it is too short/);
+  await refused(Buffer.alloc(0), /not a disk image: it is too short/);
   await refused(Buffer.alloc(mebibyte), /no GUID partition table/);
   await refused(Buffer.from('1f8b0800', 'hex'), /is a gzip file.*gunzip/);
   const changed = Buffer.from(image);
@@ -140,7 +140,7 @@ t.test('checkImage refuses damaged images, other formats, and wrong checksums or
   writeFileSync(path.join(path.dirname(raw), 'bad.raw.bmap'), readFileSync(map));
   await refused(changed, /does not match its block map between bytes 36700160 and/);
   writeFileSync(path.join(path.dirname(raw), 'bad.raw.bmap'), 'rubbish');
-  await refused(image, /block map .* cannot be used: it is no block map/);
+  await refused(image, /block map .* cannot be used: it is not a block map/);
   writeFileSync(path.join(path.dirname(raw), 'SHA256SUMS'), `${'00'.repeat(32)}  bad.raw\n`);
   await refused(image, /does not match SHA256SUMS beside it/);
 });
@@ -260,7 +260,7 @@ t.test('flashImage detects a card that loses written data', async (t) => {
     flash(raw, card, {
       openTarget: async () => makeTarget(fake, { path: card, sizeBytes: cardBytes, isBlank: false }),
     }),
-    { code: 'device', message: /does not give back what was written between 3\d\.\d and 3\d\.\d MiB/ },
+    { code: 'device', message: /does not return the data that was written between 3\d\.\d and 3\d\.\d MiB/ },
   );
 });
 
@@ -320,5 +320,5 @@ t.test(
 
 t.test('openImage explains why a name is not a usable image', async (t) => {
   await t.rejects(openImage('/nonexistent/image.raw'), { message: /there is no such file/ });
-  await t.rejects(openImage(t.testdir()), { message: /is no file/ });
+  await t.rejects(openImage(t.testdir()), { message: /is not a file/ });
 });

@@ -132,8 +132,8 @@ async function openWithRoom(imageBytes: number, { openTarget, roomBytes }: Flash
 }
 
 /**
- * Adds the state of the target to the error. An open target counts as incomplete, because writing may have
- * begun.
+ * Extends the error message with the state of the target. Once the target has been opened, it counts as
+ * incomplete, because writing may have begun.
  */
 async function explain(error: unknown, target: Target | null, options: FlashOptions): Promise<unknown> {
   const path = options.targetPath;

@@ -45,7 +45,7 @@ export async function openImage(image: string): Promise<ImageSource> {
     throw new BuildError('not-an-image', `The image ${image} cannot be read: ${reason}.`, { cause });
   });
   if (!found.isFile() && !found.isFIFO())
-    throw new BuildError('not-an-image', `The image ${image} is no file. For a pipe give "-".`);
+    throw new BuildError('not-an-image', `The image ${image} is not a file. To read from a pipe, give "-".`);
   return sourceOf(image, found.isFile() ? image : null, () =>
     createReadStream(image, { highWaterMark: 2 ** 20 }),
   );

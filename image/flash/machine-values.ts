@@ -1,5 +1,5 @@
 /**
- * The settings of one machine as plain texts: options of `trivet flash`, answers to its questions, or cells
+ * The settings of one machine as plain strings: options of `trivet flash`, answers to its questions, or cells
  * of a table for `trivet factory batch`. This file checks the settings, and turns them into the fields of a
  * `machine.yaml`. Pure.
  */
@@ -27,8 +27,8 @@ export interface ValueFault {
 }
 
 /**
- * Maps a faulty field of `machine.yaml` back to the input value from which it was made. The first matching
- * row applies.
+ * Maps an invalid field of `machine.yaml` back to the input value that it came from. The first matching row
+ * applies.
  */
 const fields: readonly (readonly [field: RegExp, name: MachineValueName])[] = [
   [/^hostname/, 'name'],
@@ -42,7 +42,7 @@ const fields: readonly (readonly [field: RegExp, name: MachineValueName])[] = [
   [/^proxy/, 'proxy'],
 ];
 
-/** Returns the first fault, or null if all values are valid and fit together. */
+/** Returns the first problem, or null if all values are valid and consistent with each other. */
 export function findValueFault(values: MachineValues): ValueFault | null {
   const { address, gateway, wifi, wifiPassword, wifiCountry } = values;
   if (gateway !== undefined && address === undefined)

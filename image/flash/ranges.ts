@@ -8,11 +8,12 @@
  * Two ranges after the end of the image must be zero. Otherwise, programs could find old data of the disk
  * there:
  * - The end of the disk. Old partition tables have their backup there (33 sectors). Old RAIDs and ZFS pools
- *   have their labels there. Tools restore a partition table from its backup if the first one looks damaged.
- * - The space directly after the image, where the first boot creates the data partition. That step wipes all
- *   signatures that it knows; zeros also remove unknown ones. `headBytes` is more than enough, because
- *   signatures lie within the first mebibyte of a partition. All other space after the image stays unchanged:
- *   nothing refers to it, and flashing is not meant to erase a disk.
+ *   have their labels there. Tools restore a partition table from its backup if the primary table looks
+ *   damaged.
+ * - The space directly after the image, where the first boot creates the data partition. That step wipes only
+ *   the signatures that it knows, whereas zeros also remove unknown ones. `headBytes` is more than enough,
+ *   because signatures lie within the first mebibyte of a partition. All other space after the image stays
+ *   unchanged: nothing refers to it, and flashing is not meant to erase a disk.
  */
 import type { BlockMap } from '../formats/bmap/bmap.ts';
 import { decodeTable, type PartitionTable, primarySectors } from '../formats/gpt/gpt.ts';

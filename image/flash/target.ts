@@ -9,7 +9,7 @@ import { BuildError } from '../build-error.ts';
 export interface Target {
   readonly path: string;
   readonly sizeBytes: number;
-  /** Whether the file was created now, so that all its bytes are zero. */
+  /** Whether the file has just been created, and so contains only zeros. */
   readonly isBlank: boolean;
   /** Fills the buffer; reads fewer bytes only at the end. */
   read(buffer: Uint8Array, at: number): Promise<number>;
@@ -19,7 +19,7 @@ export interface Target {
   /** Opens the target again, to read what is on the medium. */
   reader(): Promise<Reader>;
   close(): Promise<void>;
-  /** Deletes the target if it is a file that was created here. @returns whether it was deleted. */
+  /** Deletes the target if it is a file that `openTarget` created. @returns whether it was deleted. */
   discard(): Promise<boolean>;
 }
 
@@ -135,9 +135,8 @@ async function openReader(path: string): Promise<Reader> {
 }
 
 /**
- * Returns a buffer that begins at a page boundary. JavaScript has no such buffers except the memory of
- * `WebAssembly`. The types of `WebAssembly` exist only in the browser's type library, so they are declared
- * here.
+ * Returns a buffer that begins at a page boundary. In JavaScript, only `WebAssembly` memory is aligned in
+ * this way. The types of `WebAssembly` exist only in the browser's type library, so they are declared here.
  */
 function wholePages(sizeBytes: number): Uint8Array {
   interface Pages {

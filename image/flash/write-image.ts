@@ -25,7 +25,7 @@ export interface WriteOptions {
   /** The ranges after the image, which are filled with zeros before the image is written. */
   readonly zeros: readonly Range[];
   readonly signal: AbortSignal;
-  /** Is called with the number of bytes that have been written, or skipped because they were already zero. */
+  /** Called with the number of bytes that have been written, or skipped because they were already zero. */
   readonly onProgress: (doneBytes: number) => void;
 }
 
@@ -117,8 +117,8 @@ class Writer {
   }
 
   /**
-   * Separates runs of zeros from runs of other data. Each run of other data is written with one call, and
-   * `makeZero` handles the zeros.
+   * Splits the content into runs of zeros and runs of non-zero data. Each non-zero run is written with one
+   * call, and `makeZero` handles the zeros.
    */
   async #putUnits(at: number, content: Buffer): Promise<void> {
     const unitIsZero = (from: number): boolean => isZero(content.subarray(from, from + unitSize));
@@ -176,7 +176,7 @@ export async function compareTarget(
       if (found !== sha256)
         throw new BuildError(
           'device',
-          `${target.path} does not give back what was written between ${(from / 2 ** 20).toFixed(1)} and ${(to / 2 ** 20).toFixed(1)} MiB: it is worn out, or smaller than it claims. Take another one.`,
+          `${target.path} does not return the data that was written between ${(from / 2 ** 20).toFixed(1)} and ${(to / 2 ** 20).toFixed(1)} MiB: it is worn out, or smaller than it claims. Use another one.`,
         );
       done += to - from;
       options.onProgress(done);

@@ -11,7 +11,7 @@ const entry = (version: string, share = 1, name = 'kitchen'): VersionEntry => {
 const versionsOf = ({ versions }: { versions: readonly VersionEntry[] }): string[] =>
   versions.map(({ version }) => version);
 
-t.test('nextNumber returns a higher number for each index, also after an index was lost', async (t) => {
+t.test('nextNumber returns a higher number for each index, even after an index was lost', async (t) => {
   t.equal(nextNumber(0, now), 2026122401);
   t.equal(nextNumber(2026122401, now), 2026122402);
   t.equal(nextNumber(2026122499, now), 2026122500);

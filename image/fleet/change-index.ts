@@ -4,7 +4,7 @@ import { compareVersions } from '../../runtime/updates/version-order.ts';
 
 /** The changes that the user requests, apart from new versions. Null leaves a value as it is. */
 export interface Wishes {
-  /** The share of all clusters that may install a version, from 0 to 1. */
+  /** The fraction of all clusters that may install a version, from 0 to 1 (the version's "share"). */
   readonly share: number | null;
   readonly paused: boolean | null;
   readonly withdraw: readonly string[];
@@ -81,8 +81,8 @@ export function newestVersions({ versions, withdrawn }: ChannelIndex): readonly 
 
 /**
  * Keeps the newest `keptVersions` versions of each image. If none of them is released to all clusters, also
- * keeps older versions, down to the newest fully released one. Without that version, clusters outside of the
- * shares would find no update.
+ * keeps older versions, down to the newest fully released one. Without that version, a cluster that is not
+ * included in any partial rollout would find no update.
  */
 function keepNewest(versions: readonly VersionEntry[], withdrawn: readonly string[]): VersionEntry[] {
   const offered = newestFirst(versions.filter(({ version }) => !withdrawn.includes(version)));

@@ -7,7 +7,7 @@ import type { CheckedUpdate } from './read-update.ts';
 
 /**
  * Checks new updates.
- * @param indexes the indexes of all channels: a version must be the same file everywhere
+ * @param indexes the indexes of all channels: a version must have the same file in every channel
  * @param withdrawn the versions that were withdrawn from the channel
  * @throws `BuildError`
  */
@@ -30,7 +30,7 @@ export function checkUpdates(
     if (other !== undefined) {
       throw new BuildError(
         'publish',
-        `${file} has other content than ${name} ${other.version}, which is published already. Machines install only higher versions, so build the image with a higher version.`,
+        `${file} differs from ${name} ${other.version}, which is published already. Machines install only higher versions, so build the image with a higher version.`,
       );
     }
     if (withdrawn.includes(version)) {

@@ -73,12 +73,12 @@ function checkSource(
   if (updates === undefined) return;
   if (updates === null) {
     say(
-      `the recipe of ${name} ${version} has no update.source: machines that install it will look for no more updates`,
+      `the recipe of ${name} ${version} has no update.source: machines that install it will stop looking for updates`,
     );
   } else if (!roots.some(({ document }) => digestOfRoot(document) === updates.root)) {
     throw new BuildError(
       'publish',
-      `Machines with the image in ${directory} would not trust this update source, because their image has another root document. Copy the folder "root" between the directories of keys, so that all have the same, and build the image again. To move machines to another source on purpose, name the .update file.`,
+      `Machines with the image in ${directory} would not trust this update source, because their image has another root document. Copy the folder "root" so that it is the same in all directories of keys, and build the image again. To move machines to another source on purpose, name the .update file.`,
     );
   }
 }

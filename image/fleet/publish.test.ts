@@ -65,9 +65,9 @@ t.test(
     const w = new Workshop(t);
     await w.publish([await w.build('1.0')], {}, { channel: 'beta' });
     const other = await w.build('1.0', { content: 'other' });
-    await t.rejects(w.publish([other]), { code: 'publish', message: /other content than kitchen 1\.0/ });
+    await t.rejects(w.publish([other]), { code: 'publish', message: /differs from kitchen 1\.0/ });
     const [a, b] = [await w.build('1.1'), await w.build('1.1', { content: 'other' })];
-    await t.rejects(w.publish([a, b]), { message: /other content than kitchen 1\.1/ });
+    await t.rejects(w.publish([a, b]), { message: /differs from kitchen 1\.1/ });
     t.same(readdirSync(w.source).sort(), ['.trivet-lock', 'beta.json', 'files', 'root']);
     t.equal(readdirSync(path.join(w.source, 'files')).length, 1, 'nothing was copied');
     await w.publish([await w.build('1.0')]);
@@ -75,7 +75,7 @@ t.test(
   },
 );
 
-t.test('prune deletes only files that no channel names', async (t) => {
+t.test('prune deletes only files that no channel refers to', async (t) => {
   const w = new Workshop(t);
   const builds = await Promise.all(['1', '2', '3', '4', '5', '6', '7'].map((version) => w.build(version)));
   await w.publish([builds[0]!], {}, { channel: 'beta' });

@@ -15,7 +15,7 @@ function start(...words: string[]): ReturnType<typeof spawn> {
   });
 }
 
-t.test('two publishers at the same time lose no version', async (t) => {
+t.test('no version is lost when two publishers run at the same time', async (t) => {
   const w = new Workshop(t);
   const builds = await Promise.all(['1.0', '1.1', '1.2', '1.3'].map((version) => w.build(version)));
   const processes = builds.map((build) => start(w.source, build, '--keys', w.keys));

@@ -1,6 +1,6 @@
 /**
- * The directory of an update source: `CHANNEL.json`, `files/` and `root/` (runtime/fleet/README.md). Every
- * file appears under its name only when it is complete and on the disk.
+ * The directory of an update source: `CHANNEL.json`, `files/` and `root/` (runtime/fleet/README.md). A file
+ * gets its final name only when it is complete and synced to disk.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
@@ -143,8 +143,8 @@ async function copyDurably(source: string, target: string): Promise<string> {
 }
 
 /**
- * Deletes the files that no index names.
- * @param named the paths in the source of all files that must stay
+ * Deletes the files that no index refers to.
+ * @param named the paths of all files to keep, relative to the update source
  * @returns the paths of the deleted files
  */
 export function deleteOtherFiles(directory: string, named: ReadonlySet<string>): readonly string[] {

@@ -1,6 +1,6 @@
 /**
- * The steps of `npm run generate`, from top to bottom: read the sources, make the model, write the files. The
- * result is kept in the builder's cache, under a key that covers all inputs, and is copied into the checkout.
+ * The steps of `npm run generate`, in order: read the sources, make the model, write the files. The result is
+ * kept in the builder's cache, under a key that covers all inputs, and is copied into the checkout.
  */
 import { createHash, randomBytes } from 'node:crypto';
 import { globSync } from 'node:fs';
@@ -26,8 +26,8 @@ const checkout = path.resolve(import.meta.dirname, '../..');
 export const generatedDirectory = path.join(checkout, 'runtime/apiserver/schemas/generated');
 
 /**
- * The name of the file that records the cache key of the generated files. It is in the same directory as they
- * are. If the key is outdated, so are the files.
+ * The name of the file that records the cache key of the generated files. The stamp file is in the same
+ * directory as the generated files. An outdated key means that the files are outdated.
  */
 export const stampFile = 'stamp';
 
@@ -71,7 +71,7 @@ function makeCached(cache: Cache, offline: boolean, key: string): Promise<string
 }
 
 /**
- * Completes the new directory under another name and then renames it, because another process may be reading
+ * Writes the new directory under a temporary name and then renames it, because another process may be reading
  * the files or generating them too.
  */
 async function place(made: string, key: string, directory: string): Promise<void> {

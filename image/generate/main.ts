@@ -24,7 +24,7 @@ async function main(options: readonly string[]): Promise<void> {
     directory: generatedDirectory,
   });
   const seconds = ((performance.now() - startedAt) / 1000).toFixed(1);
-  if (isNew) console.log(`generate: the schemas of the Kubernetes API are made (${seconds} s)`);
+  if (isNew) console.log(`generate: generated the schemas of the Kubernetes API (${seconds} s)`);
   else if (!options.includes('--quiet')) console.log(`generate: nothing to do (${seconds} s)`);
 }
 

@@ -8,8 +8,8 @@ import type { FieldExtras } from '../../runtime/apiserver/schemas/types-file.ts'
 export interface FieldModel {
   readonly json: string;
   /**
-   * True for an embedded type. In JSON, its fields appear among those of the type that contains it. In
-   * protobuf they do not.
+   * True for an embedded type. In JSON, its fields are inlined into the containing type. In protobuf, they
+   * stay in a nested message.
    */
   readonly inline: boolean;
   readonly number: number;

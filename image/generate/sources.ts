@@ -21,8 +21,8 @@ export interface Sources {
 const swaggerInArchive = 'python-30.1.0/kubernetes/swagger.json.unprocessed';
 
 /**
- * @throws BuildError when a package is neither in the cache nor can be fetched, or does not match its pinned
- *   hash.
+ * @throws BuildError when a package is not in the cache and cannot be fetched, or when it does not match its
+ * pinned hash.
  */
 export async function provideSources(
   cache: Cache,

@@ -1,6 +1,6 @@
 /**
  * Builds the device's executable for this machine, for benchmarks. An agent that runs from its sources also
- * loads a TypeScript compiler, which would distort its memory use.
+ * loads a TypeScript compiler, which would distort measurements of its memory use.
  *
  *   node image/host/agent-program.ts             makes out/agent/trivet
  *   node image/host/agent-program.ts --dynamic   also makes out/agent/trivet-dynamic, with shared libraries

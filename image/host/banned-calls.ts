@@ -71,8 +71,8 @@ function problemsOf(file: SourceFile, pure: PureFolder): string[] {
 }
 
 /**
- * Blanks out comments and plain strings, which may contain any word. Line breaks stay, so line numbers stay
- * correct.
+ * Blanks out comments and plain strings, because they may mention a banned name. Line breaks are kept, so
+ * that line numbers stay correct.
  */
 function withoutComments(text: string): string {
   return text

@@ -28,7 +28,7 @@ export function checkComments(sources: readonly SourceFile[]): string[] {
   });
 }
 
-/** The first two words of the comment that begins in this line; empty if none does. */
+/** The first two words of the comment that begins on this line; empty if no comment begins here. */
 function firstWords(lines: readonly string[], index: number): string {
   const line = lines[index] ?? '';
   const [, mark, rest] = opening.exec(line) ?? [];

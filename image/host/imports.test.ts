@@ -29,7 +29,7 @@ t.test('checkImports reports imports that the table does not allow', async (t) =
   t.match(problems[1], 'image may import only image/formats, image/native, ');
 });
 
-t.test('checkImports reports cycles, also through export and import()', async (t) => {
+t.test('checkImports reports cycles, including those through export and import()', async (t) => {
   const sources = [
     { path: 'image/a.ts', text: "export { b } from './b.ts';\n" },
     { path: 'image/b.ts', text: "const c = await import('./c.ts');\n" },

@@ -13,7 +13,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   // The builder and the device parse their command lines with the same code.
   'runtime/cli/words': ['runtime/config', 'runtime/cli/words/command-error.ts'],
   'runtime/cli/words/command-error.ts': [],
-  // The descriptions of the commands load the code of a command only when it runs.
+  // These descriptions load the code of a command only when that command runs.
   'runtime/cli/commands': ['runtime/cli', 'runtime/cli/words', 'runtime/admin'],
   'runtime/cli': [
     'runtime/cli/command-error.ts',
@@ -435,8 +435,8 @@ function isTestFile(file: string): boolean {
 }
 
 /**
- * Searches depth first. A file that is met again on the current path closes a cycle. Each cycle is reported
- * once.
+ * Searches depth first. Reaching a file that is already on the current path means that there is a cycle. Each
+ * cycle is reported once.
  */
 function findCircles(graph: ReadonlyMap<string, readonly string[]>): string[] {
   const finished = new Set<string>();

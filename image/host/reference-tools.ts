@@ -5,7 +5,7 @@
  *
  * Also provides containerd and its runtimes, as a root directory with their libraries. etcd, etcdctl and
  * kubectl get a start script that chooses their loader (see `startScript`). Such a script does not work for
- * containerd and its runtimes, because they start themselves again by their own path.
+ * containerd and its runtimes, because they re-execute their own binary by its path.
  *
  *   node image/host/reference-tools.ts     makes out/reference-tools/{etcd,etcdctl,kubectl,containers/},
  *                                          and prints their paths

@@ -107,8 +107,8 @@ function formatSections(fields: Readonly<Record<string, Field>>, required: reado
 }
 
 /**
- * Returns the fields below a map or list of maps. Returns none if no field has a description, because such
- * fields belong to a format of Kubernetes.
+ * Returns the fields below a map or list of maps. Returns an empty list if none of these fields has a
+ * description, because that means that they are defined by Kubernetes.
  */
 function innerRows({ name, field }: Row): readonly Row[] {
   const isList = field.items !== undefined;

@@ -20,8 +20,8 @@ export class TapProgress {
   /** The lines of the current file. */
   #file: string[] = [];
   /**
-   * The number of points at each depth whose parent has not been read yet. In TAP, a parent follows its
-   * children.
+   * For each depth, the number of test points whose parent has not been read yet. In TAP, a parent follows
+   * its children.
    */
   #counted: number[] = [];
   #failedAt: number[] = [];

@@ -1,7 +1,7 @@
 /**
- * Runs test files, several at a time, each in its own process. They are started with Node.js itself, because
- * `tap run` loads hooks into every process that a test starts. These hooks slow down hundreds of agents and
- * commands.
+ * Runs test files, several at a time, each in its own process. The files are run directly with Node.js,
+ * because `tap run` loads hooks into every process that a test starts. These hooks slow down hundreds of
+ * agents and commands.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { TapProgress } from './tap-progress.ts';
@@ -32,8 +32,8 @@ interface FileResult {
 
 /**
  * Runs the files of all lanes, and passes their results to `run.progress` in the order in which the files
- * end. Each lane runs one file at a time. A lane that has no files left takes over files of the longest lane.
- * After SIGTERM or SIGINT, waits for the running files to end, and then rejects.
+ * end. Each lane runs one file at a time. A lane that has no files left takes files from the lane with the
+ * most files. After SIGTERM or SIGINT, waits for the running files to end, and then rejects.
  */
 export async function runTestFiles(lanes: readonly (readonly string[])[], run: TestRun): Promise<void> {
   const children = new Set<ChildProcess>();

@@ -59,7 +59,7 @@ export async function openImageFile(file: string, workDirectory: string): Promis
         : isCompressed
           ? `it is damaged or not complete (${message}): fetch it again`
           : message;
-    throw new BuildError('not-an-image', `${file} is no image: ${reason}.`, { cause });
+    throw new BuildError('not-an-image', `${file} is not an image: ${reason}.`, { cause });
   }
 }
 

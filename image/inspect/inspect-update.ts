@@ -26,7 +26,7 @@ export interface InspectedUpdate
   readonly sizeBytes: number;
   /** The version that a machine must run to install this patch. Null for a full update. */
   readonly from: { readonly version: string; readonly rootHash: string } | null;
-  /** Null if another key signed the manifest, or if it was changed afterwards. */
+  /** Null if another key signed the manifest, or if the manifest was changed after signing. */
   readonly signedBy: 'image.pub' | 'the development keys' | null;
   readonly parts: readonly {
     readonly name: string;

@@ -34,10 +34,10 @@ t.test('inspectImage shows the partitions of an image without a lock file', asyn
 t.test('inspectImage says why a file is not an image', async (t) => {
   const directory = t.testdir({ text: 'hello', other: image('esp'), zeros: Buffer.alloc(40_000) });
   for (const [name, message] of [
-    ['absent', /absent is no image: there is no such file\./],
-    ['text', /text is no image: it is too short for a partition table\./],
-    ['zeros', /zeros is no image: it has no GUID partition table\./],
-    ['other', /other is no image of Trivet/],
+    ['absent', /absent is not an image: there is no such file\./],
+    ['text', /text is not an image: it is too short for a partition table\./],
+    ['zeros', /zeros is not an image: it has no GUID partition table\./],
+    ['other', /other is not a Trivet image/],
   ] as const) {
     const file = path.join(directory, name);
     await t.rejects(inspectImage(file, openCache({})), { code: 'not-an-image', message });

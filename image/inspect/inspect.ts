@@ -67,7 +67,7 @@ export async function inspectImage(file: string, cache: Cache): Promise<Inspecti
   if (!esp || !partitions.some((partition) => partition.name === 'root-a')) {
     throw new BuildError(
       'not-an-image',
-      `${file} is no image of Trivet: it lacks a partition "esp" or "root-a".`,
+      `${file} is not a Trivet image: it lacks a partition "esp" or "root-a".`,
     );
   }
   const lock = await lockBeside(image);
@@ -121,7 +121,7 @@ async function readTable(image: ImageFile): Promise<PartitionTable> {
   try {
     return decodeTable(await readPrimaryTable(image));
   } catch (cause) {
-    throw new BuildError('not-an-image', `${image.file} is no image: ${(cause as Error).message}.`, {
+    throw new BuildError('not-an-image', `${image.file} is not an image: ${(cause as Error).message}.`, {
       cause,
     });
   }

@@ -22,7 +22,7 @@ const title = 'an installed trivet and a checkout build images that contain the 
 t.test(title, async (t) => {
   const { directory, package: installed, run } = installPackage(t);
   t.match(run('trivet', ['--version']), /^trivet \S+\n +commit +files-[0-9a-f]{12}\n/);
-  // A released package knows its commit. The executable contains it.
+  // A released package records its commit, and the commit ID ends up in the executable.
   writeFileSync(path.join(installed, 'image/launch/commit.txt'), `${commitOf(checkout)}\n`);
 
   const files = readdirSync(installed, { recursive: true, encoding: 'utf8' });

@@ -1,7 +1,7 @@
 #!/bin/sh
 # The command `trivet` of the npm package and of a checkout. It starts Trivet with its own Node, which npm
-# installs as a dependency. So the version of the user's Node does not matter. This is a shell script because a
-# shell can replace itself by Node: nothing has to forward signals and exit codes.
+# installs as a dependency. So the version of the user's Node does not matter. This is a shell script because
+# a shell can exec Node, so that nothing has to forward signals and exit codes.
 set -eu
 here=$(dirname "$(readlink -f "$0")")
 trivet=${here%/image/launch}

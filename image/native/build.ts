@@ -14,8 +14,8 @@ export interface NativeOptions {
 /** The paths of the programs. Both are static. */
 export interface NativePrograms {
   /**
-   * The job of this program depends on the name under which it starts. So the image needs links to the
-   * program, named `trivet`, `loopback` and `helper`.
+   * What this program does depends on the name it is invoked under. So the image needs links to the program,
+   * named `trivet`, `loopback` and `helper`.
    */
   readonly native: string;
   /** The first process of every pod. */

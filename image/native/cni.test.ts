@@ -104,7 +104,7 @@ t.test('pods reach each other and the node, by IPv4 and IPv6', { skip: cannotCre
   t.equal(
     await host.connect(null, 'b', '10.42.1.3'),
     `::ffff:${node.ipv4}`,
-    'pods see the node under its own address',
+    "a connection from the node to a pod has the node's address as its source",
   );
   t.equal(await host.connect(null, 'b', 'fd42::3'), node.ipv6);
   t.match(await host.machine.ip('-n a link show eth0'), /mtu 1420/);

@@ -81,7 +81,7 @@ t.test('mountTmpfs sets size and mode, and unmount removes the tmpfs', { skip: c
   t.equal(await shell('ls a/volumes/cache'), '');
 });
 
-t.test('bind mounts files and directories, also read-only', { skip: cannotCreate }, async (t) => {
+t.test('bind mounts files and directories, read-write or read-only', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);
   await shell('mkdir -p a/data/sub a/mounts && echo content > a/data/sub/file');
   const directory = {

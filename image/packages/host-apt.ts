@@ -18,8 +18,8 @@ const debianSuite =
   /^(oldoldstable|oldstable|stable|testing|unstable|sid|buster|bullseye|bookworm|trixie|forky)(-\w+)?$/;
 
 /**
- * The download options that depend on this machine's network or clock. Other options say what to fetch, and
- * are not copied.
+ * The download options that depend on this machine's network or clock. The other download options say what to
+ * fetch, and are not copied from this machine.
  */
 const networkOption =
   /^Acquire::(http|https|ftp|tor|Retries|ForceIPv4|ForceIPv6|Check-Valid-Until|Check-Date|Max-FutureTime)/i;

@@ -30,7 +30,7 @@ export interface InputOptions {
   readonly offline: boolean;
 }
 
-/** The lock without the versions that are known only later in the build. */
+/** The lock file's content, except for the versions that become known later in the build. */
 export type InputLock = Omit<Lock, 'node' | 'kernel'>;
 
 export interface Inputs {

@@ -71,8 +71,8 @@ export async function readLock(file: string): Promise<Lock> {
 }
 
 /**
- * Checks the inputs that a lock pins but cannot provide: npm packages and the host's compilers. The checkout
- * and the host must have the same versions.
+ * Checks the inputs that the lock file pins but the build cannot fetch: npm packages and the host's
+ * compilers. The checkout and the host must have the pinned versions.
  * @throws BuildError `lock`, which names the difference.
  */
 export function checkLockAgainst(
@@ -116,7 +116,7 @@ interface PackageLock {
 interface PackageEntry {
   readonly version?: string;
   readonly integrity?: string;
-  /** Whether only the development of Trivet needs the package. */
+  /** Whether the package is needed only for developing Trivet. */
   readonly dev?: boolean;
   /** Whether the package is optional, such as esbuild's program for another system. */
   readonly optional?: boolean;

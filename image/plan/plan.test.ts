@@ -28,7 +28,7 @@ t.test('planImage names the image by recipe and version, and sorts the extra pac
 });
 
 t.test(
-  'planImage makes a configuration that the agent accepts, with only what the recipe sets',
+  'planImage makes a configuration that the agent accepts, containing only what the recipe sets',
   async (t) => {
     const plan = planImage(parseRecipe(recipe, 'r.yaml'), '9.9');
     const configuration = parse(plan.configuration);

@@ -54,7 +54,7 @@ export interface ImagePlan {
   readonly images: readonly RecipeImage[];
   /** Kernel modules in addition to those of the target. */
   readonly extraModules: readonly string[];
-  /** How the data partition is encrypted. Left out when it is not. */
+  /** How the data partition is encrypted. Absent if it is not encrypted. */
   readonly dataEncryption?: 'tpm2';
   /** The kernel's command line without the options that depend on the root hash. */
   readonly commandLine: string;
@@ -147,8 +147,8 @@ const wifiParts = {
       path: `/usr/lib/firmware/${name}`,
       target: `${name}-debian`,
     })),
-    // The radio's device unit starts wpa_supplicant. If multi-user.target started it, a machine whose radio
-    // does not appear would wait for the radio.
+    // The radio's device unit starts wpa_supplicant. If multi-user.target started wpa_supplicant, the boot
+    // would wait for a radio that may never appear.
     {
       path: '/usr/lib/systemd/system/sys-subsystem-net-devices-wlan0.device.wants/wpa_supplicant@wlan0.service',
       target: '../wpa_supplicant@.service',

@@ -1,6 +1,6 @@
 /**
  * Lets only one process at a time change a directory; others wait. The lock is SQLite's file lock, which is
- * released when the process ends: after a power cut or a kill, nobody has to clear it.
+ * released when the process ends. So no stale lock remains after a power cut or a kill.
  */
 import { closeSync, openSync } from 'node:fs';
 import path from 'node:path';
@@ -31,7 +31,8 @@ export async function lockDirectory(directory: string, onWait: () => void = () =
 function tryToLock(file: string): Database.Database | null {
   let database: Database.Database | null = null;
   try {
-    // SQLite would create a file that only this user can write, even if the directory belongs to a group.
+    // Create the file here, because SQLite would make it writable only for this user, even if the directory
+    // belongs to a group.
     closeSync(openSync(file, 'a', 0o666));
     database = new Database(file, { timeout: 0 });
     // These settings write nothing to the disk, so the lock works on a full disk too.

@@ -1,5 +1,6 @@
 /**
- * Runs a program and waits for its end. If it fails, the error shows the command and the end of its output.
+ * Runs a program and waits until it exits. If it fails, the error shows the command and the end of its
+ * output.
  */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Finds fields of a recipe that are valid by themselves but contradict each other. Pure. */
+/** Finds fields of a recipe that are valid individually but contradict each other. Pure. */
 import { type Conflict, findConflicts } from '../../runtime/config/conflicts.ts';
 import { duplicates, networkConflicts } from '../../runtime/config/machine/network-conflicts.ts';
 import { configSchema } from '../../runtime/config/schema.ts';

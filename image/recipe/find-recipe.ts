@@ -40,6 +40,6 @@ export function findRecipe(name: string): string {
   const meant = nearest === undefined ? '' : ` Did you mean ${nearest}?`;
   throw new BuildError(
     'usage',
-    `"${name}" is no recipe: name a file that ends in .yaml, or one of these: ${publishedRecipes().join(', ')}.${meant}`,
+    `"${name}" is not a recipe: name a file that ends in .yaml, or one of these: ${publishedRecipes().join(', ')}.${meant}`,
   );
 }

@@ -6,7 +6,7 @@ import * as z from 'zod';
 import { containerFileSchema } from './file-schema.ts';
 import { packageName } from './package-name.ts';
 
-/** The name of the built-in image. Its program holds the namespaces of each pod. */
+/** The name of the built-in image. Its program keeps the namespaces of each pod alive. */
 export const pauseName = 'pause';
 
 /** Returns the reference for an image that is not in any registry. */
@@ -41,7 +41,7 @@ export const imageSchema = z
     reference: referenceSchema
       .optional()
       .describe(
-        'The name that pods use, with registry and tag, such as `registry.example.com/shop:2.1`. Without it, `trivet.local/NAME:1`.',
+        'The name that pods use, with registry and tag, such as `registry.example.com/shop:2.1`. The default is `trivet.local/NAME:1`.',
       ),
     debian: z
       .array(packageName)
@@ -62,7 +62,9 @@ export const imageSchema = z
       .string()
       .regex(/^\d+(:\d+)?$/, 'must be a number in quotes, such as "1000" or "1000:1000"')
       .optional()
-      .describe('The user who runs the command, in numbers: `"1000"` or `"1000:1000"`. Without it, root.'),
+      .describe(
+        'The numeric user, and optionally group, that runs the command: `"1000"` or `"1000:1000"`. The default is root.',
+      ),
     archive: z
       .string()
       .min(1)

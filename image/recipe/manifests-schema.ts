@@ -9,7 +9,7 @@ export const manifestsSchema = z
   )
   .default([])
   .describe(
-    'Kubernetes objects that the cluster creates and keeps up to date by itself. Each item is the path of a YAML or JSON file, or of a folder with such files, relative to the recipe. `{ content: … }` has the text itself. Archives and Git repositories are in `agent.manifests.sources`.',
+    'Kubernetes objects that the cluster creates and keeps up to date by itself. Each item is the path of a YAML or JSON file, or of a folder with such files, relative to the recipe. To give the text inline, use `{ content: … }`. For archives and Git repositories, use `agent.manifests.sources`.',
   );
 
 export type RecipeManifests = z.infer<typeof manifestsSchema>;

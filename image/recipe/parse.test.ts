@@ -129,7 +129,7 @@ for (const [what, change, fault] of cases) {
   t.test(`parseRecipe refuses ${what}`, async (t) => t.same(faults(change(good)), [fault]));
 }
 
-t.test('readRecipe follows `extends`: merges maps, replaces other values, refuses a circle', async (t) => {
+t.test('readRecipe follows `extends`: merges maps, replaces other values, refuses a cycle', async (t) => {
   const directory = t.testdir({
     sites: {
       'child.yaml':

@@ -13,8 +13,8 @@ import type { Recipe } from './schema.ts';
 export interface ParsedRecipe {
   readonly recipe: Recipe;
   /**
-   * The fields in the text of this recipe and of the recipes that it extends, without defaults. The device's
-   * configuration is made from these.
+   * The fields as written in this recipe and in the recipes that it extends, without defaults. The device's
+   * configuration is made from these fields.
    */
   readonly written: Readonly<Record<string, unknown>>;
 }
@@ -24,7 +24,7 @@ export async function readRecipe(file: string): Promise<ParsedRecipe> {
   return readExtending(file, []);
 }
 
-/** @param below the recipes that led to this one through `extends`, to detect a cycle. */
+/** @param below the chain of recipes that extend this one. It is used to detect a cycle. */
 async function readExtending(file: string, below: readonly string[]): Promise<ParsedRecipe> {
   const absolute = path.resolve(file);
   if (below.includes(absolute)) {
@@ -60,7 +60,7 @@ function extendedFile(text: string, file: string): string | null {
 
 /**
  * @param file the file's name for error messages.
- * @param below the fields of the extended recipe, which this one overrides.
+ * @param below the fields of the extended recipe. The recipe in `text` overrides them.
  */
 export function parseRecipe(
   text: string,

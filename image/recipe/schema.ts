@@ -84,10 +84,10 @@ export const recipeFields = z.strictObject({
     )
     .optional()
     .describe(
-      'The image’s version. An update must have a higher one. Without it, the image has Trivet’s own version.',
+      'The image’s version. An update must have a higher version. The default is Trivet’s own version.',
     ),
   architecture: architectureSchema.describe(
-    'The processor architecture, or a list of them. Each gets an image of its own.',
+    'The processor architecture, or a list of them. The build makes one image for each.',
   ),
   target: z
     .enum(targetNames as readonly [TargetName, ...TargetName[]])
@@ -130,7 +130,7 @@ export const recipeFields = z.strictObject({
         .enum(['cloud', 'full'])
         .optional()
         .describe(
-          '`cloud` is small and for virtual machines, `full` has all drivers. Without it, the target’s own.',
+          '`cloud` is small and for virtual machines, `full` has all drivers. The default depends on the target.',
         ),
       modules: z
         .array(moduleName)
@@ -144,7 +144,7 @@ export const recipeFields = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      'The kernel’s consoles, such as `ttyS0,115200`. The last one becomes /dev/console. Without it, the target’s own.',
+      'The kernel’s consoles, such as `ttyS0,115200`. The last one becomes /dev/console. The default depends on the target.',
     ),
   sizes: z
     .strictObject({
@@ -158,7 +158,7 @@ export const recipeFields = z.strictObject({
         ),
     })
     .prefault({})
-    .describe('Sizes of partitions, such as `192M` or `1G`. Without them, the target’s own.'),
+    .describe('Sizes of partitions, such as `192M` or `1G`. The defaults depend on the target.'),
   hostname: hostNamePattern
     .default('trivet-{id}')
     .describe('The machines’ host names. `{id}` stands for eight digits that differ between machines.'),
@@ -175,7 +175,7 @@ export const recipeFields = z.strictObject({
       fileSystem: z.literal('ext4').default('ext4').describe('The file system.'),
       maxSize: sizeSchema
         .optional()
-        .describe('The largest size of the partition. Without it, the partition fills the disk.'),
+        .describe('The largest size of the partition. By default, the partition fills the disk.'),
       encrypt: z
         .literal('tpm2')
         .optional()
@@ -191,7 +191,7 @@ export const recipeFields = z.strictObject({
         .url({ protocol: /^https?$/, error: 'must be an http or https URL' })
         .optional()
         .describe(
-          'The URL of a directory that `trivet publish` has filled. Machines get their updates from there.',
+          'The URL of a directory that `trivet publish` has written. Machines get their updates from there.',
         ),
       channel: channelSchema
         .default('stable')
@@ -202,7 +202,7 @@ export const recipeFields = z.strictObject({
         .max(3600)
         .default(300)
         .describe(
-          'The time limit for a new version to prove that it works. If it fails to do so, the device returns to the old version.',
+          'The time limit for a new version to prove that it works. If the new version fails to do so, the device rolls back to the old version.',
         ),
     })
     .prefault({})
@@ -221,17 +221,17 @@ export const recipeFields = z.strictObject({
     .min(1)
     .optional()
     .describe(
-      'The directory with the signing keys, relative to the recipe (`trivet keys create`). Without it, the development keys are used.',
+      'The directory with the signing keys, relative to the recipe (`trivet keys create`). By default, the development keys are used.',
     ),
   cluster: clusterSchema
     .optional()
     .describe(
-      'The cluster that devices join. Without it, a device waits until another source of configuration names the cluster, such as trivet.yaml on its boot partition.',
+      'The cluster that devices join. If this section is missing, a device waits until another source of configuration names the cluster, such as trivet.yaml on its boot partition.',
     ),
   operators: operatorsSchema
     .optional()
     .describe(
-      'The operators who may send requests from outside the cluster. Without it, one operator: the person who builds. `[]` means none.',
+      'The operators who may send requests from outside the cluster. By default, the only operator is the person who builds the image. `[]` means no operators.',
     ),
   node: nodeSchema
     .pick({ containers: true })

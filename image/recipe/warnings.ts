@@ -1,6 +1,6 @@
 /**
- * Warns of settings that are valid but risky or without effect. Also refuses encrypted data without an
- * operator. This last check is possible only after `addOperator` has run.
+ * Warns about settings that are valid, but are risky or have no effect. Also refuses encrypted data without
+ * an operator. This last check is possible only after `addOperator` has run.
  */
 import { BuildError } from '../build-error.ts';
 import type { Recipe } from './schema.ts';

@@ -34,7 +34,8 @@ const unitDirectories: Readonly<Record<string, string>> = {
   'resolved.conf.d': 'usr/lib/systemd/resolved.conf.d',
   'timesyncd.conf.d': 'usr/lib/systemd/timesyncd.conf.d',
   'system.conf.d': 'usr/lib/systemd/system.conf.d',
-  // npm cannot pack a file whose path has a backslash, so the directory has another name here.
+  // npm cannot pack a file whose path has a backslash, so the directory has a different name in this
+  // repository.
   'data-partition.device.d': 'usr/lib/systemd/system/dev-disk-by\\x2dpartlabel-data.device.d',
 };
 

@@ -28,7 +28,7 @@ export interface ComposeOptions {
    * packages. Null when the recipe has no extra packages.
    */
   readonly extraTree: string | null;
-  /** The names of the installed packages, by the trees from which they come. */
+  /** The names of the installed packages, grouped by the tree that they come from. */
   readonly sources: readonly PackageSource[];
   /** The container images. Only their descriptions are added here: `makeRootFileSystem` adds their files. */
   readonly images: readonly MadeImage[];

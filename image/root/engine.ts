@@ -11,7 +11,7 @@ import { writeArchive } from '../file-tree/write-archive.ts';
 import { runTool, type Tools } from '../tools/tools.ts';
 import { placeCopy, placeLink } from './place.ts';
 
-/** The packed programs. `contents.txt` selects them too, so that the image gets their libraries. */
+/** The programs to pack. `contents.txt` lists them too, so that the image gets their libraries. */
 const programs = ['usr/bin/containerd', 'usr/bin/containerd-shim-runc-v2'];
 /** Where the device mounts the file system. */
 const mountPoint = 'usr/lib/trivet/engine';

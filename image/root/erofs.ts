@@ -65,7 +65,8 @@ export async function makeRootFileSystem(options: RootFileSystemOptions): Promis
     applyArchive(directoryAt(root, namesOf(added.directory)), added.archive, { keepsDirectoryLinks: false });
   await writeArchive(root, archive, tools.sourceDateEpoch);
   const hints = path.join(options.outputDirectory, 'hints.txt');
-  // A line has the size of compressed blocks, or 0 for no compression, and a regular expression for paths.
+  // Each line has two fields: the size of compressed blocks (0 for no compression), and a regular expression
+  // for the paths to which that size applies.
   await writeFile(hints, storedFiles.map((file) => `0 ^${file}$\n`).join(''));
   await runTool(tools, 'mkfs.erofs', [
     `-z${compression}`,

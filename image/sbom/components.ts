@@ -142,7 +142,7 @@ function idText(text: string): string {
   return text.replace(/[^A-Za-z0-9.-]+/g, '-').replace(/^-+|-+$/g, '');
 }
 
-/** Adds a number to every id that an earlier component already has. */
+/** Makes the ids unique: appends a number to an id that an earlier component already has. */
 function withUniqueIds(components: readonly BillComponent[]): BillComponent[] {
   const seen = new Map<string, number>();
   return components.map((component) => {

@@ -74,7 +74,8 @@ export function parseControl(
   const field = (name: string): string | null =>
     new RegExp(`^${name}: (.+)$`, 'm').exec(control)?.[1] ?? null;
   const name = field('Package') ?? '';
-  // The format is "Source: NAME (VERSION)". Name and version are left out if they are the package's own.
+  // The format is "Source: NAME (VERSION)". The name and the version are each omitted if they are the same as
+  // the binary package's.
   const [, source = name, sourceVersion = version] =
     /^(\S+)(?: \((.+)\))?$/.exec(field('Source') ?? name) ?? [];
   return {

@@ -1,6 +1,6 @@
 /**
- * Tests that bills of materials follow those SPDX and CycloneDX rules that tools rely on. Also tests how the
- * data for the bills is collected.
+ * Tests that bills of materials follow the SPDX and CycloneDX rules on which other tools rely. Also tests how
+ * the data for the bills is collected.
  */
 import path from 'node:path';
 import t from 'tap';

@@ -16,7 +16,7 @@ const recipe = (more: string) =>
   );
 
 t.test(
-  'addOperator makes a missing key once, and a build from the resolved recipe gives the same configuration without the key file',
+  'addOperator creates a missing key once, and a rebuild from the resolved recipe does not need the key file',
   async (t) => {
     const keys = path.join(t.testdir({}), 'keys');
     const printed: string[] = [];

@@ -18,8 +18,8 @@ const operatorName = 'operator';
 
 /**
  * @param keyDirectory the directory with the operator's key. Null if the image is signed with the public
- * development keys. The operator's key must stay secret, so it is then kept in the user's own configuration
- * directory.
+ * development keys. In that case, the operator's key is kept in the user's own configuration directory,
+ * because this key must stay secret.
  * @param say prints a sentence for the user.
  * @throws BuildError `keys` when the operator's key cannot be read or created.
  */

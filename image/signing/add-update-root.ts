@@ -1,6 +1,6 @@
 /**
  * Adds the newest root document of the update source to a signer, so that it becomes part of the image.
- * Machines trust this document, and with it the keys that sign the source.
+ * Machines trust this document, and therefore also the source's signing keys that it lists.
  */
 import { rootPath } from '../../runtime/fleet/root-document.ts';
 import { publicKeyOf } from '../../runtime/fleet/signed-document.ts';

@@ -1,6 +1,6 @@
 /**
- * Chooses the keys of a build: those from the command line, else those from the recipe, else the development
- * keys.
+ * Chooses the keys of a build. In order of preference: the keys from the command line, the keys from the
+ * recipe, the development keys.
  */
 import path from 'node:path';
 import { developmentKeys } from './development-keys.ts';

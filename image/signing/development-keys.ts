@@ -1,6 +1,7 @@
 /**
- * The keys for images without keys of their own. They are the same for everybody, so that a recipe gives the
- * same bytes for everybody. They are derived from a public text in this file, so they protect nothing.
+ * The default keys, for images that are built without keys of their own. These keys are the same for
+ * everybody, so that everybody gets the same bytes from a recipe. They are derived from a public text in this
+ * file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
 import { signDocument } from '../../runtime/fleet/signed-document.ts';

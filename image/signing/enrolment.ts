@@ -73,7 +73,7 @@ export function makeEnrolmentFiles(keys: SecureBootKeys): EnrolmentFiles {
 
 /**
  * Returns the certificate in an enrolment file.
- * @throws RangeError or Error when it is no enrolment file.
+ * @throws RangeError or Error when it is not an enrolment file.
  */
 export function readEnrolmentFile(file: Uint8Array): X509Certificate {
   const { content } = splitVariable(file);
@@ -83,7 +83,7 @@ export function readEnrolmentFile(file: Uint8Array): X509Certificate {
 
 /**
  * Returns the names of damaged files. A file is damaged if it is unreadable, or if its signature does not
- * match the certificate in the enrolment file of the signing key.
+ * match the signer's certificate. That certificate is taken from the signer's own enrolment file.
  */
 export function damagedEnrolmentFiles(files: EnrolmentFiles): readonly EnrolmentName[] {
   return enrolmentNames.filter((name) => {

@@ -55,7 +55,7 @@ async function requireRoots(directory: string): Promise<RootDocuments> {
   if (roots !== null) return roots;
   throw new BuildError(
     'keys',
-    `${directory} has no ${rootPath(1)}, so machines could not learn a new key. Name the directory of your keys with --dir. If it is older than update sources, publish an image first (trivet publish).`,
+    `${directory} has no ${rootPath(1)}, so machines could not learn a new key. Name the directory of your keys with --dir. If that directory was made before Trivet had update sources, publish an image first (trivet publish).`,
   );
 }
 

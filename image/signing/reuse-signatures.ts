@@ -1,5 +1,5 @@
 /**
- * Makes a signer that returns the signatures of a finished image. With this signer, anybody can rebuild a
+ * Makes a signer that reuses the signatures of a finished image. With this signer, anybody can rebuild a
  * signed image without having its keys.
  */
 import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
@@ -29,9 +29,9 @@ export function reuseSignatures(image: ImageSignatures): Signer {
     enrolment: image.enrolment,
     ...(image.updateRoot === undefined ? {} : { updateRoot: image.updateRoot }),
     signProgram: (_name, program) => {
-      // No signature fits if the program differs from the one in the finished image. Then attach any of the
-      // signatures. They all have the same length, so everything after the program keeps its position, and a
-      // comparison of the images shows only this program.
+      // If the program differs from the one in the finished image, no signature matches. In that case, attach
+      // any of the signatures. They all have the same length, so everything after the program keeps its
+      // position, and a comparison of the images shows a difference only in this program.
       const fitting = signatures.find((signature) => signatureFits(signature, program));
       return attachSignature(program, fitting ?? signatures[0] ?? new Uint8Array());
     },

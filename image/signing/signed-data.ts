@@ -122,7 +122,7 @@ export function readSignedContent(bytes: Uint8Array): SignedContent {
   return { content, certificate, isValid };
 }
 
-/** Whether this signature of `signDetached` was made with the certificate's key. */
+/** Whether this signature, as returned by `signDetached`, was made with the certificate's key. */
 export function isDetachedSignature(
   bytes: Uint8Array,
   signature: Uint8Array,

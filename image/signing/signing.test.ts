@@ -210,7 +210,7 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
   t.match(readProgramSignature(changed), { isValid: false });
   t.throws(() => signProgram(keys.secureBoot.db, 'the loader', Buffer.alloc(500)), {
     code: 'damaged-input',
-    message: /^the loader cannot be signed: it is no PE executable/,
+    message: /^the loader cannot be signed: it is not a PE executable/,
   });
 
   const { unsigned, signature } = splitSignature(signed);

@@ -40,7 +40,7 @@ export async function readSourceKeys(directory: string, say: (text: string) => v
   if (!existsSync(file)) {
     throw new BuildError(
       'keys',
-      `${file} is missing, and it signs what you publish. Take it from your backup of the keys, or replace it: trivet keys replace index --dir ${directory}`,
+      `${file} is missing, and is needed to sign what you publish. Take it from your backup of the keys, or replace it: trivet keys replace index --dir ${directory}`,
     );
   }
   const indexKey = await readPrivateKey(file, 'ed25519');

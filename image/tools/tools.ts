@@ -27,7 +27,10 @@ export const toolPackages: readonly string[] = [
   'sbsigntool',
 ];
 
-/** The build machine's architecture. The tools run on it, even if the image is for another one. */
+/**
+ * The build machine's architecture. The tools always have this architecture, even if the image has a
+ * different one.
+ */
 export const hostArchitecture = architectureOf('x86_64');
 
 const programs = {
@@ -49,7 +52,7 @@ const programs = {
 
 export type ToolName = keyof typeof programs;
 
-/** Runs one of the tools and waits for its end. */
+/** Runs one of the tools and waits until it exits. */
 export function runTool(tools: Tools, name: ToolName, toolArguments: readonly string[]): Promise<RunResult> {
   const libraries = path.join(tools.tree, 'usr/lib', hostArchitecture.multiarch);
   return run(

@@ -86,7 +86,7 @@ async function checkEnrolment(
     if ((await readCertificate(file)).raw.equals(readEnrolmentFile(enrolment[one]).raw)) continue;
     return failed(
       name,
-      `${one}.auth contains another certificate than ${file}`,
+      `${one}.auth contains a different certificate from ${file}`,
       'do not use this image: somebody else made it',
     );
   }

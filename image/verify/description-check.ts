@@ -28,7 +28,7 @@ export async function checkDescription(
     if (expected !== null && publicKey !== expected.key) {
       return failed(
         name,
-        `devices would accept updates that are signed with another key than ${expected.trust}`,
+        `devices would accept updates that are signed with a key other than ${expected.trust}`,
         'do not use this image',
       );
     }

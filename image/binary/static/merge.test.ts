@@ -84,7 +84,7 @@ t.test(
     );
     t.throws(
       () => mergeExecutable({ architecture, facts, linked: Buffer.from('no ELF'), application }),
-      refusal(/the linked part is no ELF file/),
+      refusal(/the linked part is not an ELF file/),
     );
   },
 );

@@ -35,7 +35,7 @@ export interface MergeOptions {
 /** @throws BuildError `unexpected-node` if the parts do not fit together. */
 export function mergeExecutable({ architecture, facts, ...parts }: MergeOptions): Uint8Array {
   const node = facts.file;
-  const linked = readElf(parts.linked) ?? refuseParts('the linked part is no ELF file', 'link.ts');
+  const linked = readElf(parts.linked) ?? refuseParts('the linked part is not an ELF file', 'link.ts');
   checkReach(facts, linked, architecture);
   const file = new FileLayout(architecture.elf.pageSize, nodeLength(node));
   const linkedSegments = segmentsOf(linked, 'load').map((segment) =>

@@ -13,7 +13,7 @@ const mebibyte = 2 ** 20;
 
 /** Returns the output. If the program fails, throws an error with its messages. */
 export function runForeign(program: string, ...words: string[]): string {
-  // The tools for file systems lie in /usr/sbin, which is not in a normal user's PATH.
+  // The file system tools are in /usr/sbin, which is not in a normal user's PATH.
   const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
   return execFileSync(program, words, { env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }

@@ -16,7 +16,7 @@ await createKeyDirectory(made, new Date());
 export class Workshop {
   readonly keys: string;
   readonly source: string;
-  /** The messages that `publishUpdates` had for the user. */
+  /** The messages that `publishUpdates` has printed for the user. */
   readonly said: string[] = [];
   readonly #directory: string;
 

@@ -58,6 +58,6 @@ t.test('decodeBmap refuses damaged or contradictory maps, other versions and oth
   t.throws(() => decodeBmap(sealed(text.replace(' 9 <', ' 3 <')), sha256), /range 3-3 overlaps/);
   t.throws(() => decodeBmap(sealed(text.replace(' 9 <', ' 10 <')), sha256), /outside the image/);
   t.throws(() => decodeBmap(text.replace('"2.0"', '"1.3"'), sha256), /version 1\.3/);
-  t.throws(() => decodeBmap('<html>', sha256), /no block map/);
+  t.throws(() => decodeBmap('<html>', sha256), /not a block map/);
   t.throws(() => decodeBmap(text.slice(0, 300), sha256), /lacks/);
 });

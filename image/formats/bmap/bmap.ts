@@ -61,7 +61,7 @@ function blocksOf({ firstBlock, lastBlock }: MappedRange): string {
 /** @throws Error that says what is wrong with the map. */
 export function decodeBmap(text: string, sha256: Sha256): BlockMap {
   const version = /<bmap\s+version="([^"]*)"/.exec(text)?.[1];
-  if (version === undefined) throw new Error('it is no block map');
+  if (version === undefined) throw new Error('it is not a block map');
   if (version !== layout.version) throw new Error(`it has version ${version} instead of ${layout.version}`);
   if (element(text, 'ChecksumType') !== layout.checksumKind)
     throw new Error(`its checksums are not of the kind ${layout.checksumKind}`);

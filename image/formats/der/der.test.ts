@@ -3,7 +3,7 @@ import { decodeChildren, decodeDer, encodeContext, encodeDer, encodeObjectIdenti
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-t.test('encodeObjectIdentifier gives the bytes that the standards print', async (t) => {
+t.test('encodeObjectIdentifier produces the bytes that are given in the standards', async (t) => {
   t.equal(hex(encodeObjectIdentifier('1.2.840.113549.1.7.2')), '06092a864886f70d010702');
   t.equal(hex(encodeObjectIdentifier('1.3.6.1.4.1.311.2.1.4')), '060a2b060104018237020104');
   t.equal(hex(encodeObjectIdentifier('2.16.840.1.101.3.4.2.1')), '0609608648016503040201');

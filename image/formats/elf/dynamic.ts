@@ -1,6 +1,6 @@
 /**
- * Reads what a dynamically linked ELF file tells its loader: the dynamic table, the relocations and the
- * symbols that they name.
+ * Reads the parts of a dynamically linked ELF file that the loader uses: the dynamic table, the relocations,
+ * and the symbols that the relocations refer to.
  */
 import { decodeRecord } from '../struct.ts';
 import { type ElfFile, fileOffsetOf, segmentsOf } from './file.ts';
@@ -38,7 +38,7 @@ export function dynamicValue(table: DynamicTable, tag: keyof typeof layout.dynam
   return table.get(layout.dynamicTag[tag])?.[0];
 }
 
-/** The relocations of data, then those of calls, in the file's order. */
+/** Returns the data relocations and then the call relocations, each in the file's order. */
 export function readRelocations(file: ElfFile, table: DynamicTable): readonly Relocation[] {
   const read = (address: number | undefined, sizeBytes: number | undefined): Relocation[] => {
     if (address === undefined || sizeBytes === undefined) return [];

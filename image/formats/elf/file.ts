@@ -11,7 +11,7 @@ export interface ElfFile {
   readonly machine: number;
   readonly entry: number;
   /**
-   * The place of the segment table (the program headers), and its number of entries according to the file
+   * The position of the segment table (the program headers), and its number of entries according to the file
    * header.
    */
   readonly segmentTable: { readonly fileOffset: number; readonly count: number };
@@ -37,7 +37,7 @@ export interface Section {
 
 /**
  * Reads header and segments. Returns null when the bytes are not a 64-bit little-endian ELF.
- * @throws RangeError when the file ends before its tables do.
+ * @throws RangeError when a table extends beyond the end of the file.
  */
 export function readElf(bytes: Uint8Array): ElfFile | null {
   if (bytes.length < layout.fileHeaderSize) return null;
@@ -101,7 +101,7 @@ export function segmentsOf(file: ElfFile, type: keyof typeof layout.segmentType)
 }
 
 /**
- * The offset in the file of the byte that is loaded at an address.
+ * Converts a load address to an offset in the file.
  * @throws RangeError when no segment contains the address.
  */
 export function fileOffsetOf(file: ElfFile, address: number): number {

@@ -79,7 +79,7 @@ function readClusters(read: ReadBytes, geometry: FatGeometry, chain: readonly nu
   );
 }
 
-/** An unused entry should mark the end of a directory. Like Linux, this function reads past it anyway. */
+/** Reads past an unused entry, as Linux does, although such an entry should mark the end of a directory. */
 function decodeDirectory(directory: string, bytes: Uint8Array): readonly Entry[] {
   const { attribute, nameMark } = layout;
   const entries: Entry[] = [];

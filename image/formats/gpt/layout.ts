@@ -40,8 +40,8 @@ export const entry = {
 export const basicDataType = 'ebd0a0a2-b9e5-4433-87c0-68b6b72699c7';
 
 /**
- * An entry of the master boot record. The entry for the GPT keeps old tools from changing the disk (section
- * 5.2.3).
+ * An entry of the master boot record. The protective entry for the GPT keeps old tools from changing the disk
+ * (section 5.2.3).
  */
 export const protectiveEntry = {
   startingChs: { offset: 1, type: 'bytes3' },

@@ -32,6 +32,6 @@ t.test('addSections refuses a signed executable', async (t) => {
 });
 
 t.test('readSections refuses a file that is not a 64-bit PE executable', async (t) => {
-  t.throws(() => readSections(new Uint8Array(200)), /no PE executable/);
+  t.throws(() => readSections(new Uint8Array(200)), /not a PE executable/);
   t.throws(() => readSections(smallExecutable((view) => view.setUint16(88, 0x10b, true))), /no 64-bit/);
 });

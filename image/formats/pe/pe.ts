@@ -104,7 +104,8 @@ function encodeSectionHeader(section: Section): Uint8Array {
 function readHeaders(executable: Uint8Array): Headers {
   const { peOffset } = decodeRecord(layout.peOffsetField, executable);
   const coff = decodeRecord(layout.coffHeader, executable, peOffset);
-  if (Buffer.from(coff.signature).toString('latin1') !== 'PE\0\0') throw new Error('it is no PE executable');
+  if (Buffer.from(coff.signature).toString('latin1') !== 'PE\0\0')
+    throw new Error('it is not a PE executable');
   const optionalAt = peOffset + layout.coffHeaderSize;
   const optional = decodeRecord(layout.optionalHeader, executable, optionalAt);
   if (optional.magic !== layout.optionalHeaderMagic) throw new Error('it is no 64-bit PE executable');

@@ -11,7 +11,7 @@ import { readSections } from './pe.ts';
 const alignment = 8;
 
 /**
- * Cuts the executable into the pieces whose digest is signed.
+ * Splits the executable into the pieces that are hashed for the signature.
  * @throws Error when there is a gap between sections, or when an existing signature is not at the end.
  */
 export function signedPieces(executable: Uint8Array): readonly Uint8Array[] {
@@ -29,8 +29,8 @@ export function signedPieces(executable: Uint8Array): readonly Uint8Array[] {
 }
 
 /**
- * Refuses an executable with gaps between its sections. Firmware hashes section by section, which gives the
- * digest of the whole file only when there are no gaps.
+ * Refuses an executable with gaps between its sections. Firmware hashes section by section, and the result
+ * equals the digest of the whole file only if there are no gaps.
  */
 function checkGaps(executable: Uint8Array): void {
   const sections = [...readSections(executable)].filter((section) => section.rawSize > 0);
@@ -63,8 +63,8 @@ export function attachSignature(executable: Uint8Array, signature: Uint8Array): 
 
 /**
  * Separates the signature from the executable. An unsigned executable is returned unchanged. Otherwise
- * `unsigned` is the executable as before signing, except that its checksum is zero and that it can have zeros
- * at its end.
+ * `unsigned` is the executable as it was before signing, with two differences: its checksum is zero, and it
+ * may be padded with zeros.
  * @throws Error when the file is not an executable, or when the signature is of an unknown kind or not at the
  *   end of the file.
  */

@@ -38,7 +38,7 @@ export const header = {
 export const copiedFlag = 1n << 63n;
 /**
  * Flag in entries of L2: the cluster is compressed. The low bits of the entry then hold the offset of the
- * compressed data. The bits above them hold the number of sectors with these data, minus one.
+ * compressed data. The higher bits hold the number of sectors that the data occupies, minus one.
  */
 export const compressedFlag = 1n << 62n;
 export const compressedSectorsShift = 62n - BigInt(clusterBits - 8);

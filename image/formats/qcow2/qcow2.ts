@@ -7,7 +7,7 @@ import type { ZlibOptions } from 'node:zlib';
 import { encodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
 
-/** The place of one of the guest's clusters in the file. */
+/** Where one of the guest's clusters is stored in the file. */
 export interface Cluster {
   /** The number of the cluster on the guest's disk, from 0. */
   readonly index: number;
@@ -31,7 +31,8 @@ export function firstFreeByte(virtualSize: number): number {
 }
 
 /**
- * Whether the compressed form of a cluster is smaller than the original. Only then is it stored compressed.
+ * Whether the compressed form of a cluster is smaller than the original. A cluster is stored compressed only
+ * in that case.
  */
 export function isSmaller(compressed: Uint8Array): boolean {
   return compressed.length < layout.clusterSize;

@@ -18,7 +18,7 @@ export const header = {
   kind: { offset: 156, type: 'bytes1' },
   target: { offset: 157, type: 'bytes100' },
   magic: { offset: 257, type: 'bytes8' },
-  /** Only in archives with the POSIX magic: the directory of the name. */
+  /** Only in archives with the POSIX magic: the directory part of the name. */
   prefix: { offset: 345, type: 'bytes155' },
 } as const satisfies Layout;
 

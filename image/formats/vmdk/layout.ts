@@ -37,8 +37,8 @@ export const header = {
   overheadSectors: { offset: 64, type: 'u64' },
   uncleanShutdown: { offset: 72, type: 'u8' },
   /**
-   * The characters `\n`, space, `\r` and `\n`. A transfer in text mode changes them, so a reader can detect
-   * that the file is damaged.
+   * The characters `\n`, space, `\r` and `\n`. A file transfer in text mode changes these characters, which
+   * lets a reader detect the damage.
    */
   newlines: { offset: 73, type: 'bytes4' },
   compression: { offset: 77, type: 'u16' },

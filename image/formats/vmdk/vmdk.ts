@@ -1,7 +1,7 @@
 /**
  * Writes stream-optimized VMDK files from front to back. The header and the descriptor come first. Then come
- * the grains: pieces of the disk of 64 KiB, compressed. Each group of 512 grains is followed by its table.
- * The directory, the footer and the end marker come last. Grains of zeros are left out.
+ * the grains, which are compressed 64 KiB pieces of the disk. Each group of 512 grains is followed by its
+ * table. The directory, the footer and the end marker come last. Grains of zeros are left out.
  */
 import { encodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
@@ -106,7 +106,7 @@ export class VmdkWriter {
 
 /**
  * The descriptor. The geometry is the one that VMware uses for disks on a SCSI adapter: 255 heads and 63
- * sectors from 1 GiB on.
+ * sectors for disks of 1 GiB or more.
  */
 function describe({ fileName, capacityBytes, contentId }: VmdkOptions): string {
   const sectors = capacityBytes / layout.sectorSize;

@@ -1,7 +1,7 @@
 /**
  * Reads the declarations of a Go file line by line. That is enough for files with API types that gofmt has
- * formatted: one field per line, with its comment above it. A field in another form is an error, so that no
- * field is left out unnoticed.
+ * formatted: one field per line, with its comment above it. A field in any other form causes an error, so
+ * that no field is silently skipped.
  */
 import { BuildError } from '../../build-error.ts';
 import type { GoAlias, GoConstant, GoField, GoStruct } from './declarations.ts';

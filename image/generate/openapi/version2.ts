@@ -11,8 +11,8 @@ const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 const unsafeDelete = 'ignoreStoreReadErrorWithClusterBreakingPotential';
 
 /**
- * Makes the document, including defaults. `version3.ts` needs these, and `withoutDefaults` removes them for
- * version 2.
+ * Makes the document, including default values. `version3.ts` needs the defaults, and `withoutDefaults`
+ * removes them for version 2.
  * @param before the document of Kubernetes 1.30.
  * @param own the definitions that were made from the model.
  */

@@ -1,6 +1,6 @@
 /*
- * The first process of every pod. It only waits: while it runs, the pod's namespaces exist, even if no
- * container does. It uses no C library, so it needs only a few kB of memory. SIGTERM and SIGINT end it.
+ * The first process of every pod. It does nothing but wait, which keeps the pod's namespaces alive even while
+ * no container runs. It uses no C library, so it needs only a few kB of memory. SIGTERM and SIGINT end it.
  */
 #include <asm/unistd.h>
 #include <linux/signal.h>

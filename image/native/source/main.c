@@ -1,4 +1,4 @@
-/* One program for several small jobs. The name under which it is started decides which job it does. */
+/* One program for several small jobs. The name it is invoked under decides which job it does. */
 #include <stdio.h>
 #include <string.h>
 

@@ -63,7 +63,7 @@ export class Namespaces implements AsyncDisposable {
     });
   }
 
-  /** Runs a program in the namespaces to its end. */
+  /** Runs a program in the namespaces, and waits until it exits. */
   async run(command: readonly string[], { input = '', environment }: RunOptions = {}): Promise<Output> {
     const child = this.start(command, environment);
     const output = { stdout: '', stderr: '' };

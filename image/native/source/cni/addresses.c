@@ -45,7 +45,7 @@ static bool write_entry(int directory, const char *name, const char *text, struc
               strerror(errno));
 }
 
-/* The name of an entry is the pod's address in the first range. */
+/* An entry is named after the pod's address in the first range. */
 static const char *entry_name(const struct network *network, unsigned number) {
   static char name[INET6_ADDRSTRLEN];
   unsigned char address[16];

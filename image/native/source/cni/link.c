@@ -157,8 +157,8 @@ static bool configure_pod(int pod, int interface, const struct range *range, con
 }
 
 /*
- * Configures the node's side for one address family. Adds the route last, because it lets packets reach the
- * pod.
+ * Configures the node's side for one address family. Adds the route last, because packets can reach the pod
+ * as soon as the route exists.
  */
 static bool configure_node(int node, int interface, const struct range *range, const unsigned char *address,
                            const unsigned char pod_mac[6], struct problem *problem) {

@@ -8,7 +8,7 @@
 #include "network.h"
 #include "plugin.h"
 
-/* The names depend only on the owner of the link, so DEL and a second ADD find the link. */
+/* The interface names are derived only from the owner of the link, so DEL and a second ADD find the link. */
 struct link_names {
   char node_interface[IFNAMSIZ];
   unsigned char pod_mac[6];
@@ -19,7 +19,7 @@ struct link_names link_names_of(const char *owner);
 /* The Ethernet address of the node's end, the same for all pods. */
 extern const unsigned char node_mac[6];
 
-/* The pods' gateway in this family. */
+/* The pods' gateway address for this address family. */
 const char *gateway_of(int family);
 
 /*

@@ -8,8 +8,9 @@
 #include "plugin.h"
 
 /*
- * The numbers that are given to pods stay below this limit, even if the range has more addresses. Each
- * address that was ever used leaves a symbolic link in memory, and a node has a few hundred pods at most.
+ * The numbers that are given to pods stay below this limit, even if the range has more addresses. The limit
+ * saves memory: every address that was ever used leaves a symbolic link in /run. A node has a few hundred
+ * pods at most.
  */
 enum { max_numbers = 4096 };
 

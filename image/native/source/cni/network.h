@@ -18,8 +18,8 @@ struct range {
 };
 
 /*
- * The ranges of one or two families. A pod has a number, and gets the address with this number from each
- * range. So 10.42.1.7 and fd42::7 belong to the same pod.
+ * The ranges of one or two families. Each pod is given a number. In each range, it gets the address at that
+ * offset. So 10.42.1.7 and fd42::7 belong to the same pod.
  */
 struct network {
   struct range ranges[2];

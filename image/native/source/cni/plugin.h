@@ -23,7 +23,7 @@ struct call {
   /* CNI_CONTAINERID and CNI_IFNAME, as CONTAINER/INTERFACE. Identifies a pod's link. */
   char owner[256];
   const char *interface;
-  /* CNI_NETNS. NULL if it is absent, which only DEL allows. */
+  /* CNI_NETNS. NULL if it is not set, which is allowed only for DEL. */
   const char *namespace;
   const char *version;
   const struct json *configuration;

@@ -12,8 +12,8 @@
 #include "plugin.h"
 
 /*
- * Switches on forwarding in the node's kernel. Writes only if it is off, because writing affects every
- * interface.
+ * Switches on forwarding in the node's kernel. Writes the sysctl only if forwarding is off, because a write
+ * affects every interface.
  */
 static bool allow_forwarding(int family, struct problem *problem) {
   const char *path =
@@ -83,7 +83,7 @@ static bool add(const struct call *call, struct problem *problem) {
   }
   if (!open_sockets(call, &node, &pod, problem)) return false;
   /*
-   * Hold the lock until the link exists. Then other processes can treat an address without a link as
+   * Hold the lock until the link exists. This lets other processes safely treat an address without a link as
    * abandoned.
    */
   int addresses = lock_addresses(problem);

@@ -50,7 +50,7 @@ static bool lift(int parent, const char *name, const void *context, struct probl
     *removal->moved += 1;
     snprintf(lifted, sizeof lifted, ".removed-%d", *removal->moved);
     if (renameat(parent, name, removal->top, lifted) == 0) return true;
-    /* Try the next name if the pod has a file of this name. */
+    /* Try the next name if the pod already has a file with this name. */
   } while (errno == EEXIST || errno == ENOTEMPTY || errno == ENOTDIR);
   return fail(problem, errno, "\"%s\" cannot be moved: %s", name, strerror(errno));
 }
@@ -68,8 +68,8 @@ bool remove_tree(const struct json *request, struct problem *problem) {
     moved = 0;
     is_done = walk(parent, place.name, &visitor, problem);
     /*
-     * Repeat the walk if it has moved a directory to the top after reading the top's entries. Such a
-     * directory has not been removed yet.
+     * The walk may have moved a directory to the top after it had read the top's entries. That directory has
+     * not been removed yet, so repeat the walk.
      */
   } while (!is_done && moved > 0 && problem->code == ENOTEMPTY);
   return is_done;

@@ -1,6 +1,6 @@
 /*
  * Checks the paths of hostPath volumes, which can be anywhere on the machine. The agent cannot do this,
- * because its sandbox has a different /home, /tmp and /dev than containerd.
+ * because /home, /tmp and /dev in its sandbox are not the ones that containerd sees.
  */
 #include <errno.h>
 #include <fcntl.h>

@@ -40,7 +40,7 @@ bool mount_tmpfs(const struct json *request, struct problem *problem) {
   int target = open_place(&place, problem);
   if (target < 0) return false;
   if (is_mount_point(target)) {
-    /* An agent that was restarted repeats its requests, so an existing tmpfs is no error. */
+    /* An agent that was restarted repeats its requests, so an existing tmpfs is not an error. */
     struct statfs status;
     return (fstatfs(target, &status) == 0 && status.f_type == TMPFS_MAGIC) || is_occupied(&place, problem);
   }
@@ -101,11 +101,11 @@ bool unmount(const struct json *request, struct problem *problem) {
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   int parent = open_parent(&place, problem);
   if (parent < 0) return problem->code == ENOENT;
-  /* umount2 takes no descriptor. This path goes through the open directory, so it cannot lead elsewhere. */
+  /* umount2 takes no descriptor. This path refers to the open directory, so it cannot be redirected. */
   char path[512];
   snprintf(path, sizeof path, "/proc/self/fd/%d/%s", parent, place.name);
   /* The mount disappears at once, even if a process still uses it. */
   if (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) return true;
-  /* It is no error if nothing is mounted there: the agent may repeat its request. */
+  /* It is not an error if nothing is mounted there: the agent may repeat its request. */
   return errno == EINVAL || errno == ENOENT || fail_at(&place, problem);
 }

@@ -19,7 +19,7 @@ struct place {
 /* Checks that a path is below the pods' directory, and opens this directory. */
 bool find_place(const char *path, struct place *place, struct problem *problem);
 
-/* Does the same for a cgroup, which must be `/kubepods` or below it. */
+/* Like find_place(), but for a cgroup, which must be `/kubepods` or below it. */
 bool find_cgroup(const char *path, struct place *place, struct problem *problem);
 
 /*

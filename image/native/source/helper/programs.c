@@ -23,7 +23,8 @@ enum { max_seconds = 120 };
 struct program {
   const char *name;
   /*
-   * The first two paths are both needed, because Debian has moved programs. `trivet install` uses the third.
+   * The first two paths are both needed, because Debian has moved some programs to another directory.
+   * `trivet install` uses the third.
    */
   const char *paths[3];
   char *const *arguments;

@@ -18,8 +18,8 @@
 #include "paths.h"
 
 /*
- * Each connection has its own process, so a long request delays no other connection. Above the limit, clients
- * wait.
+ * Each connection has its own process, so a long request delays no other connection. If this many connections
+ * are open, further clients wait.
  */
 enum { max_connections = 32 };
 /* Rules for 10,000 services are about 4 MiB. */
@@ -156,7 +156,7 @@ static void prepare_process(void) {
   signal(SIGPIPE, SIG_IGN);
   const struct sigaction ended = {.sa_handler = wake};
   sigaction(SIGCHLD, &ended, NULL);
-  /* Each level of a directory tree needs a descriptor. */
+  /* Walking a directory tree needs one descriptor for each level. */
   struct rlimit files;
   getrlimit(RLIMIT_NOFILE, &files);
   files.rlim_cur = files.rlim_max;
