@@ -65,9 +65,9 @@ export interface ElfFacts {
     readonly threadOffset: number;
   };
   /**
-   * Which thread-local block is nearest to the thread pointer. `first`: the block that is linked first,
-   * at addresses above the pointer (variant I of the ABI, arm64). `last`: the block that is linked last, at
-   * addresses below the pointer (variant II, x86_64).
+   * Which block of thread-local storage is nearest to the thread pointer. `first`: the block that is linked
+   * first, at addresses above the pointer (variant I of the ABI, arm64). `last`: the block that is linked
+   * last, at addresses below the pointer (variant II, x86_64).
    */
   readonly threadLocalBlock: 'first' | 'last';
   /** The range of a branch instruction. The code of a program must not span more bytes than this. */

@@ -1,6 +1,4 @@
-/**
- * The builder's only error class. Its message is shown to the user: the problem, its place, and the remedy.
- */
+/** The builder's only error class. Its message tells the user what is wrong, where, and what to do. */
 
 export type BuildErrorCode =
   | 'usage'

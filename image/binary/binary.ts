@@ -169,8 +169,8 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
 }
 
 /**
- * Copies an executable from the cache to the path that the user chose. An existing file is replaced, even
- * while it runs.
+ * Copies an executable from the cache to the path that the user chose. An existing file is replaced, even if
+ * it is being executed.
  */
 export async function placeBinary(source: string, file: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true });
@@ -191,7 +191,10 @@ interface Bundles extends AsyncDisposable {
   readonly directory: string;
   /** The source files that the bundles were made from. */
   readonly files: readonly string[];
-  /** The sources of the data files, such as the Kubernetes API. These files lie beside the bundles. */
+  /**
+   * The components from which the data files come, such as the Kubernetes API. The data files are stored
+   * beside the bundles.
+   */
   readonly data: readonly Component[];
 }
 

@@ -1,4 +1,4 @@
-/** The same sources give the same executable in another checkout with an empty cache. */
+/** Tests that the same sources give the same executable in another checkout with an empty cache. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { cpSync, readdirSync, readFileSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * Two agents on one machine, one for each architecture, form a cluster. An emulator runs the agent whose
- * architecture is not that of the machine.
+ * Tests that two agents on one machine, one for each architecture, form a cluster. The agent for the foreign
+ * architecture runs in an emulator.
  */
 import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

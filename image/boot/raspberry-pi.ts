@@ -1,6 +1,6 @@
 /**
  * The files on a Raspberry Pi's boot partition besides the kernel images: the firmware that the board's ROM
- * loads, u-boot, the script that chooses a slot, and device trees. The device trees for the firmware lie in
+ * loads, u-boot, the script that chooses a slot, and device trees. The device trees for the firmware are in
  * the top directory. Each slot has its own device trees in a directory.
  */
 import { readdir, readFile } from 'node:fs/promises';
@@ -68,7 +68,7 @@ export async function raspberryPiFiles(options: RaspberryPiOptions): Promise<rea
   ];
 }
 
-/** The device trees of this kernel version. An update file contains those of its own kernel. */
+/** The device trees of this kernel version. An update file contains the device trees of its own kernel. */
 export async function deviceTreeFiles({
   packageTree,
   kernelVersion,

@@ -27,7 +27,7 @@ export async function rootLoaderFiles(
   const { packageTree, architecture, signer, encryptsData } = options;
   const program = await signBootLoader(packageTree, architecture, signer);
   const description: LoaderDescription = {
-    // The copy that firmware starts by default is replaced last.
+    // Reverse the order, so that the copy that firmware starts by default is replaced last.
     copies: bootLoaderPaths(architecture).toReversed(),
     certificate: readProgramSignature(program)!.certificate.raw.toString('base64'),
     digest: digestOf(program).toString('hex'),

@@ -11,9 +11,9 @@ import type { Signer } from '../signing/signer.ts';
 import type { BootFile } from './boot-file.ts';
 
 /**
- * Boots the best entry immediately; the space key shows the menu. The command line cannot be edited there. A
- * virtual machine in setup mode enrols the keys automatically. On hardware, which may need other vendors'
- * keys to start at all, the user must start the enrolment from the menu.
+ * Boots the best entry immediately; the space key shows the menu. The kernel command line cannot be edited in
+ * the menu. A virtual machine in setup mode enrols the keys automatically. On hardware, which may need other
+ * vendors' keys to start at all, the user must start the enrolment from the menu.
  */
 const loaderConfiguration = 'timeout 0\neditor no\nsecure-boot-enroll if-safe\ndefault trivet-*.efi\n';
 
@@ -47,7 +47,7 @@ export async function uefiFiles(
   ];
 }
 
-/** The places of systemd-boot on the boot partition. The first is the one that firmware starts by default. */
+/** The paths of systemd-boot on the boot partition. Firmware starts the first path by default. */
 export function bootLoaderPaths({ bootLoader, removableMediaPath }: Architecture): readonly string[] {
   return [removableMediaPath, `EFI/systemd/${bootLoader}`];
 }

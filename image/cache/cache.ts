@@ -15,7 +15,7 @@ export interface Cache {
 
 /** The number of results to keep for each stage; the least recently used are deleted first. */
 const keptPerStage = 12;
-/** Results used within this time are never deleted, because another build may be reading them. */
+/** Results that were used this recently are never deleted, because another build may be reading them. */
 const inUseMilliseconds = 60 * 60 * 1000;
 
 /** Returns the user's cache: the directory `$XDG_CACHE_HOME/trivet`, or `~/.cache/trivet`. */

@@ -1,7 +1,8 @@
 /**
  * Makes sure that only one process makes a result, while others that need the same result wait. Compiling
  * SQLite, for example, takes minutes of processor time. The lock is a file whose date the holder refreshes,
- * so that a killed process does not block others. Two holders at the same time waste time but do no harm.
+ * so that a killed process does not block others. If two processes hold the lock at once, they duplicate
+ * work, but do no harm.
  */
 import { open, rm, stat, utimes } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,7 +28,7 @@ export async function takeTurn(file: string): Promise<Turn> {
   }
   const refreshing = setInterval(() => {
     const now = new Date();
-    // Ignore the error: another process has removed the file, because it looked stale.
+    // Ignore errors: another process may have removed the lock file because the file looked stale.
     utimes(file, now, now).catch(() => {});
   }, refreshMilliseconds);
   return {

@@ -26,7 +26,8 @@ export class BootAccess {
   readonly #gateway: Gateway;
   /**
    * A directory with a copy of the operator's key. Commands store their records of a cluster beside the key.
-   * This cluster is short-lived, so the copy keeps its records out of the user's own directory.
+   * This cluster is short-lived, so a copy of the key is used to keep the cluster's records out of the user's
+   * own directory.
    */
   readonly #keys: string;
 

@@ -32,9 +32,9 @@ export const builderCommands: readonly Command[] = [
     takes: '<operation> [...recipes]',
     summary: 'Write, check and show recipes',
     operations: {
-      'new NAME': 'Write a new recipe with a secret of its own, NAME.yaml',
+      'new NAME': 'Write a new recipe, NAME.yaml, with a newly generated secret',
       'check FILE…': 'Check recipes',
-      'show FILE': 'Show a recipe merged with those that it extends',
+      'show FILE': 'Show a recipe, merged with the recipes that it extends',
       schema: 'Print the JSON Schema of recipes, for editors',
     },
     options: [['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'], json],
@@ -106,13 +106,16 @@ export const builderCommands: readonly Command[] = [
     name: 'flash',
     takes: '<image> [device]',
     summary: 'Write an image onto a disk or card, and read it back',
-    details: `IMAGE is a .raw or .raw.zst file, or - for standard input (either kind). DEVICE is a disk such as /dev/sdb, or a file. If it is left out, you choose from a list of suitable disks. The disk of the running system and mounted disks are never written. At a terminal, the command asks for the settings of the machine, unless options give them. If SHA256SUMS and the block map (.bmap) are beside the image, they are used to check it. All written data is read back and compared, if possible without this machine's cache. A cache in the card itself cannot be avoided. With a block map, the parts of the image without data are not written, and the disk keeps its old data there. Exit codes: 0 written and compared, 1 failed, 2 wrong usage, 130 stopped.`,
+    details: `IMAGE is a .raw or .raw.zst file, or - for standard input (either kind). DEVICE is a disk such as /dev/sdb, or a file. If DEVICE is left out, you choose from a list of suitable disks. The command never writes to a mounted disk or to the disk of the running system. At a terminal, the command asks for the settings of the machine, unless options give them. If SHA256SUMS and the block map (.bmap) are beside the image, the image is checked against them. All written data is read back and compared, bypassing this machine's cache if possible. A cache in the card itself cannot be bypassed. With a block map, the parts of the image without data are not written, and the disk keeps its old data there. Exit codes: 0 written and compared, 1 failed, 2 wrong usage, 130 stopped.`,
     options: [
       [
         '--config <file>',
-        'Write this complete or partial configuration to the boot partition, as trivet.yaml. A folder from "trivet factory batch" gives all of its files',
+        'Write this complete or partial configuration to the boot partition, as trivet.yaml. If this is a bundle folder from "trivet factory batch", all its files are written',
       ],
-      ['--cluster <name>', 'The cluster that the machine joins or begins, instead of --config'],
+      [
+        '--cluster <name>',
+        'The name of the cluster that the machine joins or starts; an alternative to --config',
+      ],
       ['--secret <text>', 'The secret of the cluster; - reads it from standard input'],
       [
         '--token <text>',
@@ -121,14 +124,17 @@ export const builderCommands: readonly Command[] = [
       ['--name <name>', 'Host name of the machine'],
       [
         '--address <address>',
-        'Fixed address with the length of its network, such as 192.0.2.11/24 (default: by DHCP)',
+        'Fixed address with its prefix length, such as 192.0.2.11/24 (default: by DHCP)',
       ],
       ['--gateway <address>', 'Gateway for the fixed address'],
       ['--dns <addresses>', 'Name servers, separated by commas'],
       ['--ntp <servers>', 'Time servers, separated by commas'],
       ['--wifi <name>', 'Join this Wi-Fi network'],
       ['--wifi-password <text>', 'The password of the Wi-Fi network; - reads it from standard input'],
-      ['--wifi-country <code>', 'The country, such as DE, for radio channels that not all countries allow'],
+      [
+        '--wifi-country <code>',
+        'Country code, such as DE. Needed for Wi-Fi channels that only some countries allow',
+      ],
       ['--proxy <url>', 'HTTP proxy for registries and other servers outside of the site'],
       [
         '--machine <file>',
@@ -172,7 +178,7 @@ export const builderCommands: readonly Command[] = [
     takes: '<operation> [target]',
     summary: 'Prepare many devices that may join a cluster',
     details:
-      'A batch has a bundle and a label for each device, a list of the devices, and a signed list for their cluster. RECIPE must have a "cluster" section. The devices\' image can come from another recipe, without this section. Each bundle admits one machine, once; "trivet vouchers" on any member shows which were used. A second batch with the same key adds devices, and replaces nothing.',
+      'A batch has a bundle (a folder with the configuration) and a label for each device. It also has a list of the devices, and a signed list for their cluster. RECIPE must have a "cluster" section. The devices\' image can come from another recipe that has no such section. Each bundle admits one machine, once; "trivet vouchers" on any member shows which were used. A second batch with the same key adds devices, and replaces nothing.',
     operations: {
       'batch RECIPE': 'Write a batch of devices for the cluster in the recipe; needs --count and --out',
       'verify DIR': 'Check the signature of a batch, and that all files match the signed list',
@@ -184,15 +190,15 @@ export const builderCommands: readonly Command[] = [
       ['--first <n>', 'The number in the first name (default: 1) (batch)'],
       [
         '--serials <file>',
-        'Bind each bundle to one machine, by this list of serial numbers, one in each line (batch)',
+        'Bind each bundle to one machine. The file lists the serial numbers, one per line (batch)',
       ],
       [
         '--machines <file>',
-        'Give each device its own settings, by this table (CSV) with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, serial; all are optional (batch)',
+        'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, serial; all are optional (batch)',
       ],
       [
         '--key <file>',
-        'The key that signs the batch; created if it does not exist (default: factory.key). verify: require this key',
+        'The key that signs the batch; created if it does not exist (default: factory.key). With verify: the key that must have signed the batch',
       ],
       json,
     ],

@@ -58,7 +58,7 @@ export function progressLine(phase: Phase, done: number, total: number, seconds:
   return `${phase.padEnd(12)} ${String(percent).padStart(3)} %   ${sizeText(done)} of ${sizeText(total)}${speed}${left}`;
 }
 
-/** Uses binary units, because partitions are sized in them. */
+/** Uses binary units (MiB, GiB), because partition sizes are given in these units. */
 export function sizeText(bytes: number): string {
   if (bytes >= 2 ** 30) return `${(bytes / 2 ** 30).toFixed(1)} GiB`;
   return `${(bytes / 2 ** 20).toFixed(bytes < 10 * 2 ** 20 ? 1 : 0)} MiB`;

@@ -27,7 +27,7 @@ export interface SettingsOptions {
 }
 
 /**
- * Asks for settings only if the options give none and the user can answer.
+ * Asks for settings only if no option sets any, and the user can answer.
  * @param imageFile null if the image comes from standard input
  */
 export async function collectBootFiles(

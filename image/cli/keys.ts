@@ -97,7 +97,7 @@ const effects: Readonly<Record<SourceKeyName, string>> = {
   index: 'Machines will accept only indexes with the signature of the new key.',
   image:
     'Machines will accept only updates with the signature of the new key. So the versions that are published now will be removed. Build an image with a higher version, and publish it too.',
-  root: 'The new key is needed to replace the next key. Keep a copy of it offline.',
+  root: 'You will need the new root key whenever you replace a key. Keep a copy of it offline.',
 };
 
 function formatReplaced(directory: string, name: SourceKeyName, replacement: Replacement): string {

@@ -153,7 +153,7 @@ t.test('trivet recipe check reads standard input, and files without the ending .
       stdio: [openSync(path.join(cwd, 'factory'), 'r'), 'pipe', 'pipe'],
     });
   t.match(check('-'), { status: 0, stdout: /trivet-edge-x86_64-/ });
-  // A file of the user has priority over the published recipe with the same name.
+  // A local file takes priority over the published recipe with the same name.
   t.match(check('factory'), { status: 0, stdout: /trivet-edge-x86_64-/ });
   t.match(check('site.yaml'), { status: 0, stdout: /trivet-site-x86_64-/ });
 });

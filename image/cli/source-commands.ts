@@ -33,9 +33,9 @@ export const sourceCommands: readonly Command[] = [
   {
     name: 'publish',
     takes: '<directory> [...images]',
-    summary: 'Publish updates in a directory, from which a web server or bucket gives them to clusters',
+    summary: 'Publish updates in a directory, from which a web server or bucket serves them to clusters',
     details:
-      'IMAGE is the output directory of a build, or its .update file. DIRECTORY is created if it does not exist. Machines get the updates from the URL "update.source" in their recipe. Without IMAGE, the command changes what is published already. Run it also after "trivet keys replace".',
+      'IMAGE is the output directory of a build, or its .update file. DIRECTORY is created if it does not exist. Machines get the updates from the URL that "update.source" sets in their recipe. Without IMAGE, the command changes the settings of versions that are already published. Also run this command after "trivet keys replace".',
     options: [
       ['--channel <name>', 'The channel to publish in ("update.channel" in the recipe)', 'stable'],
       [
@@ -44,11 +44,14 @@ export const sourceCommands: readonly Command[] = [
       ],
       [
         '--share <number>',
-        'Offer the versions only to this share of the clusters, such as 0.1 for 10 %. Without IMAGE: the newest version of each image (default: as for the version before, or all clusters)',
+        'Offer the versions to only this fraction of the clusters, such as 0.1 for 10 %. Without IMAGE, this applies to the newest published version of each image (default: the same fraction as for the previous version, or 1 if there is none)',
       ],
-      ['--pause', 'No cluster begins an update any more'],
-      ['--resume', 'Clusters begin updates again'],
-      ['--withdraw <version>', 'No machine installs this version any more; machines that have it keep it'],
+      ['--pause', 'Stop clusters from beginning updates, until --resume'],
+      ['--resume', 'Let clusters begin updates again'],
+      [
+        '--withdraw <version>',
+        'Stop machines from installing this version; machines that already have it keep it',
+      ],
       [
         '--prune',
         `Keep only the newest ${keptVersions} versions of each image in the channel, and delete files that no channel needs`,

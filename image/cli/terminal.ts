@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline/promises';
 import { ReadStream } from 'node:tty';
 import { BuildError } from '../build-error.ts';
 
-/** Whether a person can answer questions. No questions are asked if a program reads the output. */
+/** Whether a person can answer questions. False if a program reads the output. */
 export function isInteractive(): boolean {
   return process.stdin.isTTY && process.stdout.isTTY && process.stderr.isTTY;
 }

@@ -3,9 +3,9 @@
  * program names its dynamic loader by an absolute path, and the loader contains the directories in which it
  * looks for libraries. All these paths are overwritten in place with shorter paths into Trivet's own
  * directory, so no offsets in the file change. Rejected: LD_LIBRARY_PATH, because containerd also starts
- * programs of the host distribution, and these would get the wrong libraries; starting the loader with the
- * program as its argument, because containerd's shim starts itself again through /proc/self/exe, which would
- * then be the loader. Pure.
+ * programs of the host distribution, and these would get the wrong libraries. Also rejected: starting the
+ * loader with the program as its argument, because containerd's shim starts itself again through
+ * /proc/self/exe, which would then be the loader. Pure.
  */
 import type { Architecture } from '../../architecture.ts';
 import { BuildError } from '../../build-error.ts';
@@ -14,7 +14,10 @@ import { readElf, segmentsOf } from '../../formats/elf/file.ts';
 /** `trivet install` makes links with these names (runtime/install/plan-files.ts). */
 export const loaderPath = '/usr/local/lib/trivet/ld';
 const libraryDirectory = '/usr/local/lib/trivet/lib/';
-/** The loader appends a file name to its directory without adding a slash. It ignores missing directories. */
+/**
+ * A directory without libraries. The path ends with a slash, because the loader appends file names without
+ * adding one. The loader ignores directories that do not exist.
+ */
 const emptyDirectory = '/usr/local/lib/trivet/';
 /** The distribution's list of libraries, which Debian's loader must not use. */
 const cacheFile = '/etc/ld.so.cache';

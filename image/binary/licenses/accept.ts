@@ -1,14 +1,14 @@
 /**
  * The licences that are allowed in the executable. A dependency with another licence stops the build, so that
- * somebody decides about it before the executable is distributed.
+ * somebody reviews that licence before the executable is distributed.
  */
 import type { Component } from '../../../runtime/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 
 /**
  * Most of these licences require that their texts and copyright notices are distributed with the program. The
- * executable contains these texts, and `trivet licenses` prints them. glibc's licence also requires the means
- * to link the program again (see relink-kit.ts). GCC's exception allows its run-time libraries in any
+ * executable contains these texts, and `trivet licenses` prints them. glibc's licence also requires that
+ * users can link the program again (see relink-kit.ts). GCC's exception allows its run-time libraries in any
  * program.
  */
 const accepted: ReadonlySet<string> = new Set([

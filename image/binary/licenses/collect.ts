@@ -20,7 +20,10 @@ export interface CollectOptions {
   readonly bundledFiles: readonly string[];
   /** The libraries and object files that the linker takes from this machine, as absolute paths. */
   readonly linkedFiles: readonly string[];
-  /** The sources of the data files, such as the Kubernetes API. These files lie beside the bundles. */
+  /**
+   * The components from which the data files come, such as the Kubernetes API. The data files are stored
+   * beside the bundles.
+   */
   readonly data: readonly Component[];
 }
 

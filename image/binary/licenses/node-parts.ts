@@ -3,9 +3,9 @@ import type { Component } from '../../../runtime/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 
 /**
- * The SPDX expression for every library that Node's licence text names, because the text itself has none.
- * Null: the library is not in the program `node`. The build stops if this table and the text do not name the
- * same libraries.
+ * The SPDX expression for every library that Node's licence text names, because that text contains no SPDX
+ * identifiers. Null: the library is not in the program `node`. The build stops if this table and the text do
+ * not name the same libraries.
  */
 const licenses: Readonly<Record<string, string | null>> = {
   Acorn: 'MIT',

@@ -9,7 +9,9 @@ interface Manifest {
   readonly name: string;
   readonly version: string;
   readonly license?: string | { readonly type: string };
-  /** A field from before SPDX expressions: alternative licences, of which the user may choose one. */
+  /**
+   * An old field that predates SPDX expressions. It lists alternative licences, and the user may choose one.
+   */
   readonly licenses?: readonly { readonly type: string }[];
 }
 

@@ -1,6 +1,6 @@
 /**
  * Tests the archive of `writeRelinkKit`. The C library's licence requires that this archive is enough to link
- * the executable again, also with a changed C library.
+ * the executable again, even with a changed C library.
  */
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -13,11 +13,11 @@ import { buildExecutable } from '../binary.ts';
 import { writeRelinkKit } from './relink-kit.ts';
 
 const architecture = architectureOf('x86_64');
-/** An environment without settings of this project, as on a stranger's machine. */
+/** An environment without this project's settings, as on somebody else's machine. */
 const env = { PATH: '/usr/bin:/bin' };
 
 t.test(
-  'relink.sh in the archive links the executable again, also with another C library',
+  'relink.sh in the archive links the executable again, even with another C library',
   { timeout: 600_000 },
   async (t) => {
     const cache = openCache();

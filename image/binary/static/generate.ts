@@ -112,7 +112,7 @@ export function nodeSymbolsScript(facts: NodeFacts): string {
   ]);
 }
 
-/** Symbols that the linker must include although only weak references need them. */
+/** Symbols that the linker must include although all references to them are weak. */
 export function wantedSymbols(facts: NodeFacts): readonly string[] {
   return facts.weakImports.filter((name) => knownWeakImports.get(name) === 'link');
 }

@@ -1,6 +1,7 @@
 /**
- * Node's imports that need special treatment. If a new Node has another copied object, thread-local object or
- * weak import, the build stops: somebody must find out what it is and add it to one of these tables.
+ * Node's imports that need special treatment. If a new Node has a copied object, thread-local object or weak
+ * import that is not listed here, the build stops: somebody must find out what it is and add it to one of
+ * these tables.
  */
 
 /** How an object of a library gets to the address at which Node expects it. */

@@ -83,11 +83,12 @@ function linkScript({ architecture, facts, toolchain }: LinkOptions): string {
   const isFirst = architecture.elf.threadLocalBlock === 'first';
   const linkerFlags = [
     `-Ttext-segment=0x${linkedAddress.toString(16)}`,
-    // Without `-u`, the linker would leave these symbols out, because there are at most weak references to
-    // them. The order of the objects below puts Node's thread-local block before all other thread-local
+    // Without `-u`, the linker would leave these symbols out, because they have only weak references, or
+    // none. The order of the objects below puts Node's thread-local block before all other thread-local
     // blocks on arm64, and after them on x86_64.
     ...[threadBlockSymbol, ...wantedSymbols(facts)].map((name) => `-u,${name}`),
-    // Two segments instead of four, because Node's program header table has no room for more on arm64.
+    // Produce two segments instead of four, because Node's program header table has no room for more on
+    // arm64.
     '-z,noseparate-code',
     '-z,norelro',
     // The glue defines dlopen and related functions; its definitions take precedence over the C library's.

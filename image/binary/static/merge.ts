@@ -86,8 +86,8 @@ function nodeLength(node: ElfFile): number {
 }
 
 /**
- * Checks that the linked part is near enough to Node: it calls Node by plain branches, whose range is
- * limited. Calls from Node go through its global offset table, and reach every address.
+ * Checks that the linked part is near enough to Node. The linked part calls Node with plain branches, whose
+ * range is limited. Calls from Node go through its global offset table, and reach every address.
  */
 function checkReach(facts: NodeFacts, linked: ElfFile, { elf }: Architecture): void {
   const end = Math.max(...segmentsOf(linked, 'load').map(endOf));

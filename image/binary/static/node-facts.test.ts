@@ -112,7 +112,7 @@ t.test('readNodeFacts refuses a Node whose segments are missing or do not fit th
   );
   t.throws(
     () => readWith(headerOffset(load, memorySize, true), number64(linkedAddress)),
-    message(/it ends at 0x[0-9a-f]+, behind the address 0x7000000 .*Raise linkedAddress/),
+    message(/it ends at 0x[0-9a-f]+, beyond the address 0x7000000 .*Raise linkedAddress/),
   );
   t.throws(
     () => readWith(headerOffset(readOnlyAfterStart, type), Buffer.from([0, 0, 0, 0])),

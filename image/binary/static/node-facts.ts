@@ -73,7 +73,7 @@ export function readNodeFacts(bytes: Uint8Array, architecture: Architecture, nod
     return checkedFacts(bytes, architecture, refuse);
   } catch (error) {
     if (!(error instanceof RangeError)) throw error;
-    return refuse(`its ELF tables are damaged (${error.message})`, 'Install the npm packages anew.');
+    return refuse(`its ELF tables are damaged (${error.message})`, 'Install the npm packages again.');
   }
 }
 
@@ -81,7 +81,7 @@ export function readNodeFacts(bytes: Uint8Array, architecture: Architecture, nod
 type Refuse = (what: string, where: string) => never;
 
 function checkedFacts(bytes: Uint8Array, architecture: Architecture, refuse: Refuse): NodeFacts {
-  const file = readElf(bytes) ?? refuse('it is not 64-bit ELF', 'Install the npm packages anew.');
+  const file = readElf(bytes) ?? refuse('it is not 64-bit ELF', 'Install the npm packages again.');
   if (file.machine !== architecture.elf.machine) {
     refuse(
       `it is for machine ${file.machine}, not ${architecture.elf.machine}`,
@@ -192,7 +192,7 @@ function checkPlacement(facts: NodeFacts, refuse: Refuse): void {
   const end = Math.max(...segmentsOf(facts.file, 'load').map(endOf));
   if (end > linkedAddress) {
     refuse(
-      `it ends at 0x${end.toString(16)}, behind the address 0x${linkedAddress.toString(16)} of the linked part`,
+      `it ends at 0x${end.toString(16)}, beyond the address 0x${linkedAddress.toString(16)} of the linked part`,
       'Raise linkedAddress in image/binary/static/node-facts.ts.',
     );
   }

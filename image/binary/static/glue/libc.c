@@ -1,6 +1,6 @@
 /*
- * Replaces functions that Node imports from the C library: tzset(), which must do more here, and old functions that
- * the static library lacks.
+ * Replaces functions that Node imports from the C library: tzset(), which needs an extra step in this
+ * executable, and old functions that the static library lacks.
  */
 #define _GNU_SOURCE
 #include <sys/stat.h>
@@ -21,8 +21,8 @@ void glue_tzset(void) {
 }
 
 /*
- * The names of stat(), lstat() and fstat() in older C libraries, which Node still imports. Only libc.so has them
- * today.
+ * Older C libraries had these names for stat(), lstat() and fstat(), and Node still imports them. Today, only
+ * libc.so provides them.
  */
 int __xstat(int version, const char *path, struct stat *status) {
   (void)version;

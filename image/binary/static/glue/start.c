@@ -1,6 +1,6 @@
 /*
  * The main function of the executable. It does the dynamic loader's work for Node's program, and then calls Node's
- * main(). The C library has been initialized before, as in any static program.
+ * main(). At this point, the C library is already initialized, as in any static program.
  */
 #include <stdlib.h>
 #include <string.h>
