@@ -41,7 +41,7 @@ t.test('planReset says whether the cluster keeps its quorum', async (t) => {
     [status([node('a', 'standby'), node('b'), node('c')]), /this machine does not vote/],
     [status([node('a')]), /only voter: the cluster and all its data are lost/],
     [status(three, { leader: null }), /no quorum now/],
-    [status([], { self: { id: 'a', name: 'node-a', state: 'blank' } }), /in no cluster/],
+    [status([], { self: { id: 'a', name: 'node-a', state: 'blank' } }), /not in a cluster/],
   ];
   for (const [given, message] of cases) t.match(planReset(given, true).quorum, message);
 });
