@@ -35,7 +35,7 @@ export interface MergeOptions {
 /** @throws BuildError `unexpected-node` if the parts do not fit together. */
 export function mergeExecutable({ architecture, facts, ...parts }: MergeOptions): Uint8Array {
   const node = facts.file;
-  const linked = readElf(parts.linked) ?? refuseParts('the linked part is no ELF file', 'link.ts');
+  const linked = readElf(parts.linked) ?? refuseParts('the linked part is not an ELF file', 'link.ts');
   checkReach(facts, linked, architecture);
   const file = new FileLayout(architecture.elf.pageSize, nodeLength(node));
   const linkedSegments = segmentsOf(linked, 'load').map((segment) =>
@@ -86,8 +86,8 @@ function nodeLength(node: ElfFile): number {
 }
 
 /**
- * Checks that the linked part is near enough to Node: it calls Node by plain branches, whose range is
- * limited. Calls from Node go through its global offset table, and reach every address.
+ * Checks that the linked part is near enough to Node. The linked part calls Node with plain branches, whose
+ * range is limited. Calls from Node go through its global offset table, and reach every address.
  */
 function checkReach(facts: NodeFacts, linked: ElfFile, { elf }: Architecture): void {
   const end = Math.max(...segmentsOf(linked, 'load').map(endOf));
