@@ -56,7 +56,7 @@ import type { OwnCharter } from './vouchers/proof.ts';
 
 /** The time between two rounds. It is short, so that a lost voter is replaced soon. */
 const everyMilliseconds = 250;
-/** When the log has not grown for this time, the duties run only in every fourth round, to save power. */
+/** When the log has not grown for this long, the duties run only in every fourth round, to save power. */
 const restMilliseconds = 10_000;
 const roundsAtRest = 4;
 
@@ -423,8 +423,8 @@ export class LeaderDuties {
   }
 
   /**
-   * Hands the leadership over if this leader is being removed or has a bad disk. Returns false if there is no
-   * reason to do so, or if no other voter can lead. In the second case, the roles must change first.
+   * Hands the leadership over if this leader is being removed or has a bad disk. Returns false if neither is
+   * the case. Also returns false if no other voter can lead; the roles must then change first.
    */
   #givesLeadershipUp(status: RaftStatus): boolean {
     const { replica, identity } = this.#context;
@@ -477,8 +477,8 @@ export class LeaderDuties {
 
 /**
  * Chooses the address for the roster. Machines on other links, and machines with several links, cannot use a
- * link-local IPv6 address. So if the roster has an address that is not link-local, and the machine still has
- * that address, the roster keeps it. This holds even if the machine last connected from a link-local address.
+ * link-local IPv6 address. So the roster keeps any other kind of address for as long as the machine has that
+ * address, even if the machine last connected from a link-local address.
  */
 function betterForOthers(known: string | undefined, seen: string, hosts: readonly string[]): string {
   const knownHost = parseEndpoint(known ?? '', defaultPeerPort)?.host;

@@ -74,7 +74,7 @@ async function change(
       return;
     }
   }
-  throw new RpcError('busy', 'Others change the settings at the same time: nothing was done, try again.');
+  throw new RpcError('busy', 'Someone else is changing the settings: nothing was done, try again.');
 }
 
 /**

@@ -10,7 +10,7 @@ const maxNames = 64;
 const text = z.string().min(1).max(1_024);
 const headerName = z
   .string()
-  .regex(/^[A-Za-z0-9-]{1,64}$/, 'must be the name of a header, of letters, digits and hyphens');
+  .regex(/^[A-Za-z0-9-]{1,64}$/, 'must be the name of a header, with only letters, digits and hyphens');
 
 /** Certificates as text, not as a file name, because a user cannot add files to a device. */
 const authoritiesSchema = z
@@ -35,12 +35,12 @@ const providerSchema = z.strictObject({
   usernamePrefix: text
     .optional()
     .describe(
-      'Put before the user’s name. Without it: the issuer and `#`, or nothing if `usernameClaim` is `email`. `-` means no prefix.',
+      'The prefix for user names. Default: the issuer followed by `#`, or nothing if `usernameClaim` is `email`. `-` means no prefix.',
     ),
   groupsClaim: text
     .optional()
     .describe('The claim with the user’s groups. Without it, tokens add no groups to their users.'),
-  groupsPrefix: text.optional().describe('Put before the name of each group.'),
+  groupsPrefix: text.optional().describe('The prefix for group names.'),
   requiredClaims: z
     .record(z.string(), z.string())
     .default({})
@@ -53,7 +53,7 @@ const providerSchema = z.strictObject({
   ca: authoritiesSchema
     .optional()
     .describe(
-      'The CAs that sign the provider’s own certificate, as text in PEM. Without it, the CAs that the system trusts.',
+      'The CAs that sign the provider’s own certificate, as text in PEM. Default: the CAs that the system trusts.',
     ),
 });
 
@@ -91,5 +91,5 @@ export const frontProxySchema = z.strictObject({
   extraHeaderPrefixes: z
     .array(headerName)
     .default(['X-Remote-Extra-'])
-    .describe('The beginning of the headers with further facts about the user.'),
+    .describe('The name prefixes of the headers that carry extra information about the user.'),
 });

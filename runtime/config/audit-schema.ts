@@ -40,12 +40,12 @@ export const auditSchema = z.strictObject({
     .string()
     .regex(/^\//, 'must be an absolute path, such as /var/log/trivet/audit.log')
     .optional()
-    .describe('The log file. Without it, `audit/audit.log` in the data directory.'),
+    .describe('The log file. Default: `audit/audit.log` in the data directory.'),
   maxSizeBytes: z
     .int()
     .min(65_536)
     .max(1_073_741_824)
     .default(16 * 1024 * 1024)
-    .describe('When the file has this size, a new one is started.'),
+    .describe('When the file reaches this size, a new one is started.'),
   maxFiles: z.int().min(0).max(1_000).default(4).describe('How many full files are kept.'),
 });

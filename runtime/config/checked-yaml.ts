@@ -89,8 +89,8 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
   const { document, traps, blocks } = readDocument(text, file, lines);
   const source = { file, document, lines, schema };
   /**
-   * If a hidden character breaks the structure, report only this character, because it causes the other
-   * faults.
+   * If a hidden character breaks the structure, report only that character, because the other faults follow
+   * from it.
    */
   const refuse = (otherwise: () => YamlFaultsError): YamlFaultsError => {
     const trap = findStructureTrap(text, blocks);
@@ -104,8 +104,7 @@ export function parseCheckedYaml<Schema extends z.ZodType>(
   let result = schema.safeParse(known.written);
   const ignored: FieldPath[] = [];
   const unknownIssues: z.core.$ZodIssue[] = [];
-  // One check does not always report all unknown fields, because other faults can hide some of them. So check
-  // several times.
+  // Validate several times, because other faults can hide some of the unknown fields in a single pass.
   for (let round = 0; !result.success && unknownFields === 'ignored' && round < maxRounds; round += 1) {
     const unknown = unknownFieldsIn(result.error.issues);
     if (unknown.length === 0) break;

@@ -16,7 +16,7 @@ export interface ConfigInForce extends Config {
 }
 
 /**
- * The fields that the cluster can set, each with the time when a new value takes effect: at once, or at the
+ * The fields that the cluster can set, and when a new value of each takes effect: at once, or at the
  * node's next start. All other fields are set on each machine.
  */
 export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
@@ -64,7 +64,7 @@ export function encodeSettings(settings: Settings): string {
 
 export interface JudgedSettings {
   readonly accepted: Settings;
-  /** The accepted settings, with the structure of a configuration. */
+  /** The accepted settings, as nested objects like those of a configuration. */
   readonly tree: Readonly<Record<string, unknown>>;
   /** Why settings were not accepted, as sentences without a full stop. */
   readonly problems: readonly string[];
@@ -81,7 +81,7 @@ export function judgeSettings(settings: Settings): JudgedSettings {
   };
 }
 
-/** Returns a single setting with the structure of a configuration. */
+/** Returns one setting as a nested object: the key `roles.voters` becomes `{ roles: { voters: value } }`. */
 export function treeOf(key: string, value: unknown): Readonly<Record<string, unknown>> {
   return put({}, key.split('.'), value);
 }

@@ -1,7 +1,7 @@
 /**
  * Finds fields that are valid alone but contradict each other. The builder refuses such a configuration. A
- * device only reports the conflict and still uses the fields, because it may already have been running with
- * them. Pure.
+ * device only reports the conflict and still uses the fields, because the device may already have been
+ * running with them. Pure.
  */
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../cluster-network.ts';
@@ -36,7 +36,7 @@ function clusterConflicts({ cluster }: PartialConfig): Conflict[] {
   const found: Conflict[] = [];
   const needed = expect ?? 1;
   // The next two checks are only for a machine with a secret. A machine with a token joins an existing
-  // cluster and never begins one.
+  // cluster and never starts one.
   if (secret !== undefined && enrolment?.nodes !== undefined && enrolment.nodes < needed)
     found.push({
       path: ['cluster', 'enrolment', 'nodes'],

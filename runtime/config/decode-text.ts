@@ -12,7 +12,7 @@ export type DecodedText =
   /** The line and the problem, for a message such as "FILE, line 3: …". */
   | { readonly kind: 'undecodable'; readonly line: number; readonly problem: string };
 
-/** Longer marks come first, because the mark of UTF-32 begins with that of UTF-16. */
+/** Longer marks come first, because the UTF-32 mark begins with the bytes of the UTF-16 mark. */
 const byteOrderMarks: readonly (readonly [mark: readonly number[], encoding: TextEncoding | 'UTF-32'])[] = [
   [[0xff, 0xfe, 0x00, 0x00], 'UTF-32'],
   [[0x00, 0x00, 0xfe, 0xff], 'UTF-32'],
@@ -48,8 +48,8 @@ export function decodeText(bytes: Uint8Array): DecodedText {
       lineAt(decoded.text, zeroAt),
       'this line contains a zero byte: this is not a text file',
     );
-  // Old Macintosh programs end lines with \r alone. YAML does not end a comment at \r, so it would ignore all
-  // lines after the first comment.
+  // Old Macintosh programs end lines with \r alone. YAML does not end a comment at \r, so the parser would
+  // ignore all lines after the first comment.
   const text = decoded.text.includes('\n') ? decoded.text : decoded.text.replaceAll('\r', '\n');
   return { ...decoded, text };
 }

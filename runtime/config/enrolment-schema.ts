@@ -19,7 +19,7 @@ export const enrolmentSchema = z.strictObject({
     .max(87_600)
     .optional()
     .describe(
-      'For how many hours the secret admits machines, after the start of the cluster or after the last `trivet nodes open`. Time in which all machines are off does not count. Without it, there is no limit.',
+      'How many hours the secret stays valid for enrolment, counted from the start of the cluster or from the last `trivet nodes open`. Time during which all machines are off does not count. Without it, there is no limit.',
     ),
   serials: z
     .array(
@@ -41,7 +41,7 @@ export const enrolmentSchema = z.strictObject({
     .max(16)
     .optional()
     .describe(
-      'The keys of a factory’s batches. If this list is set, the secret admits only machines with a voucher from one of these batches, and only such machines can begin the cluster.',
+      'The keys of a factory’s batches. If this list is set, the secret admits only machines with a voucher from one of these batches, and only such machines can start the cluster.',
     ),
 });
 

@@ -6,7 +6,7 @@ import type { FieldPath } from './yaml-faults.ts';
 /** The answer to `config.show` of the administration protocol. It contains no secrets. */
 export interface ConfigReport {
   readonly state: StackedConfig['state'];
-  /** Whether the sources have new values that the agent uses only from its next start on. */
+  /** Whether the sources have new values that the agent will use only after its next start. */
   readonly changed: boolean;
   /** In the order of the schema. */
   readonly values: readonly ExplainedValue[];

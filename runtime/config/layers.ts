@@ -37,14 +37,14 @@ export type Sight =
       readonly kind: 'nothing';
       readonly note: string;
       /**
-       * True if the source has content that is not a configuration for Trivet. The machine's owner may expect
-       * that Trivet uses this content.
+       * True if the source has content that is not a configuration for Trivet. The machine's owner may
+       * wrongly expect Trivet to use this content.
        */
       readonly isOverlooked?: boolean | undefined;
     }
-  /** The source is missing, and there is no sign that it should exist. Its last content is used. */
+  /** The source is missing, and nothing says that it should exist. Its saved content is used. */
   | { readonly kind: 'away'; readonly note: string }
-  /** The source cannot be read. Its last content is used. */
+  /** The source cannot be read. Its saved content is used. */
   | { readonly kind: 'unreadable'; readonly problem: string };
 
 export interface ObservedSource {
@@ -123,8 +123,8 @@ export function readImageConfig(
   file: string,
   needsNoSecret: (config: OpenConfig) => boolean = () => false,
 ): StackedConfig & Below {
-  // First read the text without requiring a secret, because the text names the data directory. The files
-  // there show whether this machine needs a secret.
+  // First read the text without requiring a secret, to learn the data directory. The files in that directory
+  // show whether this machine needs a secret.
   const open = parseCheckedYaml(text, file, openMemberSchema, noMap, {}, 'ignored');
   const schema = needsNoSecret(open.value) ? openMemberSchema : openSchema;
   const { value, written, own, ignored, lineOf } = parseCheckedYaml(text, file, schema, noMap, {}, 'ignored');
@@ -182,10 +182,10 @@ function says(root: unknown, path: FieldPath): boolean {
 }
 
 /**
- * Adds the values from the machine's tags in its cloud. They override only the image, because every other
+ * Adds the values from the machine's cloud tags. These values override only the image, because every other
  * source is more specific. The tags' peers are used unless the tags name another cluster. The zone becomes
  * the failure domain.
- * @param note why saved tags from an earlier start are used; null if they are current
+ * @param note why tags saved at an earlier start are used; null if the tags are current
  */
 export function withTags(stacked: StackedConfig, tags: Tags, note: string | null): StackedConfig {
   const { config } = stacked;
@@ -227,9 +227,9 @@ export function withTags(stacked: StackedConfig, tags: Tags, note: string | null
 }
 
 /**
- * Removes a secret that belongs to another cluster. If a member's own secret was removed from its file, a
- * source with a lower priority may still have another secret, such as that of a published recipe. The member
- * must not use that other secret.
+ * Removes a secret that belongs to another cluster. Once a member's own secret has been removed from its
+ * file, the secret of a lower-priority source would take effect, for example the secret of a published
+ * recipe. The member must not use that secret.
  */
 export function withoutForeignSecret(stacked: StackedConfig): StackedConfig {
   const { base, layers } = stacked;

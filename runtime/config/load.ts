@@ -50,15 +50,15 @@ export interface ConfigPlaces {
 
 export interface LoadedConfig extends StackedConfig {
   /**
-   * The data directory that the image's configuration names. It has the saved texts of the sources, and shows
-   * whether this machine is a member.
+   * The data directory that the image's configuration names. It contains the saved texts of the sources, and
+   * the files that show whether this machine is a member.
    */
   readonly home: string;
   /** Files in the data directory that contain texts of sources. A member's files must contain no secret. */
   readonly keptFiles: readonly string[];
   /**
-   * Texts to save. A later start uses them if a source is missing or invalid then. A null text deletes the
-   * file.
+   * Texts to save, as a fallback for later starts at which a source is missing or invalid. A null text
+   * deletes the file.
    */
   readonly toKeep: readonly { readonly file: string; readonly text: string | null }[];
 }
@@ -135,8 +135,8 @@ function isKept(name: string): name is keyof typeof keptNames {
 }
 
 /**
- * Returns the text that a member saves: without secret and token. If these cannot be removed, returns null,
- * so that the file is deleted.
+ * Returns the text that a member saves: without secret and token. Returns null if the secret or token cannot
+ * be removed, so that the file is deleted.
  */
 function textToKeep(text: string | null): string | null {
   const withdrawal = withoutSecrets(text ?? '');

@@ -38,12 +38,12 @@ export const rangesSchema = z.strictObject({
   pods: rangeSchema(usualRanges.pods, 8, 22, 'each node gets a /24 of it')
     .optional()
     .describe(
-      'The addresses of pods, /8 to /22. Each node gets 256 of them. Without it: 10.42.0.0/16, or another range if a machine’s network has the same addresses.',
+      'The addresses of pods, /8 to /22. Each node gets 256 of them. Default: 10.42.0.0/16, or another range if a machine’s network has the same addresses.',
     ),
   services: rangeSchema(usualRanges.services, 12, 24, 'Services need 256 to 1,048,576 addresses')
     .optional()
     .describe(
-      'The addresses of Services, /12 to /24. Without it: 10.96.0.0/12, or another range if a machine’s network has the same addresses.',
+      'The addresses of Services, /12 to /24. Default: 10.96.0.0/12, or another range if a machine’s network has the same addresses.',
     ),
 });
 

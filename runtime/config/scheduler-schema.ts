@@ -133,7 +133,7 @@ const constraintSchema = z.strictObject({
   nodeTaintsPolicy: policy,
 });
 
-/** The arguments of all plugins. `argumentsOf` says which of them each plugin has. */
+/** The arguments of all plugins. `argumentsOf` says which arguments each plugin accepts. */
 const argumentsSchema = z.strictObject({
   apiVersion: z.literal('kubescheduler.config.k8s.io/v1').optional(),
   kind: z.string().optional(),
@@ -183,9 +183,7 @@ const profileSchema = z.strictObject({
       'must be 1 to 63 lower-case letters, digits, dots or hyphens, such as bin-packing',
     )
     .optional()
-    .describe(
-      'Pods choose the profile by this name in `spec.schedulerName`. Without it, `default-scheduler`.',
-    ),
+    .describe('Pods choose the profile by this name in `spec.schedulerName`. Default: `default-scheduler`.'),
   percentageOfNodesToScore: percentage
     .optional()
     .describe('Replaces `scheduler.percentageOfNodesToScore` for this profile.'),
@@ -205,7 +203,7 @@ export const schedulerSchema = z.strictObject({
   percentageOfNodesToScore: percentage
     .default(0)
     .describe(
-      'The search for a pod’s node ends when the pod fits on this percentage of all nodes, and on at least 100. 0 means 50 %, and less in large clusters.',
+      'The scheduler stops searching once the pod fits on this percentage of all nodes, and on at least 100 nodes. The value 0 means 50 %, or less in large clusters.',
     ),
   profiles: z
     .array(profileSchema)

@@ -88,7 +88,7 @@ export const clusterFields = z.strictObject({
   failureDomain: failureDomainSchema
     .optional()
     .describe(
-      'The rack, room or site whose failure also stops this machine. Voters are distributed over the failure domains. In a cloud, the default is the zone.',
+      'The rack, room or site of this machine: a group of machines that can fail together. Voters are distributed over the failure domains. In a cloud, the default is the zone.',
     ),
   weight: z
     .int()
@@ -96,7 +96,7 @@ export const clusterFields = z.strictObject({
     .max(1000)
     .default(0)
     .describe(
-      'Machines with a lower weight become voters first, and those with a higher weight lose that role first. An even distribution over the failure domains is more important.',
+      'Machines with a lower weight become voters first, and those with a higher weight lose that role first. An even distribution of voters over the failure domains takes precedence over the weight.',
     ),
   certificateHours: z
     .number()
@@ -117,7 +117,7 @@ export const clusterFields = z.strictObject({
   network: rangesSchema
     .prefault({})
     .describe(
-      'The addresses of pods and Services. They are used when the cluster begins, and never change afterwards.',
+      'The addresses of pods and Services. They are fixed when the cluster is created, and never change afterwards.',
     ),
   enrolment: enrolmentSchema
     .prefault({})
@@ -233,12 +233,12 @@ const apiSchema = z.strictObject({
 export const nodeSchema = z.strictObject({
   name: dnsLabelSchema
     .optional()
-    .describe('The name of the node. Without it, the host name and the first digits of the node’s id.'),
+    .describe('The name of the node. Default: the host name and the first digits of the node’s id.'),
   containers: z
     .enum(['auto', 'off'])
     .default('auto')
     .describe(
-      'Whether this machine runs containers. `auto`: if it has at least 400 MB of memory, and 1 GB of space for data. `off`: it is a member without containers.',
+      'Whether this machine runs containers. `auto`: it does if it has at least 400 MB of memory and 1 GB of space for data. `off`: it is a member of the cluster, but runs no containers.',
     ),
 });
 
@@ -247,7 +247,7 @@ const containersSchema = z.strictObject({
   request: z
     .string()
     .default('/run/trivet/containers')
-    .describe('The agent creates this file when it needs containerd, and systemd then starts it.'),
+    .describe('The agent creates this file when it needs containerd, and systemd then starts containerd.'),
   helper: z
     .string()
     .default('/run/trivet/helper.sock')
@@ -294,7 +294,7 @@ const rolesSchema = z.strictObject({
     .min(0)
     .max(7)
     .default(2)
-    .describe('How many nodes store the data without a vote, and replace lost voters.'),
+    .describe('How many nodes store the data without voting, ready to replace a lost voter.'),
 });
 
 const datastoreSchema = z.strictObject({
@@ -329,7 +329,7 @@ const datastoreSchema = z.strictObject({
     .max(31_536_000)
     .default(300)
     .describe(
-      'History is kept at least this long, and at most twice as long. It is shorter if space is short, or if it has more revisions than `keepRevisions`.',
+      'History is kept at least this long, and at most twice as long. Less history is kept if space is low, or if there are more revisions than `keepRevisions`.',
     ),
   keepRevisions: z
     .int()

@@ -1,7 +1,7 @@
 /**
  * Decides how much of a wrong value or name a message may show. Messages are stored in logs, shown on
- * consoles and sent in mails, and the value may be a misplaced secret. A value that could be a secret is only
- * described. Pure.
+ * consoles and sent in mails, and the value may be a misplaced secret. A value that could be a secret is
+ * described instead of quoted. Pure.
  */
 
 /**

@@ -34,7 +34,7 @@ export function lookAtBootPartition(file: string): Look {
   };
 }
 
-/** Reads a file on the boot partition. Finds it also if Windows has changed its name. */
+/** Reads a file on the boot partition. Also notices a file whose name Windows has changed. */
 export function lookForFile(file: string): { readonly sight: Sight; readonly remarks: readonly string[] } {
   const directory = path.dirname(file);
   const names = listDirectory(directory);
@@ -79,7 +79,7 @@ export function lookAtPlatform(file: string): Look {
 
 interface TagsSight {
   readonly tags: Tags | null;
-  /** Why saved tags from an earlier start are used; null if they are current. */
+  /** Why saved tags from an earlier start are used; null if the tags are current. */
   readonly note: string | null;
   /** The tags to save for later starts. */
   readonly keep: { readonly file: string; readonly text: string | null } | undefined;
@@ -111,7 +111,7 @@ export function lookAtCredential(directory: string): Look {
   };
 }
 
-/** A character has at most three bytes, and a file can begin with a mark of three bytes. */
+/** A character has at most three bytes, and a file can begin with a three-byte byte-order mark. */
 const longestBytes = 3 * longestConfigCharacters + 3;
 
 /** Reads a file that a person has written, in any supported encoding. Returns null if it does not exist. */

@@ -24,7 +24,7 @@ export const updatesSchema = z.strictObject({
     .max(20)
     .default([])
     .describe(
-      'When machines may restart for an update, such as `sat,sun 02:00-05:00`. Without windows, at any time. A cluster of one or two machines, which a restart interrupts, updates itself only in windows.',
+      'When machines may restart for an update, such as `sat,sun 02:00-05:00`. If no window is set, they may restart at any time. A cluster of one or two machines updates itself only in windows, because a restart interrupts its service.',
     ),
   timeZone: z
     .string()
@@ -37,7 +37,7 @@ export const updatesSchema = z.strictObject({
     .max(10_080)
     .default(15)
     .describe(
-      'How long pods have to leave a machine, within their disruption budgets. Then the machine restarts in any case.',
+      'How long a machine may spend evicting its pods while respecting their disruption budgets. After this time, the machine restarts anyway.',
     ),
   strict: z
     .boolean()

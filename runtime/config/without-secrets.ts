@@ -16,8 +16,8 @@ export type Withdrawal =
 const section = 'cluster';
 const secretKeys = ['secret', 'token'];
 /**
- * This comment replaces the secret where YAML allows a comment. It is shorter than any field with a valid
- * secret, so that the file keeps its size.
+ * This comment replaces the secret where YAML allows a comment. The comment is shorter than any field with a
+ * valid secret, so that the file keeps its size.
  */
 export const withdrawalMark = '# taken out by trivet';
 
@@ -88,8 +88,8 @@ function secretsOf(value: Value): string[] {
 }
 
 /**
- * Returns the configuration without the secrets. If the `cluster` section has no other fields, it is removed
- * as well, because an empty section is not a map.
+ * Returns the configuration without the secrets. If the `cluster` section has no other fields, the section is
+ * removed as well, because an empty section is not a map.
  */
 function expected(value: Value): Value {
   const cluster = without(value[section] as Value, secretKeys);

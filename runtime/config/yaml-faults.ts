@@ -115,7 +115,7 @@ export function describeUnknownFields(source: Source, paths: readonly FieldPath[
   return more > 0 ? [...told, `${source.file}: and ${more} more fields`] : told;
 }
 
-/** @param count the number of all faults, if `faults` has only some of them */
+/** @param count the total number of faults, if `faults` has only some of them */
 function refusal(file: string, faults: readonly Fault[], count = faults.length): YamlFaultsError {
   const sorted = [...faults].sort((a, b) => a.line - b.line).slice(0, maxFaults);
   const told = sorted.map((fault) => sentenceOf(file, fault));
@@ -183,7 +183,7 @@ function unknownField(path: FieldPath, key: string, source: Source): Fault {
 /** Sections of `machine.yaml` that people look for in the agent's configuration. */
 const machineSections: readonly string[] = ['network', 'time', 'proxy'];
 
-/** Fields that people often write at the top of a configuration, and their right place. */
+/** Fields that people often write at the top level of a configuration, and where each one belongs. */
 const otherPlaces: Readonly<Partial<Record<string, readonly [section: string, field: string]>>> = {
   hostname: ['node', 'name'],
   secret: ['cluster', 'secret'],

@@ -94,7 +94,7 @@ t.test('parseCheckedYaml never quotes a value that may be a secret', async (t) =
   t.notMatch(said[0], '12345678');
 });
 
-t.test('parseCheckedYaml names the right section for a field at the top', async (t) => {
+t.test('parseCheckedYaml names the right section for a misplaced top-level field', async (t) => {
   t.match(faults('hostname: edge-1\n')[0], /hostname: there is no such field; write "node\.name" instead/);
   t.match(
     faults('secret: 0123456789abcdef\n')[0],

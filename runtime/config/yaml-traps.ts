@@ -1,5 +1,5 @@
 /**
- * Finds characters that make a YAML text mean something other than it appears to. They are hidden
+ * Finds characters that make a YAML text mean something different from what it seems to mean: hidden
  * characters from web pages, word processors and keyboards, and characters with a special meaning at the
  * start of a value. Each message says what is wrong. It never quotes the value, which may be a secret. Pure.
  */
@@ -23,7 +23,7 @@ const oddSpaces: Readonly<Record<string, string>> = {
 const odd = '[\\u00a0\\u202f\\u3000\\u200b\\u2060\\ufeff\\u2000-\\u200a\\u205f]';
 const invisible = /[\u200b\u2060\ufeff\u00ad]/;
 
-/** Wrong characters at places where they break the structure of a line, with their messages. */
+/** Patterns for characters that break the structure of a line, each with its message. */
 const structure: readonly (readonly [pattern: RegExp, message: (found: string) => string])[] = [
   [/^[ \t]*()(```|~~~)/gm, () => 'this line belongs to the page that the text was copied from; take it out'],
   [new RegExp(`^([ \\t]*)(${odd})`, 'gm'), (found) => `${nameOf(found)} is used instead of a normal space`],
@@ -36,7 +36,7 @@ const structure: readonly (readonly [pattern: RegExp, message: (found: string) =
   [/^([ \t]*)([–—•·])[ \t]/gm, () => 'a dash or dot of a word processor is used instead of "-"'],
 ];
 
-/** From `from` up to `to`, which is not included. */
+/** The range from `from` (inclusive) to `to` (exclusive). */
 export interface TextRange {
   readonly from: number;
   readonly to: number;
@@ -117,7 +117,7 @@ export function trapInAlias({ source, range }: Alias, anchors: ReadonlySet<strin
 /** Messages for errors of the parser. They replace the parser's own messages, which would quote the text. */
 const quotingErrors: Readonly<Partial<Record<YAMLParseError['code'], string>>> = {
   BAD_DIRECTIVE: 'a line that begins with % is not a field',
-  BAD_DQ_ESCAPE: 'in "…" a backslash needs another one before it; in single quotes it does not',
+  BAD_DQ_ESCAPE: 'in "…" a backslash must be doubled; in single quotes it need not be',
   BAD_SCALAR_START: 'a value that begins with @, ` or % needs quotes',
   MULTIPLE_DOCS: 'a second document begins here (--- or ...), but the file must contain only one',
   TAB_AS_INDENT: 'a tab is used instead of spaces',

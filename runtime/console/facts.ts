@@ -9,7 +9,7 @@ export interface ConsoleFacts {
   readonly status: ClusterStatus | null;
   /** The leader's last answer about enrolment; null if there is none. */
   readonly enrolment: EnrolmentAnswer | null;
-  /** Since when the agent has not answered, and why; null if it answers. */
+  /** When the agent stopped answering, and why; null while it answers. */
   readonly silence: { readonly since: Date; readonly reason: string } | null;
 }
 

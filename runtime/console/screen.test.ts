@@ -106,20 +106,17 @@ t.test('renderScreen says why a machine is not a member', async (t) => {
   t.match(waiting, 'the configuration of this machine names no cluster');
 });
 
-t.test(
-  'renderScreen says since when the agent has been silent, and whether it has ever answered',
-  async (t) => {
-    const silence = { since: new Date('2026-11-22T03:04:05.678Z'), reason: 'it does not run' };
-    const never = renderScreen({ ...facts, status: null, enrolment: null, silence }, size);
-    t.same(never.slice(-2), [
-      'agent:     has not answered since 2026-11-22 03:04:05 UTC (it does not run).',
-      '           There was no answer before.',
-    ]);
-    t.equal(never[1], 'name:      trivet-9698986e');
-    const lines = renderScreen({ ...facts, silence }, size).join('\n');
-    t.match(lines, /Below is its last answer\.\ncluster: {3}shop/);
-  },
-);
+t.test('renderScreen says when the agent stopped answering, and whether it has ever answered', async (t) => {
+  const silence = { since: new Date('2026-11-22T03:04:05.678Z'), reason: 'it does not run' };
+  const never = renderScreen({ ...facts, status: null, enrolment: null, silence }, size);
+  t.same(never.slice(-2), [
+    'agent:     has not answered since 2026-11-22 03:04:05 UTC (it does not run).',
+    '           There was no answer before.',
+  ]);
+  t.equal(never[1], 'name:      trivet-9698986e');
+  const lines = renderScreen({ ...facts, silence }, size).join('\n');
+  t.match(lines, /Below is its last answer\.\ncluster: {3}shop/);
+});
 
 t.test('renderScreen shows enrolment, updates, warnings, and the reason for poor health', async (t) => {
   const applicant = { id: 'x', name: 'x', address: 'x', serial: null, waitingSeconds: 1 };

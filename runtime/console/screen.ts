@@ -110,8 +110,8 @@ function inGroups(digits: string): string {
 }
 
 /**
- * Replaces characters that could control the terminal, and all others outside ASCII, which some consoles
- * cannot show.
+ * Replaces characters that could control the terminal, and all non-ASCII characters, because some consoles
+ * cannot show them.
  */
 function plain(text: string): string {
   return text

@@ -1,6 +1,7 @@
 /**
- * Writes to the consoles of this machine. It never waits for a slow console, such as a serial line that
- * nobody reads: the rest of a text is written later, and screens that are outdated by then are left out.
+ * Writes to the consoles of this machine. Writing never blocks on a slow console, such as a serial line that
+ * nobody reads. The rest of a text is written later, and screens that have become outdated in the meantime
+ * are skipped.
  */
 import { closeSync, constants, openSync, readFileSync, writeSync } from 'node:fs';
 import tty from 'node:tty';

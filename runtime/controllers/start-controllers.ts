@@ -1,6 +1,6 @@
 /**
- * Starts the controllers of the Kubernetes API. One node of the cluster runs them all. If it fails, another
- * node takes over. (cmd/kube-controller-manager)
+ * Starts the controllers of the Kubernetes API. One node of the cluster runs them all. If that node fails,
+ * another node takes over. (cmd/kube-controller-manager)
  */
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { QueueMeter } from '../apiserver/metrics/queue-measures.ts';

@@ -1,7 +1,8 @@
 /**
  * Starts the controllers that run workloads: they create pods, and record which pods serve each Service. One
- * node of the cluster runs them all. They have their own lease, because the lease of `start-controllers.ts`
- * may be held by an older version of Trivet that lacks these controllers. (cmd/kube-controller-manager)
+ * node of the cluster runs them all. These controllers have their own lease, because the lease of
+ * `start-controllers.ts` may be held by an older version of Trivet that lacks these controllers.
+ * (cmd/kube-controller-manager)
  */
 import type { QueueMeter } from '../apiserver/metrics/queue-measures.ts';
 import type { Log } from '../logging/log.ts';
@@ -39,7 +40,7 @@ export interface WorkloadsOptions extends ClientOptions {
   readonly identity: string;
   /**
    * Starts more work on the node that leads, such as the scheduler. All of it must stop when `context.signal`
-   * aborts. It must write only through `server`, so that this node can finish its last writes before it
+   * aborts. The work must write only through `server`, so that this node can finish its last writes before it
    * releases the lease. Default: nothing.
    */
   readonly runMore?: (context: ControllerContext, server: ClientOptions['server']) => void;
@@ -114,8 +115,8 @@ async function informersOfUrgent({ informers }: ControllerContext, signal: Abort
 }
 
 /**
- * In a new cluster, the leader of `start-controllers.ts` creates the roles of these controllers, and then the
- * priority classes. Resolves when the priority classes exist, or when `signal` aborts.
+ * Resolves when the roles of these controllers exist, or when `signal` aborts. It waits for the priority
+ * classes, because in a new cluster the leader of `start-controllers.ts` creates them after the roles.
  */
 async function untilRolesExist(client: ApiClient, clock: Clock, signal: AbortSignal): Promise<void> {
   const place = { ...resources.priorityClasses, namespace: '', name: 'system-node-critical' };

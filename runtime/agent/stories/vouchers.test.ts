@@ -115,10 +115,10 @@ t.test(
     others[0]!.start();
     const expected = [
       new RegExp(`voucher ${idOf(own[1]!)} of this machine was used by .* \\(node ${ids[1]}\\)`),
-      /The cluster [0-9a-f]{16} at .* is ignored: it was begun by a machine of another batch/,
+      /The cluster [0-9a-f]{16} at .* is ignored: it was started by a machine of another batch/,
       /admits only machines with a voucher .*, and this machine has none/,
       /admits only machines with a voucher .*, and this machine has none/,
-      /is of another batch \(key [0-9a-f]{32}\)/,
+      /belongs to another batch \(key [0-9a-f]{32}\)/,
       /is for the cluster "another", and this cluster is "test"/,
     ];
     for (const [i, text] of expected.entries())

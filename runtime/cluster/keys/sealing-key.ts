@@ -104,8 +104,8 @@ export class SealingKeeper {
   }
 
   /**
-   * Whether these nodes may become voters. True if each was given the key a moment ago, or if there is no key
-   * to give.
+   * Whether these nodes may become voters. True if each was given the key a moment ago, or if this node has
+   * no key to give.
    */
   hasGiven(ids: readonly NodeId[]): boolean {
     const since = performance.now() - givenMilliseconds;

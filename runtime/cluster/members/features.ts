@@ -11,8 +11,8 @@ import type { ReportBook } from './reports.ts';
 import { ownPrefix, parseJson, readRoster } from './roster.ts';
 
 /**
- * The Kubernetes controllers elect their leader with a datastore lease. Renewals of such a lease are not
- * written to disk.
+ * The name of a feature: the Kubernetes controllers elect their leader with a datastore lease. Renewals of
+ * such a lease are not written to disk.
  */
 export const leaderLeases = 'leader-leases';
 

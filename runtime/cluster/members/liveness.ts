@@ -7,7 +7,7 @@
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 import { offlineMilliseconds, type ReportBook } from './reports.ts';
 
-/** A node is steady after this time online. */
+/** A node counts as steady once it has been online for this long. */
 const steadyMilliseconds = 10_000;
 
 export interface LivenessOptions {
@@ -35,7 +35,7 @@ export class Liveness {
   }
 
   /**
-   * Records since when each node has been online. `LeaderDuties` calls this in every round.
+   * Records when each node came online. `LeaderDuties` calls this in every round.
    * @param status null if this node does not lead
    */
   update(ids: readonly NodeId[], status: RaftStatus | null, now: number): void {

@@ -19,7 +19,7 @@ export interface Membership {
   readonly credentials: Credentials;
   /**
    * The CA with its key, on the node that starts the cluster, until the datastore holds it. Otherwise null.
-   * If this is set and the consensus log is still empty, the node initializes the log.
+   * If this field is set and the consensus log is still empty, the node initializes the log.
    */
   readonly authority: CertificateAuthority | null;
   /** The charter of the cluster that this node has started, until the datastore holds it. Otherwise null. */

@@ -16,8 +16,8 @@ const freshMilliseconds = 4_000;
 /** A slow machine is kept for this many times its longest recent pause. */
 const margin = 3;
 /**
- * With each message, a machine's remembered pause shrinks by this factor. If the latest pause is longer than
- * the result, the latest pause is remembered instead.
+ * The table remembers each machine's longest recent pause between two messages. With each new message, that
+ * value is multiplied by this factor, or replaced by the latest pause if the latest pause is longer.
  */
 const pauseDecay = 0.9;
 /** A longer pause is ignored, because it means that the machine was off, not slow. */
@@ -35,8 +35,8 @@ export class PeerTable {
   >();
 
   /**
-   * Takes a machine's message. Returns true if it contains news: the machine is new, has joined a cluster, or
-   * has heard other blank machines.
+   * Records a machine's message. Returns true if the message contains news: the machine is new, has joined a
+   * cluster, or has heard other blank machines.
    */
   hear(peer: Heard, now: number): boolean {
     const heard = this.#heard.get(peer.id);
@@ -56,7 +56,7 @@ export class PeerTable {
     return known?.clusterId !== peer.clusterId || known.blanks.join() !== peer.blanks.join();
   }
 
-  /** For how long a machine is kept after it was heard. */
+  /** How long a machine stays in the table after its last message. */
   patience(id: NodeId): number {
     return Math.max(freshMilliseconds, margin * (this.#heard.get(id)?.pauseMilliseconds ?? 0));
   }

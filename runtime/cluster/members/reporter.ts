@@ -27,8 +27,8 @@ const maxProblemCharacters = 500;
  */
 const maxHosts = 64;
 /**
- * A node that must stop tries for this long to tell a leader why. The time is enough for the election of a
- * new leader.
+ * How long a node that must stop keeps trying to report the reason to a leader. This is long enough for a new
+ * leader to be elected.
  */
 const lastWordsMilliseconds = 5_000;
 const lastWordsPauseMilliseconds = 100;
@@ -66,8 +66,8 @@ export class Reporter {
 
   /**
    * The leader according to Raft, or else the leader named in the answers to this node's reports. A spare
-   * knows the leader only from these answers. So does a former voter that was removed while it was off, and
-   * has not noticed yet.
+   * knows the leader only from these answers. The same is true of a node that lost its seat as a voter while
+   * it was switched off, and has not noticed yet.
    */
   leader(): NodeId | null {
     return this.#context.replica.status().leader ?? this.#leaderHint;
@@ -221,8 +221,8 @@ export class Reporter {
 
   #noteRefusal(code: string): void {
     const { log, clusterName } = this.#context;
-    // The old CA is kept until every member has a certificate from the new CA. So the others can have
-    // switched to a CA that this node does not know only if this node is no longer a member.
+    // The old CA is kept until every member has a certificate from the new CA. So if the others have switched
+    // to a CA that this node does not know, this node is no longer a member.
     if ((code === 'removed' || code === 'otherAuthority') && !this.#isRemoved) {
       log.error(removedMessage(clusterName));
       this.#isRemoved = true;

@@ -28,7 +28,7 @@ export const reportSchema = z.object({
    */
   hosts: z.array(z.string().max(64)).max(64).default([]),
   appliedIndex: z.int().min(0),
-  // Older versions do not report the fields from here on.
+  // Older versions do not report the following fields.
   failureDomain: z.string().max(63).nullable().default(null),
   weight: z.int().default(0),
   /** The node is about to stop, and asks for its seat to be given to another node. */

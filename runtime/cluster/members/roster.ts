@@ -26,7 +26,7 @@ export const authorityPreviousKey = text.encode(`${ownPrefix}ca-previous`);
 export const rotationDueKey = text.encode(`${ownPrefix}ca-rotation-due`);
 /** Marks that the keys of the Kubernetes API must be replaced. Deleted when the replacement begins. */
 export const apiKeysDueKey = text.encode(`${ownPrefix}api-keys-due`);
-/** The id of the new key that all members must know before it is used, and the reason for the change. */
+/** Holds the id of the new key, and the reason for the change. The key is used once all members know it. */
 export const apiKeysPendingKey = text.encode(`${ownPrefix}api-keys-pending`);
 export const predecessorsKey = text.encode(`${ownPrefix}predecessors`);
 const nodesPrefix = `${ownPrefix}nodes/`;
@@ -40,7 +40,7 @@ const memberSchema = z.object({
   /** The peer port as `host:port`, with a host that others can reach. */
   address: z.string(),
   version: z.string(),
-  // Older versions did not write the fields from here on.
+  // Older versions did not write the following fields.
   failureDomain: z.string().nullable().default(null),
   weight: z.number().default(0),
   spareOnly: z.boolean().default(false),

@@ -89,7 +89,7 @@ function explain(
   }
   if (unfit.length > 0) {
     const problems = unfit.map(({ name, problem }) => `${name} cannot store: ${problem ?? ''}`);
-    return `${problems.join(' ')} No standby can take the seat: the cluster does not survive the loss of another node. Add a node, or mend the disk.`;
+    return `${problems.join(' ')} No standby can take the seat: the cluster does not survive the loss of another node. Add a node, or repair the disk.`;
   }
   if (roles.voters === 1)
     return 'The cluster is set to have one voter (roles.voters), so it does not survive the loss of that node. For three: trivet config set roles.voters 3.';
@@ -102,16 +102,16 @@ function explain(
     return `${nodes.length} of ${roles.voters} nodes are members: add ${missing} more.${why}`;
   }
   if (mayVote < roles.voters)
-    return `Only ${mayVote} of ${nodes.length} nodes may vote, and ${roles.voters} are needed: add ${roles.voters - mayVote} that may. Nodes that joined with a token for spares never vote, nodes with an earlier version only after an update.`;
+    return `Only ${mayVote} of ${nodes.length} nodes may vote, and ${roles.voters} are needed: add ${roles.voters - mayVote} that may. Nodes that joined with a token for spares never vote. Nodes with an earlier version vote only after an update.`;
   const waiting = nodes.filter((node) => node.role !== 'voter' && !node.online).map((node) => node.name);
   if (waiting.length > 0) {
     return `These nodes do not report, so they cannot vote yet: ${waiting.join(', ')}. Switch on those that are off. They vote when they have caught up.`;
   }
-  return 'New nodes are catching up before they vote; this passes by itself.';
+  return 'New nodes are catching up before they vote; no action is needed.';
 }
 
 function explainNoLeader(voters: number, online: number, quorum: number, offline: readonly string[]): string {
-  if (online >= quorum) return 'A leader is being elected; this passes by itself.';
+  if (online >= quorum) return 'A leader is being elected; no action is needed.';
   const who = offline.length > 0 ? ` Switch on: ${offline.join(', ')}.` : '';
   return `No leader: ${online} of ${voters} voters can be reached, ${quorum} are needed. Without a leader, nothing can be written or read.${who}`;
 }

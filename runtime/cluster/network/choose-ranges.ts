@@ -13,13 +13,13 @@ export interface MemberNetworks {
 }
 
 export interface ObservedRanges {
-  /** The ranges in the configuration, which the leader must not replace by others. */
+  /** The ranges in the configuration, which the leader must use as they are. */
   readonly wanted: WantedRanges;
   /** The ranges that the cluster has chosen already. They never change. */
   readonly chosen: ChosenRanges;
   /**
-   * Whether Services have addresses in the usual range already, or a member of an earlier version may still
-   * give them such addresses.
+   * True if Services already have addresses in the usual range, or if a member that runs an earlier version
+   * may still assign such addresses.
    */
   readonly hasUsualServices: boolean;
   readonly members: readonly MemberNetworks[];

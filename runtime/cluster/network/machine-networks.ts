@@ -28,8 +28,8 @@ export function networksOf(
 }
 
 /**
- * Returns the network in a line of /proc/net/route. The default route names no network, so the result is
- * empty.
+ * Returns the network in a line of /proc/net/route. For the default route, which names no network, the result
+ * is empty.
  */
 function routedRange(line: string): readonly string[] {
   const [name = '', destination = '', , , , , , mask = ''] = line.trim().split(/\s+/);

@@ -45,7 +45,7 @@ export class RangesDuty {
     this.#options = options;
   }
 
-  /** The ranges as this leader tells them to all members. */
+  /** The ranges that this leader sends to all members. */
   get ranges(): ClusterRanges {
     return { ...this.#record, problem: this.#problem };
   }

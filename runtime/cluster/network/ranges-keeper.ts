@@ -10,9 +10,9 @@ import { parseJson } from '../members/roster.ts';
 import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
 
 export interface RangesKeeper {
-  /** Null until the leader has chosen the range for Services, or has told why it cannot. */
+  /** Null until the leader has chosen the range for Services, or has reported why it cannot choose one. */
   readonly latest: ClusterRanges | null;
-  /** @param ranges undefined if the leader has an earlier version, which does not know them */
+  /** @param ranges undefined if the leader runs an earlier version that does not send ranges */
   readonly hear: (ranges: ClusterRanges | undefined) => void;
 }
 

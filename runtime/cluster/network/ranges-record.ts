@@ -11,13 +11,14 @@ const recordSchema = z.object({
   services: rangeSchema,
   /**
    * Whether a member's machine has a network that overlaps the range for Services. If so, nodes route
-   * only the addresses that Services have, and never the whole range. `isShared` never becomes false again,
-   * because a machine that no longer reports the network may only be switched off, and may return.
+   * only the addresses that are assigned to Services, and never the whole range. `isShared` never becomes
+   * false again, because a machine that no longer reports the network may only be switched off, and may
+   * return.
    */
   isShared: z.boolean().default(false),
 });
 
-/** The ranges as the leader tells them to the other members. */
+/** The ranges in the form in which the leader sends them to the other members. */
 export const clusterRangesSchema = recordSchema.extend({
   /** Why a range is missing, and what to do, in full sentences; '' if there is no problem. */
   problem: z.string().max(2_000).default(''),

@@ -51,11 +51,11 @@ t.test('judgeTicket refuses a voucher that is missing, stolen, refused or of ano
   const refused = { ...known, record: { ...record, refused: true }, revision: 3 };
   t.match(judgeTicket(entrant, voucher, refused), { refused: voucher.id, admits: false, use: null });
   const foreign = { ...known, keys: [formatBatchKey(generateKeyPairSync('ed25519').privateKey)] };
-  t.match(judgeTicket(entrant, voucher, foreign), { objection: /of another batch/, admits: false });
+  t.match(judgeTicket(entrant, voucher, foreign), { objection: /belongs to another batch/, admits: false });
 });
 
 t.test(
-  'if no batch is trusted, judgeTicket requires no voucher, but still has an unused voucher of this cluster marked as used',
+  'judgeTicket requires no voucher if no batch is trusted, but still records the use of a voucher of this cluster',
   async (t) => {
     const open = { ...known, keys: [] };
     t.same(judgeTicket({ ...entrant, proof: null }, null, open), {

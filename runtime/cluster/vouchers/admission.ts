@@ -25,7 +25,7 @@ export interface Ticket {
   readonly admits: boolean;
   /**
    * The voucher to mark as used when the machine is admitted, and the revision that its record must have;
-   * null if no voucher needs this mark.
+   * null if there is no voucher to mark.
    */
   readonly use: { readonly voucher: PublicVoucher; readonly revision: number } | null;
 }

@@ -48,7 +48,7 @@ t.test('VoucherGuard lets only a machine with a valid voucher start a cluster', 
   t.match(guard({ voucher: undefined }).objection, /has no voucher/);
   t.match(
     guard({ voucher: issue(other).secretText }).objection,
-    /because the voucher \S+ .* of another batch/,
+    /because the voucher \S+ .* belongs to another batch/,
   );
   t.match(guard({ voucher: issue(batch, 'shop').secretText }).objection, /for the cluster "shop"/);
   const damaged = issue().secretText.replace(/.$/, (last) => (last === 'A' ? 'E' : 'A'));

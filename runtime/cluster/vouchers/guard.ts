@@ -70,7 +70,7 @@ export class VoucherGuard {
     return `This machine cannot start a cluster, because ${objection}.`;
   }
 
-  /** Returns why this machine ignores another, as the end of a sentence; null if it accepts that machine. */
+  /** Returns why the sender of `hello` is ignored, as the end of a sentence; null if it is accepted. */
   objectTo(hello: Hello): string | null {
     if (this.#options.keys.length === 0) return null;
     const { id, clusterId, proof, charter } = hello;
@@ -97,8 +97,9 @@ export class VoucherGuard {
 
   /**
    * Whether this node may discard its data and move to the cluster `successor`. The charter of `successor`
-   * must be signed with a member's voucher. Any other valid voucher is not enough, because it could belong to
-   * a stolen machine that was never admitted. Always true if the configuration names no trusted batches.
+   * must be signed with a member's voucher. A voucher that is merely valid is not enough, because it could
+   * belong to a stolen machine that was never admitted. Always true if the configuration names no trusted
+   * batches.
    */
   mayFollow(successor: string, charter: Charter | null, isOfMember: (voucherId: string) => boolean): boolean {
     const { clusterName, keys } = this.#options;

@@ -77,7 +77,7 @@ t.test('objectToVoucher says why a voucher is not valid here', async (t) => {
   t.match(objectToVoucher(voucher, { ...here, clusterName: 'shop' }), /for the cluster "edge".*"shop"/);
   t.match(
     objectToVoucher(voucher, { ...here, keys: [formatBatchKey(other)] }),
-    /of another batch \(key [0-9a-f]{32}\)/,
+    /belongs to another batch \(key [0-9a-f]{32}\)/,
   );
   const bound = issueVoucher(batch, { ...fields, serial: 'SN 1' });
   t.equal(objectToVoucher(bound, { ...here, serial: 'SN 1' }), null);

@@ -94,7 +94,7 @@ export function objectToVoucher(
   if (cluster !== here.clusterName)
     return `the voucher ${id} of this machine is for the cluster "${cluster}", and this cluster is "${here.clusterName}"`;
   if (!here.keys.includes(batchKey))
-    return `the voucher ${id} of this machine is of another batch (key ${fingerprintOfKey(batchKey)}), which is not trusted here (cluster.enrolment.vouchers, trivet vouchers claim)`;
+    return `the voucher ${id} of this machine belongs to another batch (key ${fingerprintOfKey(batchKey)}), which is not trusted here (cluster.enrolment.vouchers, trivet vouchers claim)`;
   if (serial !== null && serial !== here.serial)
     return `the voucher ${id} is for the machine with the serial number ${serial}, and this machine has ${here.serial ?? 'none'}`;
   return null;
@@ -145,7 +145,7 @@ export function signAuthorities(charter: Charter, privateKey: string, cluster: C
 /**
  * Checks that a cluster is the right one for the machines of a trusted batch. A voucher of the batch must
  * have signed the charter's key, and that key must have signed every CA of `bundle`.
- * @param cluster its `bundle` is in PEM, or null if the cluster has not shown its CAs yet
+ * @param cluster `cluster.bundle` has the CAs in PEM, or is null if the cluster has not shown its CAs yet
  * @param isAccepted whether the signature of a voucher is accepted
  * @returns why the check failed, as the end of a sentence; null if it succeeded
  */
@@ -168,7 +168,7 @@ export function objectToCharter(
     const [first] = signers;
     if (first === undefined) return unsigned;
     if (!signers.some(({ batchKey }) => keys.includes(batchKey)))
-      return `was begun by a machine of another batch (key ${fingerprintOfKey(first.batchKey)}), which this machine does not trust (cluster.enrolment.vouchers)`;
+      return `was started by a machine of another batch (key ${fingerprintOfKey(first.batchKey)}), which this machine does not trust (cluster.enrolment.vouchers)`;
     const signed = signedAuthorities(charter, cluster);
     return splitBundle(cluster.bundle ?? '').every((pem) => signed.has(caHashOf(pem)))
       ? null
@@ -178,7 +178,7 @@ export function objectToCharter(
   }
 }
 
-const unsigned = 'does not show that a machine with a voucher has begun it';
+const unsigned = 'does not show that a machine with a voucher started it';
 
 function signedAuthorities(
   { key, authorities }: Charter,

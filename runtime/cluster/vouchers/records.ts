@@ -60,8 +60,8 @@ export function encodeVoucher(record: VoucherRecord): Uint8Array {
 }
 
 /**
- * Returns the record with its revision. A change compares the revision, so that two changes cannot overwrite
- * each other.
+ * Returns the record with its revision. A write checks that the revision is unchanged, so that two changes
+ * cannot overwrite each other.
  */
 export function readVoucher(
   view: StateView,
@@ -123,7 +123,7 @@ export function readBatches(view: StateView): (readonly ListedDevice[])[] {
 }
 
 /**
- * Returns null if the cluster has no charter, because an earlier version founded it, or because the founder
+ * Returns null if the cluster has no charter: either an earlier version founded the cluster, or the founder
  * has not stored the charter yet.
  */
 export function readCharter(view: StateView): Charter | null {

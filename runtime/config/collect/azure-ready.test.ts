@@ -20,7 +20,7 @@ async function start(t: Test, options: WireServerOptions = {}) {
 }
 
 t.test(
-  'reportStart tries until Azure accepts its report, which has the names from the goal state',
+  'reportStart repeats the names from the goal state in its report, and retries until Azure accepts it',
   async (t) => {
     const { places, reports } = await start(t, { refusals: 1 });
     t.equal(await reportStart(places, 10_000), null);

@@ -20,7 +20,7 @@ const headers = { 'x-ms-version': '2012-11-30', 'x-ms-agent-name': 'trivet' };
  */
 const waitMilliseconds = 2_000;
 
-/** Tries until `limitMilliseconds` are over. @returns why the report failed; null if it succeeded. */
+/** Retries for at most `limitMilliseconds`. @returns why the report failed; null if it succeeded. */
 export async function reportReady(base: string, limitMilliseconds: number): Promise<string | null> {
   const deadline = performance.now() + limitMilliseconds;
   const server = {

@@ -23,9 +23,9 @@ export interface Cloud {
   /** For messages. */
   readonly title: string;
   /**
-   * A machine is in this cloud if its firmware has all fields of one entry. Case is ignored, and a value that
-   * ends in `*` is a prefix. The unit `trivet-config.service` has its own patterns for these fields. A test
-   * checks that those patterns match the machines of every cloud.
+   * A machine is in this cloud if its firmware matches all fields of at least one entry. Case is ignored, and
+   * a value that ends in `*` is a prefix. The unit `trivet-config.service` has its own patterns for these
+   * fields. A test checks that those patterns match the machines of every cloud.
    */
   readonly firmware: readonly Dmi[];
   /** The address of the metadata service. */

@@ -12,7 +12,7 @@ import { commonMachine, simulatedClouds, writeDmi } from './testing/simulated-cl
 
 t.setTimeout(120_000);
 const configuration = '#trivet\ncluster: { name: edge, secret: 0123456789abcdef }\n';
-/** Clouds whose service the test's user can ask. Some answer only root. */
+/** The clouds whose metadata service this test process can query. Some services answer only root. */
 const reachable = cloudNames.filter(
   (name) => simulatedClouds[name].needsRoot !== true || process.getuid?.() === 0,
 );
@@ -21,7 +21,7 @@ interface Scenario {
   readonly cloud: CloudName;
   readonly instance?: Instance;
   readonly server?: MetadataServerOptions;
-  /** The firmware, if it is not that of the cloud. */
+  /** The firmware's fields. Default: those of the simulated cloud. */
   readonly firmware?: Dmi;
   readonly limitMilliseconds?: number;
 }

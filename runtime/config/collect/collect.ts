@@ -43,7 +43,7 @@ const firstWaitMilliseconds = 250;
 const longestWaitMilliseconds = 4_000;
 
 /**
- * Asks the platform for its data, and repeats this after temporary errors, for at most `limitMilliseconds`. A
+ * Asks the platform for its data. Retries after temporary errors, for at most `limitMilliseconds`. A
  * machine outside all known clouds and without a configuration disk does not wait. Never rejects: a failure
  * becomes part of the result.
  */

@@ -5,9 +5,9 @@ import * as z from 'zod';
 import { MetadataError } from './metadata-error.ts';
 import { askMetadata, type MetadataServer, type Question } from './metadata-http.ts';
 
-/** A text, or undefined for anything else. */
+/** A string. Any other value becomes undefined. */
 export const text = z.string().optional().catch(undefined);
-/** Some clouds identify machines by numbers, others by texts. */
+/** Some clouds identify machines by numbers, others by strings. */
 export const id = z.union([z.string(), z.number()]).transform(String).optional().catch(undefined);
 export const tagList = z.array(z.string()).default([]).catch([]);
 
@@ -28,8 +28,8 @@ export function parseJson<Schema extends z.ZodType>(
 }
 
 /**
- * Asks for a document that every machine has. A 404 counts as temporary, because some services do not know a
- * machine yet when it has just started. Rejects with `MetadataError`.
+ * Requests a JSON document that exists for every machine. A 404 counts as temporary, because some services do
+ * not know a machine yet when it has just started. Rejects with `MetadataError`.
  */
 export async function askJson<Schema extends z.ZodType>(
   server: MetadataServer,

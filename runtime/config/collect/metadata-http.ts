@@ -38,8 +38,8 @@ export interface Question {
 }
 
 /**
- * Returns the body of a 200, or null for a 404. Rejects with `MetadataError` for other status codes, and for
- * those in `notYet`.
+ * Returns the body of a 200, or null for a 404. Rejects with `MetadataError` for any other status code, and
+ * for any code in `notYet` (even 404).
  */
 export async function askMetadata(server: MetadataServer, question: Question): Promise<Buffer | null> {
   const fail = (what: string, isTemporary: boolean): MetadataError =>

@@ -41,7 +41,7 @@ t.test('readTags takes valid values, and reports invalid addresses and cluster n
   });
 });
 
-t.test('decodeTags accepts every result of readTags, and returns null for all invalid text', async () => {
+t.test('decodeTags accepts every result of readTags, and returns null for any invalid text', async () => {
   const maybe = fc.option(fc.string({ maxLength: 300 }));
   fc.assert(
     fc.property(maybe, maybe, maybe, (peers, cluster, zone) => {

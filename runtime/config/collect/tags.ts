@@ -21,7 +21,7 @@ export const tagsSchema = z.strictObject({
   peers: z.array(addressSchema).max(mostAddresses),
   cluster: dnsLabelSchema.nullable(),
   zone: failureDomainSchema.nullable(),
-  /** Why parts of the tags are ignored, as parts of a sentence. */
+  /** Why some tag values are ignored, as sentence fragments. */
   problems: z.array(z.string().max(512)).max(8),
 });
 export type Tags = Readonly<z.infer<typeof tagsSchema>>;

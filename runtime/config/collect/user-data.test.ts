@@ -84,7 +84,7 @@ t.test('readUserData says why data has no configuration for Trivet', async (t) =
     t.match(
       userData,
       { isUnderstood: isExpected },
-      'the warning is left out only for data that is certainly not for Trivet: empty data, and a #cloud-config without "trivet:"',
+      'only empty data and a #cloud-config without "trivet:" cause no warning, because they are certainly not for Trivet',
     );
   }
 });

@@ -29,7 +29,7 @@ export function readUserData(bytes: Uint8Array | null, isForTrivet = false): Use
   return read(bytes ?? new Uint8Array(), isForTrivet ? 'trivet' : 'nothing');
 }
 
-/** How to read a text without a mark. */
+/** The format to assume for a text without a mark. */
 type Assumed = 'nothing' | 'trivet' | 'cloud-config';
 
 function read(bytes: Uint8Array, assumed: Assumed): UserData {

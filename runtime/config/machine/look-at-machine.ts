@@ -55,7 +55,8 @@ function lookWithoutState(bootPartition: string, keptFile: string): MachineLook 
       toKeep: [],
     };
   }
-  // If the boot partition is not mounted, its directory is empty, and the file may still be there.
+  // If the boot partition is not mounted, its mount point is empty, although the file may still exist on the
+  // partition.
   const isGone = existsSync(bootPartition) && readdirSync(bootPartition).length > 0;
   return { sources: [], toKeep: isGone && existsSync(keptFile) ? [{ file: keptFile, text: null }] : [] };
 }

@@ -1,7 +1,7 @@
 /**
  * The schema of `machine.yaml`, a file on the boot partition with the settings of one machine: host name,
- * network and time servers as in a recipe, and a proxy. Earlier versions of Trivet refuse a `trivet.yaml`
- * with unknown fields, so these settings have a file of their own.
+ * network and time servers as in a recipe, and a proxy. These settings have a file of their own, because
+ * earlier versions of Trivet refuse a `trivet.yaml` with unknown fields.
  */
 import * as z from 'zod';
 import { networkConflicts } from './network-conflicts.ts';

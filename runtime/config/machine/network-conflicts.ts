@@ -66,8 +66,8 @@ function addressingConflicts(
 }
 
 /**
- * The first and the last address of an IPv4 network belong to no machine, except in networks with one or two
- * addresses.
+ * The first and the last address of an IPv4 network cannot be assigned to a machine, except in networks with
+ * one or two addresses.
  */
 function whyNoHost(address: string): string | null {
   const [host = '', length = ''] = address.split('/');

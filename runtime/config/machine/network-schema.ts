@@ -25,7 +25,7 @@ const addressing = {
   addresses: z
     .array(addressWithLength)
     .default([])
-    .describe('Fixed addresses with the length of their network, such as `192.0.2.11/24`.'),
+    .describe('Fixed addresses with their prefix lengths, such as `192.0.2.11/24`.'),
   gateway: address
     .optional()
     .describe('The gateway. It may be outside of the network, as with a single address (/32).'),
@@ -63,7 +63,7 @@ const wifiSchema = z.strictObject({
     .regex(/^[A-Z]{2}$/, 'must be the two capital letters of a country, such as DE')
     .optional()
     .describe(
-      'The country, such as `DE`. It decides which radio channels may be used. Without it, only those that all countries allow.',
+      'The country, such as `DE`. It decides which radio channels may be used. If it is not set, only the channels that all countries allow are used.',
     ),
   networks: z
     .array(
@@ -87,7 +87,7 @@ const wifiSchema = z.strictObject({
     )
     .default([])
     .describe(
-      'The networks that the machine may join. Without them, the image can still use Wi-Fi: name the networks in `machine.yaml` on the boot partition.',
+      'The networks that the machine may join. If the list is left out, the image can still use Wi-Fi: name the networks in `machine.yaml` on the boot partition.',
     ),
 });
 
@@ -95,7 +95,7 @@ export const networkSchema = z.strictObject({
   interfaces: z
     .array(interfaceSchema)
     .default([])
-    .describe('Settings of single links. Links that are not listed here get an address by DHCP.'),
+    .describe('Settings for individual links. Links that are not listed here get an address by DHCP.'),
   dns: z.array(address).default([]).describe('Name servers in addition to those from DHCP.'),
   wifi: wifiSchema.optional().describe('Wi-Fi, only on a Raspberry Pi.'),
 });

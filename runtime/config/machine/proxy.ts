@@ -1,7 +1,7 @@
 /**
- * The proxy for requests to servers outside of the site. systemd passes it to the container engine and to the
- * agent in the usual environment variables, with a list of servers for which it must not be used. The agent
- * reads these variables in `apiserver/outgoing/proxy-agent.ts`. Pure.
+ * The proxy for requests to servers outside of the site. systemd passes the proxy's URL to the container
+ * engine and to the agent in the usual environment variables, together with a list of servers that bypass the
+ * proxy. The agent reads these variables in `apiserver/outgoing/proxy-agent.ts`. Pure.
  */
 import { isIP } from 'node:net';
 import * as z from 'zod';
@@ -20,7 +20,7 @@ export const proxySchema = z
     http: proxyUrl.optional().describe('The proxy for URLs that begin with `http:`.'),
     https: proxyUrl
       .optional()
-      .describe('The proxy for URLs that begin with `https:`, which most registries have.'),
+      .describe('The proxy for URLs that begin with `https:`, as the URLs of most registries do.'),
     no: z
       .array(
         z

@@ -1,4 +1,4 @@
-/** Reads the text of a `machine.yaml`, and lists the files for systemd that have its settings. Pure. */
+/** Reads the text of a `machine.yaml`, and lists the systemd files that apply these settings. Pure. */
 import { hasOnlyComments, parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
 import type { FieldPath } from '../yaml-faults.ts';
 import { type MachineSettings, machineSchema } from './machine-schema.ts';
@@ -35,7 +35,7 @@ export function readSettings(
 }
 
 export function settingsFiles({ network, time, proxy }: MachineSettings): readonly SettingsFile[] {
-  // A list without networks must not replace the networks of the image.
+  // An empty list of Wi-Fi networks must not replace the networks of the image.
   const hasNetworks = (network.wifi?.networks ?? []).length > 0;
   const links = hasNetworks ? network : { ...network, wifi: undefined };
   return [

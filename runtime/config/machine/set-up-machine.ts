@@ -98,8 +98,8 @@ function tryRead(text: string, place: string): ReadSettings | { readonly fault: 
 }
 
 /**
- * Waits until the data partition is mounted. The wait delays only the network. It does not delay the agent,
- * which has to wait for the partition anyway.
+ * Waits until the data partition is mounted. This delays only the network, because the agent has to wait for
+ * the partition anyway.
  */
 async function waitForData({ isDataMounted }: MachinePlaces, limitMilliseconds: number): Promise<void> {
   const deadline = performance.now() + limitMilliseconds;

@@ -1,6 +1,6 @@
 /**
  * Plans the condition `Available` of an APIService. `judgeService` looks for problems with its service and
- * endpoints. If it finds none, the caller sends a request to the server behind the APIService.
+ * endpoints. If there is no problem, the caller sends a request to the server behind the APIService.
  * (k8s.io/kube-aggregator/pkg/controllers/status/remote) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';

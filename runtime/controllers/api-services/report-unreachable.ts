@@ -1,7 +1,7 @@
 /**
- * Checks the server of an APIService as soon as a forwarded request does not reach it, and marks the
- * APIService as unavailable if the check fails too. Every node does this for the requests that it forwards.
- * The changed status makes the leader's controller check again.
+ * When a forwarded request fails to reach the server of an APIService, checks that server at once. If the
+ * check fails too, marks the APIService as unavailable. Every node does this for the requests that it
+ * forwards. The changed status makes the leader's controller check again.
  */
 import { groups, type UserInfo } from '../../apiserver/authentication/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';

@@ -29,7 +29,7 @@ import {
 import { systemNamespaces } from './namespaces.ts';
 
 export interface BootstrapOptions {
-  /** Its user must be allowed to do everything, because no roles exist yet. */
+  /** The client's user must be allowed to do everything, because no roles exist yet. */
   readonly client: ApiClient;
   readonly clock: Clock;
   readonly log: Log;
@@ -65,7 +65,10 @@ export async function haveDefaults(client: ApiClient): Promise<boolean> {
   );
 }
 
-/** Creates everything that the other controllers need. Resolves when it exists, or when `signal` aborts. */
+/**
+ * Creates everything that the other controllers need. Resolves when all of it exists, or when `signal`
+ * aborts.
+ */
 export async function createDefaults(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
   const client = patientClient(options.client, options.clock, signal);
   await untilDone(options, signal, async () => {
@@ -102,8 +105,8 @@ export async function keepDefaults(options: BootstrapOptions, signal: AbortSigna
 }
 
 /**
- * Repeats `work` with growing pauses until it succeeds. It can fail because a new cluster has no leader yet,
- * or because another node creates the same object.
+ * Repeats `work` with growing pauses until it succeeds. `work` can fail because a new cluster has no leader
+ * yet, or because another node creates the same object.
  */
 async function untilDone(
   { clock, log }: BootstrapOptions,

@@ -1,8 +1,8 @@
 /**
  * Repairs the default flow schemas and priority levels. Mandatory ones always get their default spec.
  * Suggested ones get it too, unless their annotation `autoUpdate` is `false`. If a suggested object lacks the
- * annotation, the server adds it. The value is then `false` if somebody has changed the spec, and `true`
- * otherwise. (pkg/registry/flowcontrol/ensurer) Pure.
+ * annotation, the server adds it. The added annotation is `false` if somebody has changed the spec, and
+ * `true` otherwise. (pkg/registry/flowcontrol/ensurer) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, numberAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
@@ -56,8 +56,8 @@ function withUsersFields({ kind, metadata, spec }: ApiObject, existing: ApiObjec
 }
 
 /**
- * Whether the server keeps the spec of the object up to date, as its annotation says. Without the annotation,
- * the server does so as long as nobody has changed the spec.
+ * Whether the server keeps the spec of the object up to date, according to the object's annotation. An object
+ * without the annotation is kept up to date as long as nobody has changed the spec.
  */
 function isKeptUpToDate({ metadata }: ApiObject): boolean {
   const word = stringAt(metadata, 'annotations', autoUpdate);

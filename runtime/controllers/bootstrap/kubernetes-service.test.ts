@@ -54,7 +54,7 @@ t.test('planKubernetesService updates only the objects that differ, and keeps ad
 });
 
 t.test(
-  'planKubernetesService keeps endpoints while no member is known, keeps an edited service, and supports IPv6',
+  'planKubernetesService keeps the endpoints if no member is known, keeps an edited service, and supports IPv6',
   async (t) => {
     const [service, endpoints, slice] = objectsOf(planKubernetesService({ wanted, ...nothing })) as [
       ApiObject,

@@ -95,7 +95,7 @@ function serviceObject({ clusterIp, port }: KubernetesService): ApiObject {
 }
 
 function endpointsObject(port: number, addresses: readonly string[]): ApiObject {
-  // The EndpointSlice is written here as well, so the mirroring controller must not create one.
+  // This file also plans the EndpointSlice, so the mirroring controller must not create one.
   const labels = { 'endpointslice.kubernetes.io/skip-mirror': 'true' };
   const subset = {
     addresses: addresses.map((ip) => ({ ip })),

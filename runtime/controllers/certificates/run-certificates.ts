@@ -26,7 +26,8 @@ const maxValidSeconds = 365 * 24 * 3600;
 const cleaningMilliseconds = 600_000;
 /**
  * A request is approved if its sender has one of the permissions of `permissionsFor`. Otherwise the
- * permissions are checked again after this time, because a role may have been added.
+ * permissions are checked again after this delay, because the sender may have been given a role in the
+ * meantime.
  */
 const askAgainMilliseconds = 5_000;
 

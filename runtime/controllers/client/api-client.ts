@@ -157,7 +157,7 @@ async function ask(
   return query.watch === undefined ? await whole(answer, signal) : answer;
 }
 
-/** Answers that are forwarded from another server arrive in pieces: join them. */
+/** Answers that are forwarded from another server arrive in chunks. This function joins the chunks. */
 async function whole(answer: HttpAnswer, signal: AbortSignal): Promise<HttpAnswer> {
   const { body } = answer;
   if (typeof body !== 'function') return answer;

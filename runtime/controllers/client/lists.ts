@@ -38,9 +38,9 @@ export function readList(answer: HttpAnswer): ObjectList {
 const lineEnd = 0x0a;
 
 /**
- * Splits a stream into watch events. The server in this process sends one event in each piece. Pieces from
- * other servers can begin and end within an event. The returned function throws `ApiError` if an event is an
- * error.
+ * Splits a stream into watch events. The server in this process sends one event per chunk. Chunks from other
+ * servers can begin or end in the middle of an event. The returned function throws `ApiError` if an event is
+ * an error.
  */
 export function watchFrames(onEvent: (event: WatchEvent) => void): (bytes: Uint8Array) => void {
   let rest: Uint8Array = new Uint8Array();

@@ -37,7 +37,7 @@ function changes(object: ApiObject, jobs: readonly ApiObject[] = []): readonly s
 
 const due = `n-${Date.parse('2026-01-10T12:00:00Z') / 60_000}`;
 
-t.test('planCronJob starts one job for the last missed time', async (t) => {
+t.test('planCronJob starts only one job, for the most recent missed start time', async (t) => {
   t.same(changes(cronJob()), [`create ${due}`, 'SuccessfulCreate']);
   t.same(changes(cronJob({ suspend: true })), []);
   t.same(changes(cronJob({}, { lastScheduleTime: '2026-01-10T12:00:00Z' })), []);
@@ -82,7 +82,7 @@ t.test('a cron job starts a job in the cluster, and lists it as active', async (
   const cluster = await openCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
-  // For the controllers it is one minute later, so a full minute has passed since the cron job was created.
+  // The controllers' clock is one minute ahead, so a full minute has passed since the cron job was created.
   const wallNow = (): number => Date.now() + 60_000;
   runWorkloads(t, cluster, { clock: { ...realClock, wallNow } });
   await client.create(resources.namespaces, namespaceOf('d'));

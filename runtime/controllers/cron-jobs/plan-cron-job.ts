@@ -33,9 +33,9 @@ export interface CronAction {
   readonly event?: EventText;
 }
 
-/** Above this number of missed times, Kubernetes warns that a clock may be wrong. */
+/** Above this number of missed start times, Kubernetes warns that a clock may be wrong. */
 const manyMissed = 100;
-/** The time counts as wrong if it is this much earlier than a time that the cron job has recorded. */
+/** The current time counts as wrong if it is this far behind a time recorded in the cron job. */
 const maxBehindMilliseconds = 60_000;
 /** While the time is unknown or wrong, a cron job is checked at this interval. */
 const doubtMilliseconds = 10_000;
@@ -89,7 +89,7 @@ export function nextStartInMs(observed: ObservedCronJob): number | null {
 }
 
 interface Due {
-  /** The time for which a job starts now; null for none. */
+  /** The scheduled time of the job to start now; null if no job starts. */
   readonly startMs: number | null;
   /** Whether the running jobs are deleted. */
   readonly replaces: boolean;

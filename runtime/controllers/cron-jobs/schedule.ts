@@ -34,7 +34,7 @@ export function readSchedule(text: string, timeZone: string | null): Schedule {
   return fieldSchedule(fields, offsetsIn(timeZone ?? zone ?? 'UTC'));
 }
 
-/** Counts from the time that the caller names, such as the last run. */
+/** A schedule with a fixed interval, counted from the time that the caller passes, such as the last run. */
 function everyDuration(milliseconds: number): Schedule {
   const stepMs = Math.max(1_000, Math.floor(milliseconds / 1_000) * 1_000);
   return {

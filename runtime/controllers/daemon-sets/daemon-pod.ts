@@ -51,8 +51,8 @@ function tolerationOf(problem: string, effect: string): Toleration {
 }
 
 /**
- * Binds the pod to a node by its required node affinity. This replaces the required node affinity of the
- * template, which `fitOf` has already checked.
+ * Binds the pod to a node by its required node affinity. The template's own required node affinity is
+ * replaced, because `fitOf` has already checked it.
  */
 function withNode(spec: PodSpec, nodeName: string): PodSpec {
   const term = { matchFields: [{ key: nodeNameField, operator: 'In', values: [nodeName] }] };

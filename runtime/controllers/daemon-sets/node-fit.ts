@@ -10,8 +10,8 @@ import { matchesTerm } from '../machinery/node-terms.ts';
 import { tolerates } from '../taints/tolerates.ts';
 
 /**
- * 'run': the node needs a pod. 'stay': it gets no new pod, but a running one stays, because the node's taint
- * affects only new pods. 'leave': a running pod is deleted.
+ * 'run': the node needs a pod. 'stay': the node gets no new pod, but a running pod stays, because the node's
+ * taint affects only new pods. 'leave': a running pod is deleted.
  */
 export type Fit = 'run' | 'stay' | 'leave';
 

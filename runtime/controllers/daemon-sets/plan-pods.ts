@@ -109,7 +109,7 @@ function planReplacement(facts: DaemonFacts, maxUnavailable: number): PodChanges
 
 /**
  * Creates new pods beside old ones. A node whose old pod is not available gets its new pod at once. Among the
- * other nodes, at most `maxSurge` get one at a time. `surplusOn` deletes the old pods.
+ * other nodes, at most `maxSurge` have an extra pod at the same time. `surplusOn` deletes the old pods.
  */
 function planSurge(facts: DaemonFacts, maxSurge: number): PodChanges {
   const broken: string[] = [];

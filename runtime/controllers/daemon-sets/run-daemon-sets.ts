@@ -69,8 +69,8 @@ export function runDaemonSets(context: ControllerContext): void {
     }
   };
   /**
-   * If another object has the name of the new revision, increases `collisionCount`, which changes the hash in
-   * the name.
+   * Increases `collisionCount` if the name of the new revision is taken by another object. This changes the
+   * hash in the name.
    */
   const countCollision = async (owner: ApiObject, wanted: ApiObject): Promise<void> => {
     const of = resources.controllerRevisions;

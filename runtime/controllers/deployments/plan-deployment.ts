@@ -66,8 +66,8 @@ export function planDeployment(observed: ObservedDeployment): readonly Deploymen
   const status = planStatus(plan, observed.nowMs);
   return [
     ...writes.map((write) => ({ kind: 'write', deployment: object, write }) as const),
-    // If a creation has failed, the status is written first, because the next attempt may fail too, and the
-    // rest of the plan would then be skipped.
+    // If a creation has failed, write the status first. The next attempt to create the ReplicaSet may fail
+    // too, and the rest of the plan would then be skipped.
     ...(creationError === null ? [...resized, ...status] : [...status, ...resized]),
   ];
 }

@@ -46,7 +46,7 @@ export function limitsOf(replicas: number, maxSurge: Amount, maxUnavailable: Amo
 /**
  * One step of a rolling update: the new ReplicaSet grows as far as `maxSurge` allows, and the old ones shrink
  * as far as `maxUnavailable` allows.
- * @param next its `replicas` are 0 if it does not exist yet
+ * @param next the new ReplicaSet, with 0 `replicas` if it does not exist yet
  */
 export function planRollingUpdate(limits: Limits, next: SizedSet, old: readonly SizedSet[]): Sizes {
   const { replicas, maxSurge } = limits;

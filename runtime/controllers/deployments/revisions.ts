@@ -1,7 +1,7 @@
 /**
  * The ReplicaSets of a Deployment are its revisions, each with a different pod template. `kubectl rollout
- * history` and `undo` read them, and the annotations that this file defines. (pkg/controller/deployment/util)
- * Pure.
+ * history` and `undo` read these ReplicaSets and the annotations defined here.
+ * (pkg/controller/deployment/util) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Deployment, ReplicaSet } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
@@ -57,8 +57,8 @@ export function byCreation(a: ReplicaSet, b: ReplicaSet): number {
 }
 
 /**
- * Returns the revision of a ReplicaSet; 0 if it has none. It is a bigint, because `number` cannot hold 64
- * bits exactly.
+ * Returns the revision of a ReplicaSet; 0 if it has none. The revision is a bigint, because `number` cannot
+ * hold 64 bits exactly.
  */
 function revisionOf({ metadata }: ReplicaSet): bigint {
   return readRevision(metadata?.annotations ?? {}) ?? 0n;

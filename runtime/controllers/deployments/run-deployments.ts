@@ -79,8 +79,8 @@ export function runDeployments(context: ControllerContext): void {
     }
   };
   /**
-   * If another object has the name of the new ReplicaSet, increases `collisionCount`, which changes the hash
-   * in the name.
+   * Increases `collisionCount` if the name of the new ReplicaSet is taken by another object. This changes the
+   * hash in the name.
    */
   const countCollision = async (deployment: ApiObject, write: DeploymentAction['write']): Promise<void> => {
     const { namespace = '' } = deployment.metadata;

@@ -25,7 +25,7 @@ export interface ObservedBudget {
   readonly nowMs: number;
 }
 
-/** An evicted pod counts as lost for this time, even if its deletion is not visible yet. */
+/** An evicted pod counts as lost for this long, even if its deletion is not visible yet. */
 export const evictionMilliseconds = 120_000;
 
 export function planBudget(observed: ObservedBudget): readonly Write[] {
@@ -75,7 +75,7 @@ interface Needed {
   readonly healthy: number;
 }
 
-/** Returns the reason if the number is unknown. */
+/** Returns the expected number of pods, and how many must be healthy. If these are unknown, returns why. */
 function neededOf(
   { minAvailable, maxUnavailable }: Partial<PodDisruptionBudgetSpec>,
   podCount: number,
@@ -93,7 +93,7 @@ type Evicted = Readonly<Record<string, string>>;
 
 /**
  * The pods that were evicted a short time ago, and still exist. The API server adds a pod to this list in the
- * budget's status when it allows the pod's eviction.
+ * budget's status when it allows the pod to be evicted.
  */
 function evictedOf(before: unknown, pods: readonly ApiObject[], nowMs: number): Evicted {
   const existing = new Map(pods.map((pod) => [pod.metadata.name ?? '', pod]));

@@ -1,6 +1,6 @@
 /**
- * If a Service has no selector, a user writes its Endpoints. They are copied into EndpointSlices, because the
- * network only reads slices. (pkg/controller/endpointslicemirroring) Pure.
+ * If a Service has no selector, a user writes its Endpoints. These Endpoints are copied into EndpointSlices,
+ * because the network code reads only slices. (pkg/controller/endpointslicemirroring) Pure.
  */
 import { isIPv6 } from 'node:net';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';

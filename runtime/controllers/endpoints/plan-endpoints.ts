@@ -71,7 +71,8 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
 type Annotations = Readonly<Record<string, string>>;
 
 /**
- * Returns one subset for each port. `repackSubsets` merges them. A headless Service may have no ports at all.
+ * Returns one subset for each port. `repackSubsets` merges these subsets. A headless Service may have no
+ * ports at all.
  */
 function subsetsOf(service: ApiObject, one: PodEndpoint, isReady: boolean): readonly EndpointSubset[] {
   const { hostname, nodeName } = one;

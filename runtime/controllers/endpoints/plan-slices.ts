@@ -24,8 +24,8 @@ export interface ObservedSlices {
   /** The zones of nodes, by node name. Nodes without a zone are left out. */
   readonly zones: ReadonlyMap<string, string>;
   /**
-   * The number of CPUs in each zone, for a Service that wants its zone hints in proportion to these numbers.
-   * Default: none.
+   * The number of CPUs in each zone, for Services whose endpoints are distributed over the zones by their
+   * CPUs. Default: none.
    */
   readonly processors?: ReadonlyMap<string, number>;
 }

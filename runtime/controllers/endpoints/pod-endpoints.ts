@@ -39,7 +39,7 @@ export interface PodEndpoint {
 
 export const headlessLabel = 'service.kubernetes.io/headless';
 
-/** Whether the control plane finds the endpoints. If not, a user or another controller writes them. */
+/** Whether the Service has a selector. Without one, a user or another controller writes its endpoints. */
 export function hasSelector(service: ApiObject): boolean {
   const { selector, type } = (service as unknown as Service).spec ?? {};
   return Object.keys(selector ?? {}).length > 0 && type !== 'ExternalName';

@@ -67,8 +67,8 @@ function runOldEndpoints(context: ControllerContext): void {
   const { services, pods, sources } = sourcesOf(context);
   const endpoints = informers.of(resources.endpoints);
   const writes = openOwnWrites({ client: context.clientOf('endpoint-controller'), informers, clock });
-  // A user may create Endpoints before their Service. Do not queue such Endpoints until the Service exists,
-  // because this controller would delete them.
+  // A user may create Endpoints before the matching Service. Do not queue such Endpoints until the Service
+  // exists, because this controller would otherwise delete them.
   const keysOfEndpoints = (object: ApiObject): readonly string[] =>
     isOwnEndpoints(object) || services.lister.byKey(keyOf(object)) !== null ? [keyOf(object)] : [];
   runController<ObservedEndpoints & { readonly key: string }, Keyed>(

@@ -12,7 +12,7 @@ function node(zone: string, cpu: string, status = 'True'): ApiObject {
   };
 }
 
-/** Takes and returns the zone of each endpoint as one letter. */
+/** The argument and the result have one letter per endpoint: its zone, and the zone that it serves. */
 function hinted(zones: string, nodes: readonly ApiObject[]): string {
   const endpoints = [...zones].map((zone, index) => ({
     addresses: [`10.0.0.${index}`],

@@ -9,7 +9,7 @@ import { nanosOf } from '../../resources/meta/quantities.ts';
 import { isReady } from '../machinery/pod-state.ts';
 
 export const zoneLabel = 'topology.kubernetes.io/zone';
-/** No hints are given if an endpoint would get more than this multiple of its fair part of the traffic. */
+/** No hints are given if an endpoint would get more than this multiple of its fair share of the traffic. */
 const maxLoad = 1.2;
 
 export function wantsZoneHints({ metadata }: ApiObject): boolean {

@@ -28,8 +28,9 @@ import { type ObservedItem, type OwnerState, planCollection } from './plan-colle
 
 const discoveryMilliseconds = 30_000;
 /**
- * If the server has an owner that the informers do not know yet, the dependent is checked again after this
- * time. If the owner is deleted before an informer sees it, no event would trigger that check.
+ * The delay before a dependent is checked again if its owner exists on the server, but not yet in the
+ * informers. A timer is needed because the owner may be deleted before an informer sees it, and no event
+ * would then trigger the check.
  */
 const unseenOwnerMilliseconds = 5_000;
 
@@ -94,8 +95,8 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
   return async (uid: string): Promise<Observed> => {
     const node = graph.node(uid);
     if (node === null || !needsCheck(node, graph.node)) return nothing;
-    // Until all informers have synced, the graph lacks some dependents. Acting now would treat them as
-    // already deleted, or would get them deleted instead of orphaned.
+    // Until all informers have synced, the graph lacks some dependents. Acting now would treat the missing
+    // dependents as already deleted, or would cause them to be deleted instead of orphaned.
     if (isDeleted(node.object) && !monitors.isComplete()) {
       throw new ApiError('ServiceUnavailable', 'not all dependents are known yet');
     }

@@ -1,8 +1,8 @@
 /**
  * The graph of owners and dependents of all objects in the cluster. It says which objects must be checked
- * when one changes. (pkg/controller/garbagecollector/graph_builder.go) If the graph does not contain an
- * owner, its dependents must be checked, and the caller asks the server for the owner. The graph uses no
- * clock and sends no requests.
+ * after an object has changed. (pkg/controller/garbagecollector/graph_builder.go) If the graph does not
+ * contain an owner, the owner's dependents must be checked, and the caller asks the server for the owner. The
+ * graph uses no clock and sends no requests.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -106,8 +106,8 @@ export function ownerGraph(): OwnerGraph {
 }
 
 /**
- * Whether the graph alone shows a reason to check the object. The server is not asked here whether the
- * object's owners exist.
+ * Whether the object must be checked, judging only by the graph. This function does not ask the server
+ * whether the object's owners exist.
  */
 export function needsCheck({ object }: GraphNode, node: OwnerGraph['node']): boolean {
   if (isDeleted(object)) return waitsFor(object, orphan) || waitsFor(object, foreground);

@@ -1,7 +1,7 @@
 /**
  * Decides what to do with one object, from the state of its owners and dependents. The object is deleted
- * after its last owner. If the object is being deleted in the foreground, it waits for its dependents. If its
- * dependents are to be orphaned, their references to the object are removed.
+ * when its last owner is gone. If the object is being deleted in the foreground, it waits for its dependents.
+ * If its dependents are to be orphaned, their references to the object are removed.
  * (pkg/controller/garbagecollector) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -40,8 +40,8 @@ export function planCollection(observed: ObservedItem): readonly CollectionActio
   if (isDeleted(live) || owners.length === 0 || owners.some(({ state }) => state === 'impossible')) return [];
   const left = owners.filter(({ state }) => state === 'there');
   if (left.length === owners.length) return [];
-  // Remove the references to waiting and deleted owners: an owner must not wait for an object that has
-  // another owner.
+  // Remove the references to waiting and deleted owners: the object stays, because it has another owner, so
+  // no owner may wait for its deletion.
   if (left.length > 0)
     return [
       ownerPatch(
@@ -84,9 +84,9 @@ function awaitDependents(
 }
 
 /**
- * Deletes the object after its dependents. If a dependent already waits for its own dependents, the two
- * objects may own each other in a cycle. In that case the object stops blocking the deletion of its owners,
- * so that the two do not wait for each other forever.
+ * Deletes the object in the foreground, so that its dependents are deleted first. If a dependent already
+ * waits for its own dependents, the two objects may own each other in a cycle. In that case the object stops
+ * blocking the deletion of its owners, so that the two do not wait for each other forever.
  */
 function removeInForeground(
   of: ResourceName,

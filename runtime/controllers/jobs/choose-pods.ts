@@ -85,8 +85,8 @@ function failuresOf(pods: readonly ApiObject[], spec: Partial<JobSpec>): number 
 }
 
 /**
- * Milliseconds until the next pod may start: 10 s after the first failure since the last success, and twice
- * as long after each further one.
+ * Milliseconds until the next pod may start: 10 s after the first failure since the last success, doubling
+ * with each further failure.
  */
 function delayAfter({ spec, nowMs }: ChoiceFacts, pods: readonly ApiObject[]): number {
   const lastSuccess = Math.max(0, ...pods.filter(hasSucceeded).map((pod) => endedAtMs(pod)));

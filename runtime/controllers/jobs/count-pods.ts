@@ -25,11 +25,11 @@ export interface PodCounts {
   readonly failed: number;
   readonly completedIndexes: ReadonlySet<number>;
   readonly failedIndexes: ReadonlySet<number>;
-  /** Whether each ended pod is part of the counters. */
+  /** Whether the counters include every ended pod. */
   readonly isSettled: boolean;
 }
 
-/** More UIDs than this are written in several steps, so that the status stays small. */
+/** The maximum number of UIDs in the status, to keep it small. Further UIDs are written in later steps. */
 const maxUncounted = 500;
 
 export function countPods(spec: Partial<JobSpec>, before: JobStatus, pods: readonly ApiObject[]): PodCounts {

@@ -37,7 +37,7 @@ export function hasSucceeded(pod: ApiObject): boolean {
 }
 
 /**
- * Whether the pod counts as failed. A deleted pod counts as failed, because it may never reach the phase
+ * Whether the pod counts as failed. That includes a deleted pod, because it may never reach the phase
  * `Failed`, for example if its node is lost. With `podReplacementPolicy: Failed`, only the phase counts.
  */
 export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobSpec>): boolean {

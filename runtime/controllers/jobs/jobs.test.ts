@@ -1,4 +1,4 @@
-/** Tests jobs with a real API server. The test plays the nodes: it writes how pods end. */
+/** Tests jobs with a real API server. The test acts as the nodes: it writes how pods end. */
 import t, { type Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { JobSpec, JobStatus } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';

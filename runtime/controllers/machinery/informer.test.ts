@@ -77,7 +77,7 @@ t.test(
       async (steps, draws) => {
         const stop = new AbortController();
         let drawn = 0;
-        // After the last of `draws`, no request fails any more.
+        // Once `draws` is used up, no request fails any more.
         const random = (): number => draws[drawn++] ?? 0.99;
         // Pauses are short, so that there are many retries.
         const clock = { ...realClock, after: (_: number, run: () => void) => realClock.after(1, run) };

@@ -1,8 +1,8 @@
 /**
  * A local copy of a resource's objects, kept up to date. It lists the objects in pages and then watches them.
  * After a watch has ended, the next one continues with the changes since then. If the server no longer has
- * these changes, the objects are listed again. Listeners are told each change of the copy exactly once.
- * (k8s.io/client-go/tools/cache: Reflector, SharedIndexInformer)
+ * these changes, the objects are listed again. Listeners are notified exactly once of each change to the
+ * copy. (k8s.io/client-go/tools/cache: Reflector, SharedIndexInformer)
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';

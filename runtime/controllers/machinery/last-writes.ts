@@ -14,8 +14,8 @@ export interface TrackedServer extends Server {
 }
 
 /**
- * Passes requests to `server`. Writes wait while the leader cannot renew its lease, and are refused after its
- * term has ended.
+ * Passes requests to `server`. Writes wait while the leader cannot renew its lease, and are refused after the
+ * leader's term has ended.
  */
 export function trackWrites(server: Server, { signal, renewed }: Term): TrackedServer {
   const running = new Set<Promise<unknown>>();

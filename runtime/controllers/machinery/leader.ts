@@ -1,8 +1,8 @@
 /**
  * Elects one leader among several candidates, and replaces a failed leader within seconds. A leader that
- * cannot renew its lease first pauses its writes, after a few seconds. It stops completely only later, but
- * before the lease expires. The two steps let a briefly overloaded leader stay in place, which is cheaper
- * than a new leader that must read all objects.
+ * cannot renew its lease steps down in two stages. After a few seconds, it pauses its writes. Later, but
+ * before the lease expires, it stops completely. This lets a briefly overloaded leader stay in place, which
+ * is cheaper than electing a new leader that must read all objects.
  */
 import type { Log } from '../../logging/log.ts';
 import type { ApiClient } from '../client/api-client.ts';
@@ -10,8 +10,8 @@ import { type Clock, pause } from './clock.ts';
 import { type Outcome, openLeaseObject } from './lease-object.ts';
 
 /**
- * A datastore lease, which only one candidate holds at a time. It expires 30 seconds after the last renewal,
- * or when the cluster has lost the holder's machine. A renewal is not written to disk.
+ * A datastore lease, which only one candidate holds at a time. The lease expires 30 seconds after the last
+ * renewal, or when the cluster has lost the holder's machine. A renewal is not written to disk.
  */
 export interface Claim {
   /** Takes or renews the lease. Rejects if it cannot be determined who holds the lease. */
@@ -50,7 +50,7 @@ export interface Term {
 }
 
 /**
- * If a leader has not renewed its lease for this time, it stops writing. A renewal that gets no answer within
+ * If a leader has not renewed its lease for this long, it stops writing. A renewal that gets no answer within
  * this time is repeated.
  */
 const renewMilliseconds = 5_000;
@@ -81,8 +81,8 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
 
 /**
  * Leads until the lease is lost or `signal` aborts. Returns false if the leader's work has not ended in time.
- * @param heldSinceMs when the lease was requested. Its lifetime may have started at that moment, before the
- * answer arrived
+ * @param heldSinceMs when the lease was requested. The lease's lifetime may have started at that moment,
+ * before the answer arrived
  */
 async function leadWhileHeld(
   { clock, log, lead, signal, identity }: LeaderOptions,
@@ -127,8 +127,8 @@ async function leadWhileHeld(
 }
 
 /**
- * Waits for the leader's work to end. There is no time limit until `signal` aborts, and a short one after
- * that.
+ * Waits for the leader's work to end. The wait is unlimited until `signal` aborts. After that, a short time
+ * limit applies.
  */
 async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSignal): Promise<boolean> {
   const ended = new AbortController();

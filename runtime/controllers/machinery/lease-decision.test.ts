@@ -41,7 +41,7 @@ t.test('decideLease takes or renews the lease, unless another candidate holds a 
   }
 });
 
-t.test('decideLease uses the duration in the lease, not the duration that it would write', async (t) => {
+t.test('decideLease judges expiry by the duration in the lease, not by its own duration', async (t) => {
   const long = lease('other', { leaseDurationSeconds: 15 });
   t.match(decideLease(place, long, 9000, holding), { kind: 'wait' });
 });

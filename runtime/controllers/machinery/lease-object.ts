@@ -27,8 +27,8 @@ export interface LeaseObject {
    */
   readonly hold: () => Promise<Outcome>;
   /**
-   * Writes that this candidate leads. 'taken': another candidate was elected by this object alone, and its
-   * lease is still valid. Rejects with `ApiError`.
+   * Records in the object that this candidate leads. Returns 'taken' if another candidate was elected through
+   * this object alone, and that candidate's lease is still valid. Rejects with `ApiError`.
    */
   readonly announce: () => Promise<Outcome>;
   readonly release: () => Promise<void>;

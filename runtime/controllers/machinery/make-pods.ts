@@ -34,9 +34,9 @@ export interface PodMaker {
    * server refuses the pods. Rejects after the first batch with a failure.
    */
   readonly act: (action: PodAction) => Promise<void>;
-  /** The last failure for the owner with this key; null if its last pods could be created or deleted. */
+  /** The last failure for the owner with this key; null if its last attempt succeeded. */
   readonly failureOf: (key: string) => PodFailure | null;
-  /** Call it when the owner was deleted. */
+  /** Call this when the owner has been deleted. */
   readonly forgetFailure: (key: string) => void;
 }
 
@@ -106,7 +106,7 @@ export function podMaker({ writes, record, signal }: PodMakerOptions): PodMaker 
 
 /**
  * Makes a pod from the template of its owner. The pod's name begins with the owner's name, and the server
- * generates the end.
+ * appends a generated suffix.
  */
 export function podOf(owner: ApiObject, { metadata = {}, spec }: PodTemplateSpec): ApiObject {
   const { labels, annotations, finalizers } = metadata;

@@ -1,6 +1,6 @@
 /**
- * Sends a controller's writes, and remembers each write until the informers show it. A plan made before that
- * would repeat the write, for example create the same pods twice.
+ * Sends a controller's writes, and remembers each write until the informers show it. A plan made from
+ * informers that lag behind would repeat the write, and might create the same pods twice.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet } from '../../apiserver/objects/read-path.ts';
@@ -95,7 +95,7 @@ function isRemoved(object: ApiObject | null, uid: string | undefined): boolean {
   return object === null || isAnother || isSet(object.metadata, 'deletionTimestamp');
 }
 
-/** Whether it is unknown if the write took place, for example because the datastore has no quorum. */
+/** True if the write may or may not have taken effect, for example because the datastore has no quorum. */
 function isUncertain(error: unknown): boolean {
   return error instanceof ApiError && error.code >= 500;
 }

@@ -89,7 +89,7 @@ export function matcherOf(selector: LabelSelector | undefined): (object: ApiObje
 }
 
 /**
- * Returns a patch that makes `owner` the owner of an object. The UID in the patch prevents a change of a
+ * Returns a patch that makes `owner` the owner of an object. The UID in the patch keeps it from changing a
  * newer object with the same name.
  */
 function adoption(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {

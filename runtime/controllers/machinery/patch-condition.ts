@@ -5,7 +5,7 @@ import { placeIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 /**
- * Returns a patch that sets the condition. The UID in the patch prevents a change of a newer pod with the
+ * Returns a patch that sets the condition. The UID in the patch keeps it from changing a newer pod with the
  * same name.
  */
 export function conditionPatch({ metadata }: ApiObject, condition: PodCondition, now: string): Write {

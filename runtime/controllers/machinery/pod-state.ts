@@ -17,14 +17,14 @@ export function isReady(pod: ApiObject): boolean {
   return readyCondition(pod)?.status === 'True';
 }
 
-/** Since when the pod is ready, in milliseconds since 1970; null if it is not ready. */
+/** When the pod became ready, in milliseconds since 1970; null if it is not ready. */
 export function readySinceMs(pod: ApiObject): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') || 0 : null;
 }
 
 /**
- * Since when the pod is not ready, in milliseconds since 1970; null if it is ready, or if that is unknown.
+ * When the pod stopped being ready, in milliseconds since 1970; null if it is ready, or the time is unknown.
  */
 export function notReadySinceMs(pod: ApiObject): number | null {
   const condition = readyCondition(pod);

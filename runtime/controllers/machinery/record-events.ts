@@ -35,7 +35,8 @@ export interface EventsOptions {
 }
 
 /**
- * This many events about one object can be written without a pause, and then one every `refillMilliseconds`.
+ * How many events about one object can be written without a pause. After that, one more event is allowed
+ * every `refillMilliseconds`.
  */
 const burst = 25;
 const refillMilliseconds = 300_000;

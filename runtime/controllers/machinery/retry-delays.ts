@@ -7,21 +7,21 @@
 
 const firstMilliseconds = 5;
 const usualLongestMilliseconds = 1_000_000;
-/** All keys together may retry this many times without a pause, and after that ten times a second. */
+/** The number of retries, across all keys, that may run without a pause. After that, ten a second. */
 const burst = 100;
 const refillMilliseconds = 100;
 
 export interface RetryDelays {
   /** @returns milliseconds to wait */
   readonly next: (key: string, nowMs: number) => number;
-  /** Call it after a success: the next failure counts as the first. */
+  /** Call this after a success, so that the next failure counts as the first. */
   readonly forget: (key: string) => void;
 }
 
 /** @param longestMilliseconds the longest delay of a key, unless too many keys retry together */
 export function retryDelays(longestMilliseconds = usualLongestMilliseconds): RetryDelays {
   const failures = new Map<string, number>();
-  /** When the bucket is full again if no more tokens are taken. */
+  /** The time at which the bucket will be full again, unless more tokens are taken. */
   let fullAtMs = Number.NEGATIVE_INFINITY;
   return {
     next: (key, nowMs) => {

@@ -11,7 +11,7 @@ import { removalOf, type Write } from '../client/writes.ts';
 import { referenceTo } from './ownership.ts';
 import { canonical, isSameTemplate, templateHash } from './pod-template.ts';
 
-/** The label with the revision that a pod was made from. */
+/** The label that names the revision from which a pod was made. */
 export const revisionLabel = 'controller-revision-hash';
 
 export interface TemplateRevisions {
@@ -46,7 +46,7 @@ export function planRevision(set: ApiObject, { current, old }: TemplateRevisions
   return [{ kind: 'update', of, object: { ...current, revision } }];
 }
 
-/** Deletes the oldest revisions above the limit, except those that still have pods. */
+/** Deletes the oldest revisions beyond the history limit, except those that still have pods. */
 export function planOldRevisions(
   set: ApiObject,
   { old }: TemplateRevisions,
@@ -84,8 +84,8 @@ function revisionObject(set: ApiObject, revision: number): ApiObject {
 
 /**
  * Returns the patch that a revision stores. `kubectl rollout undo` applies it to the DaemonSet. Before that,
- * kubectl compares the patch with the current template as text. So the patch has the field order and the null
- * `creationTimestamp` that Go writes.
+ * kubectl compares the patch with the current template as text. So the patch must look as Go would write it:
+ * with the same field order, and a null `creationTimestamp`.
  */
 function patchOf(template: PodTemplateSpec): object {
   const { metadata = {}, ...others } = canonical(template) as PodTemplateSpec;

@@ -1,7 +1,7 @@
 /**
  * A queue of keys for which `work` must be called. A key is on the queue only once, and is never worked on
- * twice at the same time. A key that is added while it is being worked on is worked on again afterwards. A
- * failed key is retried later. (k8s.io/client-go/util/workqueue)
+ * twice at the same time. If a key is added while its work is running, `work` is called for it again
+ * afterwards. A failed key is retried later. (k8s.io/client-go/util/workqueue)
  */
 import type { QueueMeter } from '../../apiserver/metrics/queue-measures.ts';
 import type { Clock } from './clock.ts';

@@ -16,7 +16,7 @@ import {
   planNamespaceDeletion,
 } from './plan-deletion.ts';
 
-/** This many objects of each resource are read. Any others are only counted. */
+/** The maximum number of objects that are read for each resource. Any others are only counted. */
 const maxListedItems = 500;
 
 export function runNamespaceDeletion(context: ControllerContext): void {

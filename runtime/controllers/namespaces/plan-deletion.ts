@@ -13,7 +13,7 @@ import type { ResourceName } from '../client/places.ts';
  */
 export interface Content {
   readonly of: ResourceName;
-  /** The first objects, only their metadata. */
+  /** The metadata of the first objects in the list. */
   readonly items: readonly ApiObject[];
   readonly count: number;
   /** Why listing or the last deletion failed; '' if nothing failed. */
@@ -149,7 +149,8 @@ function conditionsOf({ contents, stale }: ObservedNamespace): readonly Namespac
 }
 
 /**
- * Counts the remaining objects with each finalizer. The entries have the form `NAME in N resource instances`.
+ * Counts, for each finalizer, the remaining objects that have it. The entries have the form
+ * `NAME in N resource instances`.
  */
 function finalizersOf(contents: readonly Content[]): string[] {
   const counts = new Map<string, number>();

@@ -12,8 +12,8 @@ export interface NodeInZone {
 }
 
 /**
- * A zone has an outage if its lost nodes number more than `maxLostNodes`, and make up at least the fraction
- * `lostPart` of the zone.
+ * A zone has an outage if more than `maxLostNodes` of its nodes are lost, and the lost nodes make up at least
+ * the fraction `lostPart` of the zone.
  */
 const maxLostNodes = 2;
 const lostPart = 0.55;

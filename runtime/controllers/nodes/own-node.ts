@@ -28,8 +28,8 @@ export interface NodeAgentOptions {
 const everyMilliseconds = 10_000;
 const firstRetryMilliseconds = 200;
 /**
- * For this time after the start, a node that is not ready checks itself every second, because pods are
- * waiting for the node. The time is limited, because some nodes never become ready, for example without a
+ * For this long after it starts, a node that is not ready checks itself every second, because pods are
+ * waiting for the node. The period is limited, because some nodes never become ready, for example without a
  * container engine.
  */
 const startMilliseconds = 600_000;

@@ -76,7 +76,7 @@ function statusPatch(node: ApiObject, conditions: readonly NodeCondition[]): Wri
 
 const unreachableKey = 'node.kubernetes.io/unreachable';
 const unschedulableKey = 'node.kubernetes.io/unschedulable';
-/** The taint for each condition that is True. It keeps new pods away. */
+/** For each condition, the taint that keeps new pods away while the condition is True. */
 const pressureKeys: Readonly<Record<string, string>> = {
   MemoryPressure: 'node.kubernetes.io/memory-pressure',
   DiskPressure: 'node.kubernetes.io/disk-pressure',

@@ -17,8 +17,8 @@ import { labelsOf, memberAnnotation, type NodeObservation, newNode, statusOf } f
 const statusMilliseconds = 300_000;
 export const leaseNamespace = 'kube-node-lease';
 /**
- * Renewals are rare because each one is written to every member's disk. The cluster itself notices within
- * seconds when a member is offline.
+ * Renewals are rare, because each one is written to every member's disk. This is safe, because the cluster
+ * itself notices within seconds when a member is offline.
  */
 export const renewLeaseMilliseconds = 60_000;
 /** The lease is valid for this time. */

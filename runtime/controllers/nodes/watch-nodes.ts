@@ -1,6 +1,6 @@
 /**
- * The controller that handles nodes that stopped responding, nodes that have left the cluster, and the taints
- * of all nodes.
+ * The node controller. It handles unresponsive nodes and nodes that have left the cluster, and it maintains
+ * the taints of all nodes.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/places.ts';
@@ -75,9 +75,9 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
 
 /**
  * Returns a function that tells whether a node's zone has an outage. An offline member counts as lost even
- * before its Node says so. Node objects are updated one at a time, so they alone would not show at first that
- * many machines were lost together. The result is cached for a whole round of checks, to avoid scanning all
- * nodes again for each lost node.
+ * before its Node says so. The reason is that Node objects are updated one at a time: judging by them alone,
+ * the loss of many machines would at first look like the loss of a few. The result is cached for a whole
+ * round of checks, to avoid scanning all nodes again for each lost node.
  */
 function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
   let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;

@@ -6,8 +6,8 @@ import { runController } from '../machinery/controller.ts';
 import { planPodRanges } from './plan-pod-ranges.ts';
 
 /**
- * The prefix of all pods' IPv6 addresses. It needs no setting: all clusters use this private prefix, and
- * nobody else does (RFC 4193).
+ * The prefix of all pods' IPv6 addresses. It needs no setting: all clusters use this private prefix, and no
+ * other network does (RFC 4193).
  */
 const ipv6 = 'fd42:7472:6976';
 /** While the cluster has no range for pods, this controller checks again after this time. */

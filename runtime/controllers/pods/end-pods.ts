@@ -11,7 +11,7 @@ import { runController } from '../machinery/controller.ts';
 import { type ObservedPods, planPodEnd } from './plan-pod-end.ts';
 
 const everyMilliseconds = 20_000;
-/** If a node is missing for this time, its pods are deleted. */
+/** If a node has been missing for this long, its pods are deleted. */
 const quarantineMilliseconds = 40_000;
 
 export function runPodEnds(context: ControllerContext): void {

@@ -13,8 +13,8 @@ export interface ObservedPods {
   readonly pods: readonly ApiObject[];
   readonly nodes: readonly ApiObject[];
   /**
-   * Names of nodes that have been missing for so long (`quarantineMilliseconds` in `end-pods.ts`) that their
-   * pods are deleted. A node that has been missing for less time may still register.
+   * Names of nodes whose pods are deleted, because the nodes have been missing for `quarantineMilliseconds`
+   * (`end-pods.ts`). A node that has been missing for less time may still register.
    */
   readonly gone: ReadonlySet<string>;
   /** As `metav1.Time`. */

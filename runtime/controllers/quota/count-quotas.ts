@@ -62,8 +62,8 @@ export function runQuotas(context: ControllerContext): void {
             objects: (await follow(of))?.lister.inNamespace(namespace) ?? [],
           })),
         );
-        // Use the quota from before the count. If admission has changed the usage meanwhile, the write then
-        // fails with a conflict, and the count is repeated.
+        // Use the quota object that was read before counting. If admission has changed the usage meanwhile,
+        // the write then fails with a conflict, and the count is repeated.
         return { quota, counted, nowMs: clock.wallNow() };
       },
       plan: planQuota,
@@ -72,8 +72,8 @@ export function runQuotas(context: ControllerContext): void {
     },
     context,
   );
-  // Ignore changes of the status alone. The API server adds a request's usage to the status before it stores
-  // the object, and a count in between would remove that usage.
+  // Ignore updates that change only the status. The API server adds a request's usage to the status before it
+  // stores the object, and a count in between would remove that usage.
   quotas.listen(({ old, next }) => {
     if (next !== null && !isDeepStrictEqual(old?.spec, next.spec)) queue.add(keyOf(next));
   });

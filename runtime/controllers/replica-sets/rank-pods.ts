@@ -1,6 +1,6 @@
 /**
- * Chooses the pods that are deleted when a ReplicaSet has too many: first those whose deletion matters least.
- * (pkg/controller/controller_utils.go, ActivePodsWithRanks) Pure.
+ * Chooses the pods that are deleted when a ReplicaSet has too many. Pods whose deletion matters least come
+ * first. (pkg/controller/controller_utils.go, ActivePodsWithRanks) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, numberAt, stringAt } from '../../apiserver/objects/read-path.ts';

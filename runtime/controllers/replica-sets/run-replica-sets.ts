@@ -17,7 +17,7 @@ import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts';
 interface Variant {
   readonly kind: 'ReplicaSet' | 'ReplicationController';
   readonly resource: ResourceName;
-  /** The controller's name on the work queue's metrics. */
+  /** The controller's name in the work queue's metrics. */
   readonly name: string;
   /** The name of the controller's service account. Events show it as their source. */
   readonly component: string;

@@ -12,7 +12,7 @@ import { runController } from '../machinery/controller.ts';
 export interface AccountTokens {
   /** Creates a token that is valid as long as both the account and the Secret exist. */
   readonly sign: (account: ApiObject, secretName: string) => string;
-  /** Whether this cluster signed the token with a key that has been removed since. */
+  /** Whether this cluster signed the token with a key that has since been removed. */
   readonly isOver: (token: string) => boolean;
 }
 

@@ -13,8 +13,8 @@ export const gce: Cloud = {
 };
 
 /**
- * The attribute `trivet-config` takes precedence over `user-data`, because only Trivet reads it. Other
- * programs use `user-data` too.
+ * The attribute `trivet-config` takes precedence over `user-data`, because `trivet-config` is only for
+ * Trivet, whereas other programs use `user-data` too.
  */
 async function askGce(server: MetadataServer): Promise<PlatformData> {
   const flavor = ['metadata-flavor', 'Google'] as const;

@@ -8,7 +8,7 @@ export interface Instance {
   readonly userData: Buffer | null;
   /** On GCE: the metadata attribute `trivet-config`, which only Trivet reads. */
   readonly trivetConfig?: string;
-  /** The owner's tags. On EC2, their presence also means that the instance may read them. */
+  /** The owner's tags. On EC2, setting this field also allows the instance to read its tags. */
   readonly tags?: Readonly<Record<string, string>>;
   /** The zone as the cloud's metadata gives it; null for none. Default: the zone of the simulated cloud. */
   readonly zone?: string | null;
@@ -18,7 +18,7 @@ export type Answer = readonly [status: number, body?: Buffer | string, headers?:
 export type Serve = (request: IncomingMessage) => Answer;
 
 export interface SimulatedCloud {
-  /** The firmware data of its machines: one example for each generation of machines. */
+  /** The firmware data of the cloud's machines: one example for each generation of machines. */
   readonly firmware: readonly [Dmi, ...Dmi[]];
   readonly serve: (instance: Instance) => Serve;
   /** The names of the simulated instance, as messages show them. */

@@ -1,5 +1,5 @@
 /**
- * One simulation for each cloud that Trivet knows. Tests go through this table, so they cover a new cloud
+ * One simulation for each cloud that Trivet knows. Tests loop over this table, so they cover a new cloud
  * too.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
