@@ -14,7 +14,7 @@ type Interfaces<Info> = Readonly<Record<string, readonly Info[] | undefined>>;
 
 /**
  * Returns the interfaces and addresses that belong to the machine itself. Leaves out the links that the
- * cluster has made, and the addresses that it has added to the loopback interface.
+ * cluster has made, and the addresses that the cluster has added to the loopback interface.
  * @param all the result of `networkInterfaces` of `node:os`
  */
 export function machineInterfaces<Info extends Pick<NetworkInterfaceInfo, 'address' | 'internal'>>(
@@ -45,8 +45,8 @@ function isLoopback(address: string): boolean {
 export const usualRanges = { pods: '10.42.0.0/16', services: '10.96.0.0/12' } as const;
 
 /**
- * The fixed offsets, within the range for Services, of the API (the Service `kubernetes`) and of the DNS
- * server.
+ * The API (the Service `kubernetes`) and the DNS server have the addresses with these fixed offsets in the
+ * range for Services.
  */
 export const serviceNumbers = { api: 1, dns: 10 } as const;
 

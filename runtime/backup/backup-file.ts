@@ -1,7 +1,7 @@
 /**
  * The format of a backup file. The first line names the format. The second line is the header in JSON,
- * followed by its own digest. Then comes the datastore's state. The header has the size and the digest of
- * this state. `head -2 FILE` shows a person what the file contains.
+ * followed by the header's digest. Then comes the datastore's state. The header has the size and the digest
+ * of this state. `head -2 FILE` shows a person what the file contains.
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
@@ -12,8 +12,8 @@ import { messageOf } from '../message-of.ts';
 const magic = 'trivet backup ';
 const format = 1;
 /**
- * The maximum length of the first two lines together. The header also has old keys of the Kubernetes API:
- * each rotation of the keys adds about 2.6 KB.
+ * The maximum length of the first two lines together. The header grows over time, because it includes the old
+ * keys of the Kubernetes API: each rotation of the keys adds about 2.6 KB.
  */
 const maxHeadBytes = 1024 * 1024;
 const pieceBytes = 256 * 1024;

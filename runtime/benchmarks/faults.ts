@@ -10,7 +10,7 @@ import { leaderOf, type Subject, untilGone, untilWhole } from './subject.ts';
 import { startTrivetSubject } from './trivet-subject.ts';
 
 /**
- * Kills or stops many leaders one after the other. For each of them, measures the longest time without a
+ * Kills or stops many leaders one after the other. For each leader, measures the longest time without a
  * successful write. Returns the median and the 99th percentile of these times.
  */
 export async function measureFaults(bench: Bench, signal: 'SIGKILL' | 'SIGTERM'): Promise<Row[]> {

@@ -1,6 +1,6 @@
 /**
  * All measurements, in the order of the table. Each returns rows of the table. A measurement that supports
- * only one of the two datastores leaves the other's values empty.
+ * only one of the two datastores leaves the values of the other datastore empty.
  */
 import { type Bench, inTurns, type Measurement, row } from './bench.ts';
 import { measureFaults, measureReplacement } from './faults.ts';

@@ -8,7 +8,7 @@ const plotWidth = 420;
 const lineHeight = 22;
 const top = 48;
 /**
- * The scale ends at results that are this many times better or worse than etcd's. Longer bars are cut off.
+ * The largest factor on the scale, in both directions (better and worse than etcd). Longer bars are cut off.
  */
 const maxTimes = 10;
 

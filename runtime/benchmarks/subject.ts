@@ -23,7 +23,7 @@ export interface Subject {
 
 const waitLimitMilliseconds = 60_000;
 
-/** Asks one member for its status. Rejects if it does not answer within two seconds. */
+/** Asks one member for its status. Rejects if the member does not answer within two seconds. */
 export async function statusOf(member: Member): Promise<StoreStatus> {
   const store = new EtcdStore({
     endpoints: [member.endpoint],

@@ -20,7 +20,7 @@ t.test('findLeaseFault accepts a lease that lived as long as granted', async (t)
   t.equal(
     findLeaseFault(again, 60_000, tolerance),
     null,
-    'a lease may live longer if a later renewal or a new leader has restarted its time',
+    'a lease may live longer if a later renewal or a new leader has restarted its countdown',
   );
 });
 

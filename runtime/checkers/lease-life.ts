@@ -1,8 +1,8 @@
 /**
- * Checks whether a lease lived as long as promised. Its key must exist for the lease's full time after the
- * last confirmed renewal. When the observation ends, the lease must not be overdue: if the full time since
- * `prolongedAt` has passed, the key must be gone. A key that was deleted late, but before the observation
- * ended, is not reported.
+ * Checks whether a lease lived as long as promised. The lease's key must exist for the full time to live
+ * after the last confirmed renewal. When the observation ends, the lease must not be overdue: if the full
+ * time since `prolongedAt` has passed, the key must be gone. A key that was deleted late, but before the
+ * observation ended, is not reported.
  */
 
 export interface LeaseRecord {
@@ -12,7 +12,7 @@ export interface LeaseRecord {
   readonly confirmedAt: number;
   /**
    * The latest moment at which the lease's countdown may have restarted. A new leader restarts the countdown.
-   * So does a renewal, possibly even if the client got no answer.
+   * A renewal restarts it too, and may have done so even if the client got no answer.
    */
   readonly prolongedAt: number;
   /** The time at which the lease's key was deleted. Null if the key still exists. */

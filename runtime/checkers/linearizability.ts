@@ -125,8 +125,8 @@ function search(operations: readonly Operation[]): 'linearizable' | 'violated' |
 }
 
 /**
- * Returns false if the search has already visited this state: the same `value`, after linearizing `done` plus
- * `operation`. Otherwise remembers the state.
+ * Returns false if the search has already visited this state: the same `value`, with the same linearized
+ * operations (`done` plus `operation`). Otherwise remembers the state.
  */
 function isNew(seen: Set<string>, done: DoneSet, operation: number, value: string | null): boolean {
   done.add(operation);
@@ -175,9 +175,9 @@ function unlift(call: Moment): void {
 }
 
 /**
- * The set of operations that are already linearized. Each operation has one bit in an array of 32-bit
- * words. `key` returns a short text: first the number of leading words whose bits are all set, then the other
- * words. Words at the end that are 0 are left out.
+ * The set of operations that are already linearized. Each operation has one bit in an array of 32-bit words.
+ * `key` encodes the set compactly: it counts the leading words whose bits are all set, and lists the
+ * remaining words, without trailing zero words.
  */
 class DoneSet {
   readonly #words: Uint32Array;

@@ -19,7 +19,7 @@ import { devicePlaces } from './config.ts';
 const mark = 'TRIVET_CONFIG_TEST_INSIDE';
 const collectedFile = '/run/trivet/config/platform.json';
 const unshare = ['unshare', '--net', '--mount'];
-/** The same command for users other than root, if the system allows it. */
+/** The variant of `unshare` for users other than root. Not every system allows it. */
 const mapped = [...unshare, '--user', '--map-root-user'];
 const metadataAddress = '169.254.169.254';
 const wireAddress = '168.63.129.16';
@@ -214,7 +214,7 @@ function tests(): void {
  * the file that `config collect` writes.
  */
 function prepareAgent(t: Test) {
-  // The path is short, because the path of a Unix socket in this directory is limited to 107 bytes. The
+  // Keep this path short: the directory holds a Unix socket, whose path is limited to 107 bytes. The
   // directory disappears with the namespace.
   const directory = '/run/story';
   const file = (name: string): string => path.join(directory, name);

@@ -31,9 +31,9 @@ export interface ConfigOptions {
 }
 
 /**
- * The paths that the systemd units of a device or of an installation use. Only `credentials` differs from the
- * units: the agent's unit has a directory of its own (`%d`), whereas this command reads the system's
- * credentials.
+ * The paths that the systemd units of a device or of an installation use. Only `credentials` differs from
+ * what the units use: the agent's unit has a directory of its own (`%d`), whereas this command reads the
+ * system's credentials.
  */
 export const devicePlaces: ConfigPlaces & { readonly collected: string; readonly bootPartition: string } = {
   image: '/etc/trivet/config.yaml',

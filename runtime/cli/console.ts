@@ -25,12 +25,13 @@ export interface ConsoleOptions {
 /** The pause between two requests while the status changes. */
 const busyMilliseconds = 2_000;
 /**
- * The pause while the status does not change. It is longer because each request goes to the cluster's leader.
+ * The pause while the status does not change. This pause is longer, because each request goes to the
+ * cluster's leader.
  */
 const quietMilliseconds = 10_000;
 /** After this many answers without a change, the longer pause is used. */
 const looksUntilQuiet = 10;
-/** The limit for an answer. It is long because a small machine is busy while it starts. */
+/** The time limit for an answer. It is long because a small machine is busy while it starts. */
 const answerMilliseconds = 15_000;
 
 export async function consoleCommand(options: ConsoleOptions): Promise<void> {
@@ -132,8 +133,8 @@ class Observer {
     try {
       return (await this.#ask('nodes.enrolment', { action: 'list' })) as EnrolmentAnswer;
     } catch (error) {
-      // A refusal means that there is nothing to show. After any other error keep the last answer: the leader
-      // may just have changed, and the next request notices if the agent is gone.
+      // A refusal means that there is nothing to show. After any other error, keep the last answer, because
+      // the leader may just have changed. If the agent itself is gone, the next request will notice.
       return (error as { code?: string }).code === 'refused' ? null : this.#enrolment;
     }
   }

@@ -135,7 +135,9 @@ function chooseConfig(options: InstallOptions): string | null {
   }
 }
 
-/** Waits until the machine is a member. Throws `CommandError` after the time limit; the agent continues. */
+/**
+ * Waits until the machine is a member. Throws `CommandError` after the time limit; the agent keeps trying.
+ */
 async function becomeMember(options: InstallOptions, say: (line: string) => void): Promise<ClusterStatus> {
   const { cluster, token, join, timeout } = options;
   const deadline = performance.now() + timeout * 1000;

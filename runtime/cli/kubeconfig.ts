@@ -75,7 +75,7 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   );
 }
 
-/** Asks a member for a certificate of the operator's key. */
+/** Asks a member for a certificate for the operator's key. */
 export async function askAccess(session: SessionOptions, server: string): Promise<OperatorAccess> {
   const { answerer, answer } = await ask('certificate', session);
   const parsed = certificateSchema.safeParse(answer);

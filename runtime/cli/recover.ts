@@ -1,5 +1,5 @@
 /**
- * `trivet recover`: lists what is lost if this node begins a new cluster with its own data. The node begins
+ * `trivet recover`: lists what is lost if this node starts a new cluster with its own data. The node starts
  * the new cluster only if `--confirm` names the old cluster.
  */
 import { type AgentAddress, askAgent } from '../admin/client.ts';

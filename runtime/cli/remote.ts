@@ -11,8 +11,8 @@ export { offerUpdateCommand } from './offer-update.ts';
 export { remoteStatusCommand } from './remote-status.ts';
 
 /**
- * Prints the log of a node. This function is in this file, because it needs libraries that the program loads
- * only together with this file.
+ * Prints the log of a node. The function is defined here because it needs libraries that are only part of
+ * this bundle.
  */
 export async function logsCommand(agent: AgentAddress, options: LogsOptions): Promise<void> {
   await printLogs(() => openLog(agent), options);

@@ -9,8 +9,8 @@ export interface RemoveNodeOptions {
 }
 
 /**
- * The agent waits until the node is removed, or gives up after `removalMilliseconds`. This limit is longer,
- * so that the agent's answer still arrives.
+ * The agent waits until the node is removed, or gives up after `removalMilliseconds`. This client's limit is
+ * longer, so that the agent's answer still arrives.
  */
 const timeoutMilliseconds = 90_000;
 

@@ -44,8 +44,7 @@ interface Order {
   readonly name: string;
   readonly retry: boolean;
   /**
-   * Root documents of the update source. They can list image keys that differ from the key of the running
-   * image.
+   * Root documents of the update source. These can name signing keys other than the key of the running image.
    */
   readonly roots?: readonly SignedDocument[] | undefined;
   /** Called with full sentences. */
@@ -129,7 +128,7 @@ async function install({ place, name, retry, roots, tell: say }: Order, socket: 
 
 /**
  * Returns the keys that may have signed an update, in PEM. If the update comes from an update source, these
- * are the keys in the newest root document. Otherwise it is the key of the running image.
+ * are the keys in the newest root document. Otherwise only the key of the running image is accepted.
  */
 function acceptedKeys(
   { publicKey, updateRoot }: ImageFacts,

@@ -10,7 +10,7 @@ const dayMilliseconds = 86_400_000;
 
 /**
  * Returns the median. If the number of clocks is even, the later of the two middle times is used, because a
- * clock with an empty battery starts in the past.
+ * clock with a dead battery starts in the past.
  * @param clocks the time on each machine's clock at the same moment, in milliseconds since 1970; at least one
  */
 export function agreedTime(clocks: readonly number[]): number {

@@ -32,8 +32,8 @@ export class ClusterClock {
   }
 
   /**
-   * The time in seconds, as far as this node knows it. After a restart, it is behind until the leader reports
-   * the time. If all nodes restart, the seconds since the time was last stored are lost.
+   * The time in seconds, as far as this node knows it. After a restart, the value lags behind until the
+   * leader reports the time. If all nodes restart, the seconds since the time was last stored are lost.
    */
   now(): number {
     const stored = Math.max(readClock(this.#options.view()), this.#heard);
@@ -46,7 +46,7 @@ export class ClusterClock {
   }
 
   /**
-   * Takes over the time that the leader reports. Nodes with the role `spare` need this, because they have no
+   * Adopts the time that the leader reports. Nodes with the role `spare` need this, because they have no
    * copy of the datastore.
    */
   hear(seconds: number): void {

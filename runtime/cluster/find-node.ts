@@ -7,7 +7,10 @@ interface Named {
   readonly name: string;
 }
 
-/** Parts of the error message: `none` begins it if no node matches, `known` introduces the list of nodes. */
+/**
+ * Parts of the error message. `none` starts the message if no node matches. `known` introduces the list of
+ * nodes.
+ */
 export interface Words {
   readonly none: string;
   readonly known: string;

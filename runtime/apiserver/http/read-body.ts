@@ -53,7 +53,7 @@ function tooLong(): ApiError {
 
 function tooLate(): ApiError {
   const seconds = bodyMilliseconds / 1000;
-  return new ApiError('Timeout', `the body of the request did not come within ${seconds} seconds`);
+  return new ApiError('Timeout', `the body of the request did not arrive within ${seconds} seconds`);
 }
 
 function cutOff(): ApiError {

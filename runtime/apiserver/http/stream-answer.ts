@@ -1,6 +1,6 @@
 /**
- * Writes an answer directly to its HTTP/2 stream. The response object of Node.js always waits for trailers,
- * which costs each answer another frame, another write, and another turn of the event loop.
+ * Writes an answer directly to its HTTP/2 stream. This bypasses the response object of Node.js, which always
+ * waits for trailers. That wait costs each answer an extra frame, write and turn of the event loop.
  */
 import type { ServerHttp2Stream } from 'node:http2';
 import type { Outgoing } from './send-answer.ts';

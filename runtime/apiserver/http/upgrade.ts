@@ -1,6 +1,6 @@
 /**
- * Changes an HTTP/1.1 connection to another protocol. The request is handled like any other until its answer
- * has the code 101. (RFC 9110, 7.8)
+ * Switches an HTTP/1.1 connection to another protocol. The request is handled like any other, and the switch
+ * happens only if the answer has the code 101. (RFC 9110, 7.8)
  */
 import { type IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';

@@ -53,7 +53,7 @@ t.test('the server closes the WebSocket when the time of a watch is over', async
 });
 
 t.test(
-  'a watch that is refused gives an ordinary answer, and other requests ignore the upgrade',
+  'a refused watch gets an ordinary HTTP answer, and the upgrade is ignored for other requests',
   async (t) => {
     const { ask, listener } = await openServer(t);
     await t.rejects(connect(t, listener.port, `${base}?watch=1&timeoutSeconds=x`));
@@ -69,7 +69,7 @@ t.test(
 );
 
 t.test(
-  'a log over WebSocket has binary messages, or Base64 text if the client offers only that',
+  'a log over WebSocket has binary messages, or Base64 text if the client offers only the Base64 protocol',
   async (t) => {
     const line = Buffer.from('süß\n');
     const { listener } = await openServer(t, {

@@ -21,8 +21,8 @@ import { sendBytes } from './send-answer.ts';
 /** With this protocol, the messages of a log are Base64 text. */
 const base64Protocol = 'base64.binary.k8s.io';
 /**
- * Each protobuf event of a watch begins with its length, in this many bytes. The length is removed, because a
- * WebSocket message has a length of its own.
+ * Each protobuf event of a watch begins with a length prefix of this many bytes. The prefix is removed,
+ * because a WebSocket message has a length of its own.
  */
 const lengthBytes = 4;
 

@@ -25,8 +25,9 @@ export type Managers = ReadonlyMap<string, Manager>;
 const maxManagers = 1000;
 
 /**
- * The identity of a manager, which includes the apiVersion for updates, but not for applies. The text must be
- * the same JSON as in kube-apiserver, because `capUpdaters` uses it to order managers with equal times.
+ * Returns the identity of a manager. It includes the apiVersion for updates, but not for applies. The text
+ * must be the same JSON as in kube-apiserver, because `capUpdaters` uses it to order managers with equal
+ * times.
  */
 export function identify({ manager, operation, apiVersion, subresource }: ManagerName): string {
   return JSON.stringify({
@@ -103,7 +104,7 @@ function formatEntry({ manager, operation, apiVersion, time, fields, subresource
   };
 }
 
-/** If more managers than this own fields through updates, the oldest ones are merged. */
+/** The maximum number of managers with the operation Update. Above it, the oldest ones are merged. */
 const maxUpdaters = 10;
 const ancient = 'ancient-changes';
 

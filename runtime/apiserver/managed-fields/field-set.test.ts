@@ -44,7 +44,7 @@ t.test('operations on field sets give the same results as on plain sets of paths
   );
 });
 
-t.test('readFieldsV1 returns any set that formatFieldsV1 has written', async (t) => {
+t.test('readFieldsV1 reads back any set that formatFieldsV1 has written', async (t) => {
   fc.assert(
     fc.property(set, (fields) => {
       const json = JSON.stringify(formatFieldsV1(fields));

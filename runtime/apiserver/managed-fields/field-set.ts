@@ -76,7 +76,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
   };
 }
 
-/** The paths of the first set that are neither in the second one nor below a path in it. */
+/** The paths of `a`, without those that are in `b` or below a path in `b`. */
 export function differenceWithBelow(a: FieldSet, b: FieldSet): FieldSet {
   return {
     members: keep(a.members, (element) => !b.members.has(element)),
@@ -88,7 +88,7 @@ export function differenceWithBelow(a: FieldSet, b: FieldSet): FieldSet {
   };
 }
 
-/** The paths of the first set that are in the second one or below a path in it. */
+/** The paths of `a` that are in `b` or below a path in `b`. */
 export function intersectionWithBelow(a: FieldSet, b: FieldSet): FieldSet {
   return {
     members: keep(a.members, (element) => b.members.has(element)),

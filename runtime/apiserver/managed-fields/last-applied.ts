@@ -12,7 +12,8 @@ import type { Shape } from './shape.ts';
 const annotation = 'kubectl.kubernetes.io/last-applied-configuration';
 
 /**
- * Removes conflicts over fields that `kubectl` applied on the client side, if nobody has changed them since.
+ * Removes conflicts over fields that `kubectl` applied on the client side, if nobody has changed these fields
+ * since then.
  */
 export function withoutLastApplied(
   { shape, apiVersion }: { readonly shape: Shape; readonly apiVersion: string },

@@ -60,7 +60,7 @@ const web = {
 };
 
 t.test(
-  'applyManaged records the applied fields of a new object, except those that identify it',
+  'applyManaged records the applied fields of a new object, except the fields that identify the object',
   async (t) => {
     const object = apply(
       configMaps,

@@ -93,8 +93,8 @@ function removeAt(element: Element, value: JsonValue, shape: Shape, gone: FieldS
 /**
  * Adds the parent fields of each path. `fieldsOf` lists `rollingUpdate.maxSurge`, but not the field
  * `rollingUpdate` that contains it. This function adds such a field if the schema declares it. `prune` can
- * then remove the whole field when nobody owns anything in it any more. Otherwise the default values inside
- * the field would stay, because they have no owner.
+ * then remove the whole field when nobody owns anything in it any more. Without this, the default values
+ * inside the field would stay, because they have no owner.
  */
 export function withDeclaredFields(shape: Shape, set: FieldSet): FieldSet {
   const members = new Set(set.members);

@@ -15,7 +15,7 @@ export interface Ground {
   readonly shape: Shape;
   readonly live: JsonObject;
   /**
-   * The fields may have been recorded for another version of the kind. Their paths are then used unchanged.
+   * A manager's fields may have been recorded for another version of the kind. Their paths are not converted.
    */
   readonly managers: Managers;
   readonly settable: Settable;
@@ -43,9 +43,9 @@ export type Applied =
   | { readonly kind: 'conflicts'; readonly conflicts: readonly Conflict[] };
 
 /**
- * Applies an object for the manager `self`. Removes fields that `self` owned and no longer applies, unless
- * another manager owns them. If `applied` changes fields of other managers, returns the conflicts. With
- * `force`, `self` takes these fields instead.
+ * Applies an object for the manager `self`. Removes the fields that `self` owned but that are missing from
+ * `applied`, unless another manager owns them. If `applied` changes fields of other managers, returns the
+ * conflicts. With `force`, `self` takes these fields instead.
  */
 export function applyOnto(ground: Ground, applied: JsonObject, self: Manager, force: boolean): Applied {
   const { shape, live, settable } = ground;

@@ -107,8 +107,8 @@ export function itemShape(shape: ListShape): Shape {
 }
 
 /**
- * Groups the items of a list by the path step (`Element`) that identifies them. An item for which
- * `itemElement` returns null is identified by its index.
+ * Groups the items of a list by the path step (`Element`) that identifies them. An invalid item (see
+ * `itemElement`) is identified by its index.
  */
 export function itemsOf(shape: ListShape, value: JsonValue | undefined): Map<Element, JsonValue[]> {
   const items = new Map<Element, JsonValue[]>();

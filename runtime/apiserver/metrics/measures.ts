@@ -41,8 +41,8 @@ export interface FamilyOptions {
 }
 
 /**
- * The maximum number of combinations of label values. There is a limit, because clients can cause new
- * combinations. All further combinations share one cell.
+ * The maximum number of combinations of label values. All further combinations share one cell. The limit is
+ * needed because clients can create new combinations.
  */
 const maxCells = 5_000;
 const beyond = 'other';

@@ -88,7 +88,7 @@ const questions: Readonly<Record<string, readonly [help: string, read: (status: 
   trivet_datastore_alarms: ['Number of active alarms of the datastore.', ({ alarms }) => alarms.length],
 };
 
-/** The status is cached for this time, so that all metrics of one request use the same status. */
+/** The status is cached for this long, so that all metrics of one request use the same status. */
 const sameAnswerMs = 1_000;
 
 /**

@@ -1,7 +1,7 @@
 /**
- * Formats metrics as Prometheus text or OpenMetrics, together with those of the process. The library for this
- * is loaded at the first request for metrics. Until then, it takes no memory, and the process is not
- * measured.
+ * Formats the given metrics and those of the process as Prometheus text or OpenMetrics. The formatting
+ * library is loaded at the first request for metrics. Until then, the library takes no memory, and the
+ * process is not measured.
  */
 import type { HttpAnswer } from '../http/exchange.ts';
 import type { Measure } from './measures.ts';

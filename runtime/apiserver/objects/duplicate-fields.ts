@@ -1,6 +1,6 @@
 /**
- * Finds fields that occur twice in a JSON object. The last one counts; field validation warns of duplicates
- * or refuses them. Pure.
+ * Finds fields that occur twice in a JSON object. The last occurrence wins. Field validation warns of
+ * duplicates or refuses them. Pure.
  */
 
 /** At most this many paths are listed. */
@@ -59,7 +59,7 @@ function pathOf(frame: Frame | undefined): string {
   return frame.path === '' ? frame.name : `${frame.path}.${frame.name}`;
 }
 
-/** Whether the string before `end` is a field name, which means that a colon follows. */
+/** Whether the string before `end` is a field name, that is, whether a colon follows it. */
 function isName(text: string, end: number): boolean {
   let at = end;
   while (' \t\r\n'.includes(text.charAt(at)) && at < text.length) at += 1;

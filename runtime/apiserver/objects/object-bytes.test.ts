@@ -48,7 +48,7 @@ t.test('servedPieces returns null for bytes in another format', async (t) => {
   }
 });
 
-t.test('servedPieces returns any object that encodeForStore has written', async () => {
+t.test('servedPieces reproduces any object that encodeForStore has written', async () => {
   const any = fc.record({
     kind: fc.constant('ConfigMap'),
     apiVersion: fc.constant('v1'),

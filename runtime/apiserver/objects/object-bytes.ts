@@ -1,6 +1,6 @@
 /**
  * Encodes objects for the store as the JSON that most clients read, but without the resource version. The
- * store knows the resource version already: it is the revision at which the object was stored. Kind,
+ * resource version need not be stored, because it equals the revision at which the object was stored. Kind,
  * apiVersion and metadata come first, as in kube-apiserver. The resource version can therefore be inserted at
  * a known position, and objects are sent without parsing them.
  */
@@ -60,8 +60,8 @@ export function decodeFromStore(bytes: Uint8Array, revision: number): ApiObject 
  * The buffers that make up the answer for a stored object, to be sent one after the other.
  * @param revision at which it was stored; 0 for an object that is not stored and has no resource version
  * @param inTypedList the object is an item of a list of its kind, and does not repeat kind and apiVersion
- * @returns null if the bytes do not begin with the head: another program or version wrote them, so they must
- * be decoded
+ * @returns null if the bytes do not begin with the expected `ObjectHead`. Another program or version wrote
+ * such bytes, so the caller must decode them
  */
 export function servedPieces(
   stored: Uint8Array,

@@ -9,8 +9,8 @@
 const searchedBytes = 2048;
 
 /**
- * The order in which `encodeForStore` writes an object: the labels follow the plain fields of the metadata.
- * Valid labels have no characters that JSON escapes.
+ * These patterns rely on the order in which `encodeForStore` writes an object: the labels follow the plain
+ * fields of the metadata. Valid labels have no characters that JSON escapes.
  */
 const plainField = String.raw`"\w+":(?:"[^"\\]*"|\d+|null),`;
 const label = String.raw`"[\w./-]+":"[\w.-]*"`;

@@ -1,6 +1,6 @@
 /**
  * Sends a review to an admission or conversion webhook over HTTPS, at a URL or at a service of the cluster.
- * The size of the answer and the time for it are limited. (k8s.io/apiserver/pkg/util/webhook)
+ * The answer has a size limit and a time limit. (k8s.io/apiserver/pkg/util/webhook)
  */
 import https from 'node:https';
 import { isNestedDeeper } from '../objects/nesting.ts';
@@ -38,8 +38,8 @@ export type ResolveService = (
 const usualPort = 443;
 
 /**
- * @returns the JSON of the answer. Rejects with an `Error`. Its message has the reason, and also the
- * webhook's URL if the URL is valid
+ * @returns the JSON of the answer. Rejects with an `Error` whose message gives the reason. The message also
+ * names the webhook's URL, if that URL is valid
  */
 export async function askWebhook(
   address: WebhookAddress,

@@ -1,7 +1,7 @@
 /**
- * Passes a request on to another server, and its answer back to the client. Converts both between the API's
- * types and the types of Node.js. Hop-by-hop headers, and headers that identify the client, are left out.
- * (k8s.io/apimachinery/pkg/util/proxy)
+ * Forwards a request to another server, and returns that server's answer to the client. Converts the request
+ * and the answer between the API's types and the types of Node.js. Hop-by-hop headers, and headers that
+ * identify the client, are left out. (k8s.io/apimachinery/pkg/util/proxy)
  */
 import type { IncomingMessage } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';

@@ -1,7 +1,7 @@
 /**
- * Sends requests to servers outside of the site through the proxy that the environment names in `HTTPS_PROXY`
- * and `NO_PROXY`, as kube-apiserver does. Node.js alone would not understand networks such as 10.0.0.0/8 in
- * `NO_PROXY`. Requests to nodes, pods and Services do not use this file.
+ * Chooses the proxy for servers outside of the site from `HTTPS_PROXY` and `NO_PROXY`, as kube-apiserver
+ * does. The proxy support of Node.js is not enough, because it does not understand networks such as
+ * 10.0.0.0/8 in `NO_PROXY`. Requests to nodes, pods and Services do not use this file.
  */
 import http from 'node:http';
 import https from 'node:https';

@@ -7,7 +7,7 @@ export interface OutgoingRequest {
   readonly method: string;
   /** The path including the query. */
   readonly path: string;
-  /** All headers, also `Host`: alternating names and values. A name can occur several times. */
+  /** All headers, including `Host`, as alternating names and values. A name can occur several times. */
   readonly headers: readonly string[];
   readonly body?: Readable | Uint8Array | null;
   readonly signal: AbortSignal;
@@ -17,8 +17,8 @@ export interface OutgoingRequest {
 export type Destination = https.RequestOptions;
 
 /**
- * The maximum time for opening a connection, as in kube-apiserver. Without it, the client would wait for
- * minutes if an address never answers.
+ * The maximum time for opening a connection, as in kube-apiserver. Without this limit, the client would wait
+ * for minutes if an address never answers.
  */
 export const connectMilliseconds = 30_000;
 
@@ -34,7 +34,7 @@ export function sendRequest(
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     const request = open(to, { method, path, signal }, headers);
-    // Keep the listeners when the response has begun: without them, a later error would end the process.
+    // Keep the listeners after the response has begun: without them, a later error would end the process.
     request.on('error', reject);
     request.once('response', (response) => resolve(response.on('error', () => {})));
     // The server may respond before it has read the whole body. If it then closes the connection, the

@@ -146,8 +146,8 @@ function checkOrder(patch: List, order: List, key: string | null): void {
 }
 
 /**
- * Puts the items that `order` names into that order. An item that is in `before` but not in `order` keeps its
- * position relative to the named items. All remaining items come last.
+ * Sorts the items that are named in `order` accordingly. An item that is in `before` but not in `order` keeps
+ * its position relative to the named items. All remaining items come last.
  * (preserve-order-in-strategic-merge-patch.md)
  */
 function inOrder(items: List, order: List, before: List, key: string | null): JsonValue[] {

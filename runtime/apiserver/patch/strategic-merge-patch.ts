@@ -172,8 +172,8 @@ function listMerge(field: Found): ListMerge {
 }
 
 /**
- * Removes directives, null fields, and inner objects that have a `$patch`. They mean something only in a
- * merge, and this value has no old value to be merged with.
+ * Removes directives, null fields, and inner objects that have a `$patch`. These have a meaning only in a
+ * merge, and here there is no old value to merge with.
  */
 function withoutDirectives<T extends JsonValue>(value: T): T;
 function withoutDirectives(value: JsonValue): JsonValue {

@@ -36,8 +36,8 @@ export interface ResourceRequest {
   /** The path after the subresource, for proxies. Never begins with a slash. */
   readonly rest: string;
   /**
-   * '' for cluster-scoped resources, and for lists over all namespaces. A request for a Namespace has the
-   * name of this Namespace here.
+   * '' for cluster-scoped resources, and for lists over all namespaces. In a request for a Namespace object,
+   * this is the name of that object.
    */
   readonly namespace: string;
   /** '' if the request is not for a single object. */
@@ -55,7 +55,7 @@ const verbs: Readonly<Record<string, Verb>> = {
   DELETE: 'delete',
 };
 
-/** After the name of a namespace, these are subresources of the namespace, not resources in it. */
+/** In `/namespaces/NAME/X`, these values of X name subresources of the namespace, not resources in it. */
 const namespaceSubresources = new Set(['status', 'finalize']);
 
 /**
@@ -116,9 +116,9 @@ function readPlace(parts: readonly string[]): Place {
 }
 
 /**
- * Without a name in the path, a DELETE is a `deletecollection`, and a GET is a list, or a watch if the query
- * has `watch=true`. If the field selector of a list or watch names a single object, `name` is the name of
- * this object.
+ * If the path has no name, a DELETE is a `deletecollection`. A GET is then a watch if the query has
+ * `watch=true`, and otherwise a list. If the field selector of a list or watch names a single object, `name`
+ * is the name of this object.
  */
 function refine(place: Place, verb: Verb, query: URLSearchParams): Place & { verb: Verb } {
   if (place.name !== '') return { ...place, verb };

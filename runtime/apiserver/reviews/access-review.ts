@@ -19,7 +19,7 @@ export function reviewAccess(object: ApiObject, authorizer: Authorizer): ApiObje
 }
 
 /**
- * @param namespace of the request.
+ * @param namespace the namespace of the request
  * @throws ApiError
  */
 export function reviewLocalAccess(object: ApiObject, namespace: string, authorizer: Authorizer): ApiObject {

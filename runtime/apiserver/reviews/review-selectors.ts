@@ -22,7 +22,7 @@ export function narrowedFields(asked: Reader): FieldSelector {
   });
 }
 
-/** @param path of the attributes in the review, for error messages */
+/** @param path the path of the attributes in the review, for error messages */
 export function checkSelectors(asked: Reader, path: string): readonly FieldError[] {
   return ['fieldSelector', 'labelSelector'].flatMap((field): readonly FieldError[] => {
     if (!isSet(asked, field)) return [];

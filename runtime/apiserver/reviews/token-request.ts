@@ -36,14 +36,14 @@ const defaultSeconds = 3_600;
 /**
  * Kubelets request this lifetime for the tokens of pods. In old versions of Kubernetes, such tokens never
  * expired, so some programs read their token only once. To keep these programs working, a pod's token for
- * this API server is valid for a year if it is requested with this lifetime. Its claim `warnafter` has the
- * time by which the program should have read a new token.
+ * this API server is extended to a year if exactly this lifetime was requested. The token's claim `warnafter`
+ * holds the time by which the program should have read a new token.
  */
 const warnedSeconds = 3_607;
 const extendedSeconds = 365 * 24 * 60 * 60;
 
 /**
- * @param namespace of the service account, from the path of the request.
+ * @param namespace the namespace of the service account, from the path of the request
  * @param name the name of the service account, from the path of the request
  * @throws ApiError
  */

@@ -1,5 +1,5 @@
 /**
- * Determines how server-side apply merges the values that several managers give a field. The rule depends on
+ * Determines how server-side apply merges a field that several managers set. The rule depends on
  * the field's type. Kubernetes derives the same rules from OpenAPI for its library structured-merge-diff.
  */
 import type { ApiField } from './registry.ts';

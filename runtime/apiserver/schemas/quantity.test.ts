@@ -1,7 +1,7 @@
 import t from 'tap';
 import { canonicalQuantity } from './quantity.ts';
 
-t.test('canonicalQuantity limits the amount, and uses the largest unit without a fraction', async (t) => {
+t.test('canonicalQuantity limits the amount, and uses the largest unit that needs no fraction', async (t) => {
   const samples: readonly (readonly [string, string])[] = [
     ['0', '0'],
     ['-0', '0'],

@@ -101,7 +101,7 @@ function formatDecimal(
 function roundedUp(amount: bigint, scale: number): readonly [bigint, number] {
   if (scale >= nano || amount === 0n) return [amount, Math.max(scale, nano)];
   const dropped = nano - scale;
-  // Rounding would drop more digits than the amount has, so the amount is less than one nano.
+  // If rounding would drop more digits than the amount has, the amount is less than one nano.
   if (dropped > String(amount).length) return [1n, nano];
   const divisor = 10n ** BigInt(dropped);
   return [(amount + divisor - 1n) / divisor, nano];

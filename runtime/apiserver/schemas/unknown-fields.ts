@@ -9,7 +9,7 @@ import type { ApiField, ApiType } from './registry.ts';
 const maxPaths = 100;
 
 /**
- * @param object from a client, not validated; values of a wrong type are ignored here
+ * @param object unvalidated input from a client; values of a wrong type are ignored here
  * @returns paths in the form of kube-apiserver, such as `spec.template.spec.containers[0].foo`
  */
 export function unknownFields(type: ApiType, object: unknown): readonly string[] {

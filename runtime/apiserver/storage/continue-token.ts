@@ -22,7 +22,8 @@ export function encodeContinue({ revision, start }: Continuation): string {
 /**
  * The token for the page that begins after an object.
  * @param place the object's key without the resource's prefix
- * @param below the namespace and a slash, or '' for all namespaces. The token does not contain it
+ * @param below the namespace and a slash, or '' for all namespaces. This part of the key is left out of the
+ * token
  */
 export function continueAfter(place: string, below: string, revision: number): string {
   // The zero byte gives the smallest key after `place`.

@@ -26,7 +26,7 @@ export type ListPlan =
   | { readonly kind: 'notOlderThan'; readonly revision: number; readonly limit: number }
   | { readonly kind: 'exact'; readonly revision: number; readonly limit: number }
   /**
-   * The next page of a list. Revision -1 means the newest revision. It is used if the list's original
+   * The next page of a list. Revision -1 means the newest revision. That value is used if the list's original
    * revision has been compacted.
    */
   | ({ readonly kind: 'continue'; readonly limit: number } & Continuation);

@@ -1,7 +1,7 @@
 /**
- * Follows the objects of a resource in the store, so that callers can keep a copy for frequent decisions. It
- * first reports all objects, then every change in order. After a lost connection it reports what has changed
- * meanwhile.
+ * Follows the objects of a resource in the store, so that callers can keep a copy for frequent decisions. The
+ * mirror first reports all objects, then every change in order. After a lost connection it reports what has
+ * changed meanwhile.
  */
 import type { Store } from '../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../objects/object-bytes.ts';
@@ -25,7 +25,7 @@ export interface Mirror {
 
 const retryMilliseconds = 1_000;
 
-/** @param prefix of a resource; begins and ends with a slash */
+/** @param prefix the storage prefix of a resource; begins and ends with a slash */
 export function mirrorObjects(store: Store, prefix: string, handlers: MirrorHandlers): Mirror {
   const closed = new AbortController();
   const ready = Promise.withResolvers<void>();

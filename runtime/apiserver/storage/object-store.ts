@@ -142,13 +142,13 @@ export class ObjectStore {
 
   /**
    * Changes or deletes an object. If another write changes the object meanwhile, `decide` is called again.
-   * @param decide gets the stored object, and throws if it must not change
+   * @param decide gets the stored object, and throws to refuse the change
    * @returns null if there is no such object, or if another write has deleted it
    */
   async change(place: string, decide: Decide): Promise<Outcome | null> {
-    // Begin with this node's copy, which saves asking the leader. A successful write proves that the copy was
-    // current, because the write compares the revision. After any other result, a linearizable read must show
-    // whether the copy was current.
+    // Begin with this node's copy, which avoids a round trip to the leader. A successful write proves that
+    // the copy was current, because the write compares the revision. After any other result, a linearizable
+    // read must show whether the copy was current.
     const copy = await this.get(place, '0');
     const guess = copy === null ? null : this.#decideOn(copy, decide);
     const step = (await guess?.catch(() => null)) ?? null;
@@ -338,8 +338,8 @@ export async function servedBytes(
 }
 
 /**
- * Removes the managed fields of an object that is being deleted. Adding the deletion timestamp can make the
- * object too large for the datastore. Unless this frees some space, such an object could never be deleted.
+ * Frees space in an object that is being deleted, by removing its managed fields. Otherwise, adding the
+ * deletion timestamp could make the object too large for the datastore, and it could never be deleted.
  * @returns null if there is nothing to remove
  */
 function withoutOwners(object: ApiObject): ApiObject | null {
@@ -378,7 +378,7 @@ async function asked<Answer>(answer: Promise<Answer>): Promise<Answer> {
 
 function toApiError(error: unknown): unknown {
   if (!(error instanceof StoreError)) return error;
-  // Leave out `retryAfterSeconds`. With it, clients would repeat a write that may have succeeded.
+  // Leave out `retryAfterSeconds`. If it were set, clients would repeat a write that may have succeeded.
   if (error instanceof OutcomeUnknownError)
     return new ApiError(
       'Timeout',

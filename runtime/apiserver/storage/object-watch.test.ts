@@ -42,7 +42,7 @@ function brief({ type, bytes, revision }: ObjectEvent): string {
 }
 
 t.test(
-  'watchObjects reports all events; with `selects`, an object is ADDED when it starts to match and DELETED when it stops',
+  'watchObjects reports all events, and with `selects` reports objects that start or stop matching as ADDED or DELETED',
   async (t) => {
     const { store } = await openSoloStore(t, t.testdir());
     const objects = new ObjectStore({ store, prefix });

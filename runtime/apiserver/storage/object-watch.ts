@@ -31,8 +31,8 @@ export interface ObjectWatchHandlers {
 }
 
 /**
- * Resolves when `signal` aborts. Rejects with `ApiError`: 'Expired' if the start has been compacted, or the
- * watch is so slow that events were compacted before it got them. The client must then list again.
+ * Resolves when `signal` aborts. Rejects with `ApiError`: 'Expired' if the start revision has been compacted,
+ * or if the watch fell so far behind that unread events were compacted. The client must then list again.
  */
 export async function watchObjects(
   { store, prefix, startRevision, selects, conversion = null }: ObjectWatchOptions,

@@ -19,7 +19,7 @@ export interface ObjectEvent {
 export type Selects = (bytes: Uint8Array) => boolean;
 
 /**
- * @param change from a watch that requested the previous versions, too
+ * @param change must come from a watch that also requested the previous versions
  * @param selects null if all objects are selected, so that none has to be decoded
  * @returns null if the change is not visible to the watch; 'lost' if the event needs the previous version,
  *   which has been compacted

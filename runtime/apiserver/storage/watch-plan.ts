@@ -19,7 +19,8 @@ export type WatchPlan =
   | {
       readonly kind: 'fromState';
       /**
-       * The state must have at least this revision. 0 for the state that this node has; null for the newest.
+       * The minimum revision of the initial state. 0 accepts this node's local state; null asks for the
+       * newest.
        */
       readonly least: number | null;
       /** Whether a bookmark marks the end of the initial events. */

@@ -39,7 +39,7 @@ export function humanDuration(milliseconds: number): string {
 
 /**
  * The time since an object's timestamp; `<unknown>` if the timestamp is missing or invalid.
- * @param nowMs since 1970
+ * @param nowMs milliseconds since 1970
  */
 export function ageOf(timestamp: string, nowMs: number): string {
   const at = parseTimestamp(timestamp);

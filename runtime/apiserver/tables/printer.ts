@@ -29,7 +29,7 @@ export interface Printer {
   readonly columns: readonly ColumnDefinition[];
   /**
    * Returns one cell for each column.
-   * @param nowMs since 1970
+   * @param nowMs milliseconds since 1970
    */
   readonly cells: (object: unknown, nowMs: number) => readonly Cell[];
   /** Conditions that clients can use without parsing the cells, such as `Completed`. */

@@ -1,6 +1,6 @@
 /**
- * Compares this checkout's agent with another executable in one run. Each has a cluster of its own. Each load
- * runs on the two clusters alternately, so that a temporary slowdown of the machine affects both.
+ * Compares this checkout's agent with another executable in one run. Each program runs its own cluster. Each
+ * load runs on the two clusters alternately, so that a temporary slowdown of the machine affects both.
  */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';

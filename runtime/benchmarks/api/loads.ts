@@ -25,12 +25,12 @@ export interface Load {
 const [created, changed, listed] = [configMapsIn('created'), configMapsIn('changed'), configMapsIn('listed')];
 const listLength = 5_000;
 /**
- * The number of objects that the loads update. It is several times the number of requests in flight, so that
- * two updates of one object rarely conflict.
+ * The number of objects that the loads update. This is several times the number of requests in flight, so
+ * that two updates of one object rarely conflict.
  */
 const changedCount = 256;
 const watchers = 50;
-/** With this text, a ConfigMap has about 300 bytes. */
+/** With this many bytes of text, a ConfigMap has about 300 bytes. */
 const textBytes = 150;
 
 let lastNumber = 0;

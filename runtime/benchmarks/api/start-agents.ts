@@ -14,7 +14,7 @@ export interface StartedAgents {
   readonly nodes: readonly TestNode[];
   /** The API of the first node, with the operator's certificate. */
   readonly target: ApiTarget;
-  /** The same access as a kubeconfig. */
+  /** The same address and credentials, in the form of a kubeconfig. */
   readonly kubeconfig: string;
   readonly stop: () => Promise<void>;
 }
@@ -23,8 +23,8 @@ export interface StartOptions {
   /** The executable. Default: the one that `image/host/agent-program.ts` has built. */
   readonly program?: string | undefined;
   /**
-   * How long to wait after all agents are members. The default lets the agents create the default objects,
-   * and then free the memory that they needed for it.
+   * How long to wait after all agents are members. The default gives the agents time to create the cluster's
+   * default objects, and to free the memory that this work needed.
    */
   readonly settledMilliseconds?: number;
 }

@@ -34,7 +34,7 @@ export const clusterCommands: readonly Command[] = [
   {
     name: 'nodes',
     takes: '[operation] [node]',
-    summary: 'Show the members and the machines that wait to join, and decide about them',
+    summary: 'Show the members, and approve or refuse machines that are waiting to join',
     operations: {
       '': 'Show all members and waiting machines',
       'approve NODE': 'Let a waiting machine join',
@@ -203,7 +203,7 @@ export const clusterCommands: readonly Command[] = [
     name: 'kubeconfig',
     summary: 'Create a kubeconfig for kubectl, with a certificate from the cluster’s CA',
     details:
-      'Without --user, the certificate is for the operator’s key and allows everything. With --user, it is for a colleague, who gets a role in the whole cluster until you revoke it.',
+      'Without --user, the certificate is for the operator’s key and allows everything. With --user, it is for a colleague, who gets a cluster-wide role until you revoke it.',
     options: [
       ...remoteOptions,
       ['--out <file>', 'Write to this file, which only its owner can read (default: standard output)'],
@@ -211,7 +211,7 @@ export const clusterCommands: readonly Command[] = [
       ['--merge', 'Add the cluster to the kubeconfig that kubectl uses (KUBECONFIG, or ~/.kube/config)'],
       ['--user <name>', 'Create the kubeconfig for this colleague'],
       ['--role <role>', 'With --user: view, edit, admin, cluster-admin, or another ClusterRole', 'view'],
-      ['--revoke <name>', 'Take all rights from this colleague'],
+      ['--revoke <name>', 'Revoke all rights of this colleague'],
       ['--api-port <port>', 'The port of the Kubernetes API on the nodes', 6443],
     ],
     examples: [

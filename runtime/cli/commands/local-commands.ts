@@ -67,7 +67,11 @@ export const localCommands: readonly Command[] = [
     summary: 'Show the status on the machine’s consoles, and keep it current (started by systemd)',
     options: [
       ['--device <path>', 'Use this device instead of the kernel’s consoles; may be repeated'],
-      ['--patience <seconds>', 'Show nothing for this long, unless the agent answers earlier', 0],
+      [
+        '--patience <seconds>',
+        'Wait at most this long for the agent’s first answer before showing anything',
+        0,
+      ],
       ['--once', 'Print the status once to standard output'],
       ['--socket <path>', 'The administration socket', defaultSocket],
     ],

@@ -56,7 +56,7 @@ export const machineCommands: readonly Command[] = [
     options: [
       ['-f, --follow', 'Wait for new messages, until Ctrl+C'],
       ['-n, --lines <number>', 'Show only the last messages', 1_000],
-      ['-p, --previous', 'Show what was saved before the machine’s last start'],
+      ['-p, --previous', 'Show the messages saved before the machine’s last start'],
       ...nodeOptions,
     ],
     examples: ['trivet logs --follow --server 192.0.2.11', 'trivet logs system --previous'],
@@ -90,11 +90,11 @@ export const machineCommands: readonly Command[] = [
       'install [FILE]': 'Install an update from a file or disk, and restart into it',
       status: 'Show the versions in the machine’s two slots, and the updates of the cluster',
       now: 'Update all machines of the cluster now, one after the other',
-      pause: 'Begin no updates of the cluster',
+      pause: 'Keep the cluster from starting further updates',
       resume: 'Let the cluster update itself again',
-      'pin VERSION': 'Install no version above VERSION in the cluster',
-      unpin: 'Install every new version again',
-      confirm: 'Judge a version on trial (runs at every start)',
+      'pin VERSION': 'Keep the cluster from installing versions above VERSION',
+      unpin: 'Remove the pin, so that the cluster installs every new version',
+      confirm: 'Decide whether a version has passed its trial (runs at every start)',
       'boot-loader': 'Install the boot loader of a version that is good (started by systemd)',
       receive: 'Install the update that an operator offers (started by systemd)',
     },
@@ -130,7 +130,11 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'reboot',
     summary: 'Restart a machine',
-    options: [['--force', 'Even if this stops the cluster until the machine is back'], json, ...nodeOptions],
+    options: [
+      ['--force', 'Proceed even if this stops the cluster until the machine is back'],
+      json,
+      ...nodeOptions,
+    ],
     examples: ['trivet reboot --server 192.0.2.11'],
     place: 'node',
     run: async (input) => {
@@ -142,7 +146,11 @@ export const machineCommands: readonly Command[] = [
   {
     name: 'shutdown',
     summary: 'Switch a machine off',
-    options: [['--force', 'Even if this stops the cluster until the machine is back'], json, ...nodeOptions],
+    options: [
+      ['--force', 'Proceed even if this stops the cluster until the machine is back'],
+      json,
+      ...nodeOptions,
+    ],
     examples: ['trivet shutdown --server 192.0.2.11'],
     place: 'node',
     run: async (input) => {

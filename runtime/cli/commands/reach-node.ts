@@ -16,7 +16,7 @@ export const remoteOptions: readonly Option[] = [
     'The address of a remote node, HOST or HOST:PORT. Needs the operator’s key (default: TRIVET_SERVER)',
   ],
   ['--cluster <name>', 'The name under which this computer remembers the cluster'],
-  ['--fingerprint <sha256>', 'The fingerprint of the remote node’s key, as on its console'],
+  ['--fingerprint <sha256>', 'The fingerprint of the remote node’s key, as shown on its console'],
   ['--keys <dir>', 'The directory of the operator’s key (default: ./keys, or ~/.config/trivet)'],
 ];
 

@@ -1,4 +1,4 @@
-/** Gives commands and their help to the parser. */
+/** Registers commands and their help texts with the parser. */
 import type { CAC } from 'cac';
 import { type Command, Input } from './command.ts';
 import { type CommandGroup, formatCommandHelp, formatProgramHelp } from './help.ts';

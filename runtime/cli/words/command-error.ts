@@ -17,8 +17,8 @@ export function usageError(message: string): CommandError {
 }
 
 /**
- * Returns the exit code for the error that ended a command. Compares the error's name instead of its class.
- * In the executable, a command may come from a separate bundle with its own copy of the class.
+ * Returns the exit code for the error that ended a command. Compares the error's name instead of its class,
+ * because in the executable a command may come from a separate bundle with its own copy of the class.
  */
 export function exitCodeOf(error: unknown): 1 | 2 {
   if (!(error instanceof Error)) return 1;

@@ -10,7 +10,7 @@ export interface Command {
   readonly takes?: string;
   /** One line without a full stop. It begins with a verb. */
   readonly summary: string;
-  /** More to know, in full sentences. */
+  /** Further details, in full sentences. */
   readonly details?: string;
   /** The operations: the words after the command's name, and what they do. */
   readonly operations?: Readonly<Record<string, string>>;
@@ -27,7 +27,9 @@ export interface Command {
   readonly run: (input: Input) => Promise<unknown> | unknown;
 }
 
-/** The first part is as in the help: `-n, --lines <number>`. Flags without a value have no angle brackets. */
+/**
+ * `flags` is written as in the help: `-n, --lines <number>`. Flags without a value have no angle brackets.
+ */
 export type Option = readonly [flags: string, meaning: string, usual?: string | number];
 
 /** The arguments and options that the user typed, as text. */

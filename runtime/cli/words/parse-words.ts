@@ -6,8 +6,8 @@
 import type { CAC } from 'cac';
 
 /**
- * Marks a word as text: no process argument can contain this character, and `cac` does not convert words that
- * begin with it.
+ * The prefix that marks a word as text. This works because no process argument can contain this character,
+ * and `cac` does not convert words that begin with it.
  */
 const mark = '\0';
 

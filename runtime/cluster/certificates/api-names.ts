@@ -15,7 +15,7 @@ export const apiNames: readonly string[] = [
 
 /**
  * The loopback addresses, and the address of the Service `kubernetes` in the usual range. Every certificate
- * has these addresses, because it may be made before the cluster has chosen its range.
+ * has these addresses, because a certificate may be made before the cluster has chosen its range.
  */
 export const apiAddresses: readonly string[] = [
   '127.0.0.1',

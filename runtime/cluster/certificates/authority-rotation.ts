@@ -101,8 +101,8 @@ export async function finishRotation(context: MemberContext, book: ReportBook, o
 }
 
 /**
- * The names of the members whose certificates are not signed by the present CA yet; null if no CA is being
- * replaced.
+ * The names of the members whose certificates are not signed by the present CA yet; null if no CA rotation is
+ * in progress.
  */
 function waitingFor({ replica, identity }: MemberContext, book: ReportBook, own: string): string[] | null {
   const view = replica.machine.view;

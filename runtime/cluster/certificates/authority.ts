@@ -31,7 +31,7 @@ export function hashOfBundle(bundle: string): string {
 }
 
 /**
- * Encrypts text for the datastore with AES-256-GCM. Only voters can read it, because only they have the
+ * Encrypts text for the datastore with AES-256-GCM. Only voters can decrypt it, because only they have the
  * sealing key. The result is nonce, tag and ciphertext, concatenated.
  */
 export function sealText(text: string, sealingKey: Buffer): Uint8Array {

@@ -16,9 +16,9 @@ import type { CertificateAuthority } from './authority.ts';
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
 /**
- * All certificates have these dates. They are far apart, because a device may have no clock. Peers ignore the
- * dates, but other TLS clients check them. Peers calculate a certificate's age with the cluster's clock, from
- * the time of issue in one of the certificate's names (`issuedUri`).
+ * The validity period of all certificates. It is very long, because a device may have no clock. Peers ignore
+ * the dates, but other TLS clients check them. Instead, peers read the time of issue from one of the
+ * certificate's names (`issuedUri`), and compare it with the cluster's clock.
  */
 const validity = { notBefore: new Date('2020-01-01T00:00:00Z'), notAfter: new Date('2055-01-01T00:00:00Z') };
 
@@ -321,8 +321,8 @@ export interface ProxyIdentity {
 
 /**
  * Makes the certificate with which the API servers prove to extension API servers that they may act for any
- * user. It has a CA of its own, which signs only this certificate. So no other certificate can pass as the
- * proxy certificate: not that of a node, an operator or an approved request.
+ * user. This proxy certificate has a CA of its own, which signs nothing else. So the certificate of a node,
+ * an operator or an approved request cannot be mistaken for it.
  * @param commonName the name that extension servers are told to accept
  */
 export async function createProxyIdentity(clusterId: string, commonName: string): Promise<ProxyIdentity> {

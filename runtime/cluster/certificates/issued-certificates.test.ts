@@ -18,7 +18,7 @@ t.test(
     t.equal(
       await issued.provide(id, 'CA', async () => 'another one'),
       'the first one',
-      'an attempt after the first certificate was issued gets that certificate too',
+      'a later attempt gets the certificate that was already issued',
     );
   },
 );

@@ -28,7 +28,7 @@ export class IssuedCertificates {
 
   /**
    * Resolves to the certificate that an earlier attempt of the machine requested. If there is none, or if it
-   * is too old or from other CAs, calls `issue`. Rejects if `issue` does.
+   * is too old, or if the CAs have changed, calls `issue` instead. Rejects if `issue` rejects.
    */
   provide(id: NodeId, authority: string, issue: () => Promise<string>): Promise<string> {
     const now = this.#now();

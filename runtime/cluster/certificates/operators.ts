@@ -16,9 +16,10 @@ const historyAnswer = z.object({ history: z.string().max(262_144) });
 const answerMilliseconds = 10_000;
 
 /**
- * Runs on a node with the sealing key. The node that the operator contacted has checked that the operator has
- * the private key. This node also checks that its own configuration lists the public key. Without this second
- * check, a person with a stolen node, even a spare, could get a certificate for any key. Throws `RpcError`.
+ * Runs on a node with the sealing key. The operator has already proved possession of the private key to the
+ * node that they contacted. This node also checks that its own configuration lists the public key. Without
+ * this second check, a person with a stolen node, even a spare, could get a certificate for any key. Throws
+ * `RpcError`.
  */
 export async function certifyOperator(
   { sealing, replica, operators, clusterName, clusterId, certificates, clock, log }: MemberContext,

@@ -1,6 +1,6 @@
 /**
  * Renews a member's certificate in three cases: half of its lifetime is over by the cluster's clock, the CAs
- * have changed, or the other members refuse it as expired. Open connections stay open.
+ * have changed, or the other members refuse the certificate as expired. Open connections stay open.
  */
 import * as z from 'zod';
 import { RpcError } from '../../peers/rpc.ts';

@@ -1,6 +1,6 @@
 /**
- * Makes keys and certificates on a thread of their own. On a small machine, this takes longer than the core
- * thread may be blocked. Private keys are copied between the threads by structured clone, so they never leave
+ * Makes keys and certificates on a thread of their own. On a small machine, this work would block the core
+ * thread for too long. Private keys are copied between the threads by structured clone, so they never leave
  * the process.
  */
 import type { MessagePort, Worker } from 'node:worker_threads';
@@ -12,8 +12,8 @@ import type * as certificates from './certificates.ts';
 export type CertificateThread = JobThread<typeof certificates>;
 
 /**
- * The thread ends after this idle time. It does not end at once, because machines are often admitted in quick
- * succession. It does end, because an idle node must not keep the library in memory.
+ * The thread ends after this idle time. Ending it frees the memory of the certificate library on an idle
+ * node. The delay is there because machines are often admitted in quick succession.
  */
 const restMilliseconds = 20_000;
 

@@ -18,7 +18,7 @@ const serviceList = '_services._dns-sd._udp.local';
  */
 const timeToLiveSeconds = 120;
 /**
- * Longer packets are ignored. Our own have some 300 bytes, and a few hundred more on links with many
+ * Longer packets are ignored. Our own packets have about 300 bytes, and a few hundred more on links with many
  * addresses.
  */
 export const packetLimitBytes = 1_472;
@@ -34,9 +34,9 @@ const maxRecords = 32;
 const maxAddresses = 8;
 const headerBytes = 12;
 /**
- * In DNS, a name can point to a name that points to another: a packet full of pointers takes milliseconds to
- * decode. Each pointer begins with a byte of at least `pointerByte`. Ordinary names and addresses have few
- * such bytes, so a packet with more than `maxPointerBytes` of them is ignored.
+ * DNS compresses names with pointers, which can form long chains. A packet full of pointers takes
+ * milliseconds to decode. Each pointer begins with a byte of at least `pointerByte`. Ordinary names and
+ * addresses have few such bytes, so a packet with more than `maxPointerBytes` of them is ignored.
  */
 const pointerByte = 0xc0;
 const maxPointerBytes = 160;

@@ -41,8 +41,8 @@ export class Candidates {
   readonly #entries = new Map<string, Entry>();
 
   /**
-   * @param isMember tells members from strangers. If there is no room, endpoints of strangers are removed
-   * first
+   * @param isMember distinguishes members from strangers. If there is no room, endpoints of strangers are
+   * removed first
    */
   constructor(isMember: (id: NodeId) => boolean) {
     this.#isMember = isMember;

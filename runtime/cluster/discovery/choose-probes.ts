@@ -28,8 +28,8 @@ export interface Attempt {
 const eagerMilliseconds = 3_000;
 const calmMilliseconds = 30_000;
 /**
- * The pause after a node of this cluster answered. After this pause the endpoint is tried again, because
- * another node may have taken over the address.
+ * The pause before an endpoint is probed again after a node of this cluster has answered there. It must be
+ * probed again, because another node may have taken over the address.
  */
 const answeredMilliseconds = 60_000;
 /**
@@ -41,8 +41,8 @@ const maxProbes = 4;
 /**
  * Chooses endpoints that discovery found for members, but that the address book does not list. While a peer
  * is missing, also chooses endpoints whose node is unknown (`id` is null). The endpoints of missing peers
- * come first, then those of unknown nodes, then the others. Among equals, the least recently tried comes
- * first.
+ * come first, then those of unknown nodes, then the others. Within each group, the least recently tried
+ * endpoint comes first.
  */
 export function chooseProbes(observation: ProbeObservation): Candidate[] {
   const { candidates, attempts, missing, now } = observation;

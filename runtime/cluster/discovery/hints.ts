@@ -7,8 +7,8 @@ import type { Endpoint } from '../../peers/endpoint.ts';
 import type { NodeId } from '../../raft/types.ts';
 
 /**
- * The source of a hint. From the least to the most reliable: heard by multicast DNS, looked up in DNS,
- * reported by a machine that has proved that it knows the enrolment secret, named in the configuration.
+ * The source of a hint. From the least to the most reliable: `heard` by multicast DNS; `lookedUp` in DNS;
+ * `proved`, that is, reported by a machine that has proved knowledge of the enrolment secret; `configured`.
  */
 export type HintOrigin = 'heard' | 'lookedUp' | 'proved' | 'configured';
 
@@ -29,7 +29,7 @@ export interface HintSource {
 }
 
 /**
- * Starts a source. It may call `onHint` at any time until it is closed, and repeats hints that are still
- * true.
+ * Starts a source. The source may call `onHint` at any time until it is closed. It repeats hints that are
+ * still valid.
  */
 export type StartHintSource = (onHint: (hint: Hint) => void) => HintSource;

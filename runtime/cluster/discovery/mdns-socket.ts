@@ -1,6 +1,6 @@
 /**
- * Sends and receives multicast DNS on one link. Packets that are too long or too many are dropped before they
- * are decoded, because decoding runs on the core thread, where it would delay heartbeats.
+ * Sends and receives multicast DNS on one link. Packets that are too long or exceed the rate limit are
+ * dropped without being decoded, because decoding runs on the core thread and would delay heartbeats.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isLinkLocal } from '../../peers/address-book.ts';
@@ -18,7 +18,7 @@ const timeToLive = 255;
 const maxPacketsPerSecond = 200;
 /**
  * Maximum number of packets from one sender that are accepted in a second, so that a noisy machine does not
- * crowd out the others. The limit is not lower, because several agents may share an address.
+ * crowd out the others. The limit is this high because several agents may share an address.
  */
 const maxPacketsPerSender = 40;
 

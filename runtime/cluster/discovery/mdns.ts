@@ -84,7 +84,7 @@ export function startMdns({ own, links: choice }: MdnsOptions, onHint: (hint: Hi
 }
 
 /**
- * Maximum number of addresses that are taken from a packet. The limit keeps a false packet from making nodes
+ * Maximum number of addresses that are taken from a packet. The limit keeps a forged packet from making nodes
  * connect to many machines.
  */
 const maxPacketAddresses = 2;

@@ -83,14 +83,14 @@ function joinAnswers(outcomes: readonly PromiseSettledResult<string[]>[]): Looku
   const values = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? outcome.value : []));
   if (values.length > 0) return { kind: 'found', values: values.slice(0, maxValues) };
   const failures = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason] : []));
-  // If one lookup (IPv4 or IPv6) found no entry and the other failed, report the failure, because it may hide
-  // an entry.
+  // If one lookup (IPv4 or IPv6) found no entry and the other failed, report the failure, because the failed
+  // lookup might have found an entry.
   return failed(failures.find((failure) => failure?.code !== 'ENODATA') ?? failures[0]);
 }
 
 /**
- * Sorts by the lowest priority, then by the highest weight. RFC 2782 chooses at random by weight, but here
- * all endpoints are tried in the end.
+ * Sorts by the lowest priority, then by the highest weight. RFC 2782 asks for a random choice by weight. That
+ * is not needed here, because all endpoints are tried eventually.
  */
 export function orderServices(
   records: readonly {

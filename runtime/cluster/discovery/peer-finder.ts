@@ -84,8 +84,8 @@ export class PeerFinder {
     let answered = false;
     try {
       const { socket, nodeId } = await dialMember(endpoint, alpn.rpc, credentials, null, instance);
-      // Close the connection properly. Otherwise the other side reports a stranger who hangs up during the
-      // handshake.
+      // Close the connection properly. Otherwise the other side would report an unknown client that
+      // disconnected during the handshake.
       socket.end();
       socket.setTimeout(farewellMilliseconds, () => socket.destroy());
       answered = true;

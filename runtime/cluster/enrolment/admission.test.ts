@@ -16,7 +16,7 @@ t.test('objectToAdmission limits the number of machines and the hours', async (t
   t.equal(
     objectToAdmission(window, reopened, 7300, anybody),
     null,
-    'a window that was opened again counts machines and hours from 0',
+    'reopening the window resets the count of machines and hours',
   );
 });
 

@@ -16,8 +16,8 @@ export const enrolmentRecordSchema = z.object({
    */
   admitted: z.int().min(0),
   /**
-   * Why the window is closed. `time` is stored so that a window that has expired stays closed, even if the
-   * setting changes.
+   * Why the window is closed. The value `time` is stored so that a window that has expired stays closed, even
+   * if the setting changes.
    */
   closed: z.enum(['person', 'removal', 'time']).nullable(),
 });

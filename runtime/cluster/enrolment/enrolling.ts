@@ -40,9 +40,9 @@ import { objectToToken } from './tokens.ts';
 
 const authorityMilliseconds = 10_000;
 /**
- * Maximum number of attempts at the admitting transaction. An attempt fails if another machine is admitted at
- * the same moment. A hundred machines may ask at the same time, and each round of attempts admits at least
- * one of them.
+ * Maximum number of attempts to commit the transaction that admits a machine. An attempt fails if another
+ * machine is admitted at the same moment. Each round of attempts admits at least one machine, so this limit
+ * is enough for a hundred machines that ask at the same time.
  */
 const maxAttempts = 100;
 const pauseMilliseconds = 20;
@@ -80,8 +80,8 @@ export async function admit(
       context.clock.now(),
     ),
   );
-  // Save the address at once: if a founder stops now, it must know at its next start that it is not the only
-  // member.
+  // Save the address at once: if this node is the founder and stops now, it must know at its next start that
+  // it is not the only member.
   context.addresses.learn(id, address);
   await context.addresses.save();
   context.log.info({ node: request.name, id, address }, 'admitted a new node');
@@ -234,8 +234,8 @@ function capitalize(sentence: string): string {
 }
 
 /**
- * Waits for the CA. It can be missing for a moment: a new cluster has yet to store it, and a new member has
- * yet to replicate it.
+ * Waits for the CA. The CA can be missing for a moment, because a new cluster has not stored it yet, or
+ * because a new member has not replicated it yet.
  */
 async function waitForAuthority(context: MemberContext): Promise<CertificateAuthority> {
   const deadline = performance.now() + authorityMilliseconds;

@@ -1,6 +1,6 @@
 /**
- * Finds the cluster that a machine with a one-time token is about to join. It asks every endpoint that the
- * operator has named for a description of its cluster. The question changes nothing on either side.
+ * Finds the cluster that a machine with a one-time token is about to join. The operator names some endpoints,
+ * and each of them is asked to describe its cluster. This request changes nothing on either side.
  * `judgeIntroduction` turns each answer into a `Finding`, and `explainSilence` does the same for each
  * failure.
  */
@@ -17,9 +17,9 @@ import { EnrolmentLinks, type Introduction } from './enrolment.ts';
 
 export type Finding =
   | { readonly kind: 'found'; readonly introduction: Introduction; readonly at: Endpoint }
-  /** The cluster or this machine refuses, so it does not help to ask again. */
+  /** The cluster or this machine refuses, so asking again will not help. */
   | { readonly kind: 'refused'; readonly message: string }
-  /** There was no usable answer. It can help to ask again. */
+  /** There was no usable answer. Asking again may help. */
   | { readonly kind: 'silent'; readonly message: string };
 
 /**

@@ -62,7 +62,7 @@ t.test('EnrolmentKeeper stores the sealed key once, and voters without the secre
   t.equal(
     voter.keeper.keys,
     voter.keeper.keys,
-    '`keys` returns the same object each time, because callers cache their connections by this object',
+    '`keys` returns the same object each time, because callers use it as the cache key for their connections',
   );
   const next = member({ configured: other, votes: true }, 'next');
   await next.keeper.store();

@@ -1,5 +1,5 @@
 /**
- * The cluster keeps the key that is derived from the enrolment secret, so that its machines can forget the
+ * The cluster keeps the key that is derived from the enrolment secret, so that the machines can forget the
  * secret. The key is sealed in the datastore, where voters can open it. The leader sends it to the other
  * members. While enrolment is open, every member also keeps the key in a file. A member that loses its
  * membership because of damaged data can then enrol again.
@@ -55,9 +55,9 @@ export class EnrolmentKeeper {
   }
 
   /**
-   * The keys that this member shares with machines that know the enrolment secret. It uses them to prove that
-   * it belongs to the cluster. Null while it has none. The object stays the same until the keys or their
-   * source change.
+   * The keys that this member shares with machines that know the enrolment secret. The member uses them to
+   * prove that it belongs to the cluster. Null while the member has no keys. The object stays the same until
+   * the keys or their source change.
    */
   get keys(): SecretKeys | null {
     return this.#options.configured ?? this.#stored() ?? this.#told ?? this.#remembered;

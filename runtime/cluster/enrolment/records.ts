@@ -33,8 +33,8 @@ export function encodeClock(seconds: number): Uint8Array {
 }
 
 /**
- * Returns the state of the enrolment window with its revision. A change compares the revision, so that two
- * changes cannot overwrite each other.
+ * Returns the state of the enrolment window with its revision. A write checks that the revision is unchanged,
+ * so that two changes cannot overwrite each other.
  */
 export function readEnrolment(view: StateView): { record: EnrolmentRecord; revision: number } {
   const stored = view.get(enrolmentKey);
@@ -79,7 +79,7 @@ export function readApplicants(view: StateView): WaitingApplicant[] {
 
 const tokenSchema = z.object({
   id: z.string().regex(tokenIdPattern),
-  /** The pre-shared key in hexadecimal, then sealed, then encoded in base64. */
+  /** The pre-shared key: written in hexadecimal, sealed, and then encoded in base64. */
   sealedKey: z.string(),
   /** The time at which the token expires, in seconds of the cluster's clock. */
   expiresAt: z.number(),

@@ -1,14 +1,15 @@
 /**
  * Decides what a blank machine does next, from the messages of other machines. Pure. If it has found members
  * of one cluster, it joins that cluster. If it has found several clusters, it waits. If it has found only
- * blank machines, it waits until there are enough, and all of them have found each other. Then the machine
- * with the lowest id starts the cluster, after the others have promised not to start one. The promises ensure
- * that two overlapping groups of machines do not start two clusters.
+ * blank machines, it waits until there are enough of them and they all have found each other. Then the
+ * machine with the lowest id starts the cluster, after the others have promised not to start one. The
+ * promises ensure that two overlapping groups of machines do not start two clusters.
  */
 import type { NodeId } from '../../raft/types.ts';
 
 /**
- * A machine that has authenticated with the enrolment secret and has sent a message within the last seconds.
+ * A machine that has authenticated with the enrolment secret and has sent a message within the last few
+ * seconds.
  */
 export interface HeardPeer {
   readonly id: NodeId;

@@ -1,7 +1,8 @@
 /**
- * Leads a blank machine into a cluster. The machine greets the others that discovery finds. Then it joins a
- * cluster, starts one, or promises another machine not to start one (`formation.ts` decides). A member still
- * greets other machines from time to time, so that it notices another cluster of the same name.
+ * Makes a blank machine a member of a cluster. The machine greets the other machines that discovery finds.
+ * Then it joins a cluster, starts one, or promises another machine not to start one (`formation.ts` decides).
+ * A member still greets other machines from time to time, so that it notices another cluster of the same
+ * name.
  */
 
 import type { Log } from '../../logging/log.ts';
@@ -395,7 +396,7 @@ export class Forming {
     log.info({ cluster: clusterName, clusterId }, 'starting the cluster');
     await onMember(membership, []);
     this.#clusterId = clusterId;
-    // Greet at once, because the others wait to hear of the cluster.
+    // Greet at once, because the other machines are waiting to hear about the new cluster.
     this.#wake();
   }
 

@@ -10,7 +10,7 @@ import { advanceApiKeys, rotateApiKeys } from './api-key-rotation.ts';
 import { makeApiKeys, openApiKeys, proxyName } from './api-keys.ts';
 
 t.test(
-  'a requested rotation just after a removal also drops the keys that the removed node knew',
+  'a rotation that an operator requests just after a removal also drops the keys that the removed node knew',
   async (t) => {
     const { store, replica } = await openSoloStore(t, t.testdir());
     const sealingKey = randomBytes(32);

@@ -1,10 +1,10 @@
 /**
  * Replaces the keys of the Kubernetes API without interrupting the cluster. Every member gets the new keys
- * before any API server encrypts or signs with them. Older keys for secrets stay, because older revisions and
- * backups are encrypted with them. The API server encrypts the stored objects again with the new key. Older
- * keys that sign tokens stay too, unless a node was removed. A removed node knows these keys, so all tokens
- * signed with them must become invalid. After a removal, the identity that extension API servers trust is
- * replaced too.
+ * before any API server encrypts or signs with them. Older encryption keys are kept, because older revisions
+ * and backups are encrypted with them. The API server encrypts the stored objects again with the new key.
+ * Older signing keys for tokens are kept too, unless a node was removed. A removed node knows these keys, so
+ * all tokens signed with them must become invalid. After a removal, the identity that extension API servers
+ * trust is replaced too.
  */
 import * as z from 'zod';
 import type { ApiKeysAnswer } from '../../admin/protocol.ts';
@@ -29,8 +29,8 @@ export type ApiKeysParams = z.infer<typeof apiKeysParams>;
 const text = new TextEncoder();
 /**
  * The maximum number of keys that are kept; the oldest are dropped first. A running API server re-encrypts
- * stored objects after each rotation. So an object can still need a dropped key only if no API server has run
- * for this many rotations.
+ * stored objects after each rotation. So a dropped key is no longer needed, unless no API server has run
+ * during this many rotations.
  */
 const maxKeys = 64;
 

@@ -27,7 +27,7 @@ export const apiKeysSchema = z.object({
     .min(1),
   /**
    * The identity by which extension API servers recognize the cluster's API servers. A cluster that was
-   * created by an older version lacks it until the leader creates it.
+   * created by an older version has no such identity until the leader creates one.
    */
   frontProxy: z
     .object({
@@ -100,8 +100,8 @@ export function openApiKeys(view: StateView, sealingKey: Buffer): ApiKeys | null
 }
 
 /**
- * Returns a hash of the ids of the keys for secrets. A member sends it in its reports, to say which keys it
- * knows. The hash does not depend on the order of the keys, and does not reveal them.
+ * Returns a hash of the ids of the encryption keys. Members send this hash in their reports, to show which
+ * keys they know. The hash does not depend on the order of the keys, and does not reveal them.
  */
 export function keysDigest({ secrets }: ApiKeys): string {
   const ids = secrets.map(({ id }) => id).toSorted();

@@ -1,6 +1,6 @@
 /**
- * Writes protobuf from the end to the start, like Kubernetes' own encoder. The length of a message is known
- * after its content is written, so it need not be measured first.
+ * Writes protobuf from the end to the start, like Kubernetes' own encoder. A message's content is written
+ * before its length prefix, so no separate pass is needed to measure the length.
  */
 
 const firstSizeBytes = 4096;

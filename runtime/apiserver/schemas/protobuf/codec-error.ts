@@ -1,6 +1,6 @@
 /**
- * The error for invalid protobuf, and for objects that cannot be encoded. Both come from clients, so they
- * must not crash the server.
+ * The error for invalid protobuf, and for objects that cannot be encoded. Clients can cause both kinds of
+ * error, so neither may crash the server.
  */
 
 export type CodecErrorCode =

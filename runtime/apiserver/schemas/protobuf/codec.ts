@@ -30,7 +30,7 @@ export function decodeObject(registry: Registry, bytes: Uint8Array, options: Dec
 }
 
 /**
- * @param object with `kind` and `apiVersion`. Unknown fields are left out.
+ * @param object must have `kind` and `apiVersion`. Unknown fields are left out.
  * @throws CodecError if the kind is unknown or a value does not fit its field
  */
 export function encodeObject(registry: Registry, object: JsonObject): Buffer {

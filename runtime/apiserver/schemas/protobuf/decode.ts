@@ -48,8 +48,8 @@ export class Decoder implements Decoding {
   }
 
   /**
-   * Returns the values by the index of their field. If a scalar field occurs several times, its last value
-   * counts. If a message field occurs several times, the messages are merged.
+   * Returns the value of each field, at the field's index. If a scalar field occurs several times, its last
+   * value counts. If a message field occurs several times, the messages are merged.
    */
   #readFields(type: ApiType, bytes: Buffer): readonly Found[] {
     const reader = new Reader(bytes);

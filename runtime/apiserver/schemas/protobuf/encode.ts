@@ -149,7 +149,7 @@ export class Encoder implements Encoding {
 }
 
 /**
- * Line breaks can be anywhere, as in Go. The pattern can match a text in only one way, so the time grows
+ * Allows line breaks anywhere, as Go does. The pattern is unambiguous, so the matching time grows
  * linearly with the length of the text.
  */
 const base64Text = /^[A-Za-z0-9+/\r\n]*(?:=[\r\n]*){0,2}$/;

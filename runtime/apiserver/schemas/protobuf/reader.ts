@@ -56,7 +56,7 @@ export class Reader {
   }
 
   /**
-   * Reads a number of up to 28 bits quickly, because most numbers are so small. Returns null and reads
+   * Reads a number of up to 28 bits quickly, because most numbers are that small. Returns null and reads
    * nothing if the number is longer or incomplete.
    */
   #smallVarint(): number | null {

@@ -55,7 +55,7 @@ t.test('formatDuration and parseDuration use the format of Go, and other text is
     t.equal(parseDuration(wrong), null, wrong);
 });
 
-t.test('parseDuration returns the duration that formatDuration has written', async () => {
+t.test('parseDuration reads back any duration that formatDuration has written', async () => {
   const all = fc.bigInt(-(2n ** 62n), 2n ** 62n);
   fc.assert(fc.property(all, (nanoseconds) => parseDuration(formatDuration(nanoseconds)) === nanoseconds));
 });

@@ -8,7 +8,7 @@ import { type JsonObject, type JsonValue, setOwn } from '../protobuf/json-value.
 import type { ApiField, ApiType, FieldType, ScalarType } from '../registry.ts';
 import type { SpecialType } from '../types-file.ts';
 
-/** @param depth the number of nested messages. At the last level only scalars are filled. */
+/** @param depth the number of levels of nested messages. At the last level only scalars are filled. */
 export function arbitraryObject(type: ApiType, depth: number): fc.Arbitrary<JsonObject> {
   const fields = type.fields.filter((field) => depth > 0 || field.of.kind === 'scalar');
   const entries = fields.map((field) =>

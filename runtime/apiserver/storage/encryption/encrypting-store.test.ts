@@ -126,7 +126,7 @@ t.test('comparing or sorting encrypted values is refused', async (t) => {
 });
 
 t.test(
-  'reading an encrypted value under another name or without its encryption key fails, and is reported once',
+  'an encrypted value cannot be read under another name or without its key, and the failure is reported once',
   async (t) => {
     const { behind, store, told, use } = await open(t as Test);
     await put(store, `${prefix}shop/a`, 'hunter2');

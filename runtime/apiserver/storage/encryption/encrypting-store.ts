@@ -32,8 +32,8 @@ export interface EncryptionOptions {
    */
   readonly keys: () => readonly EncryptionKey[];
   /**
-   * Called with a message if a value cannot be decrypted: only once for each value, and for at most a hundred
-   * values.
+   * Called with a message if a value cannot be decrypted. Each value is reported only once, and at most a
+   * hundred values are reported.
    */
   readonly onUnreadable: (sentence: string) => void;
 }
@@ -148,7 +148,7 @@ class Encryption {
     });
   }
 
-  /** Caches the decrypted change, because several watchers get the same one. */
+  /** Caches the decrypted change, because several watchers get the same change. */
   #openChange(change: Change): Change {
     const known = this.#opened.get(change);
     if (known !== undefined) return known;

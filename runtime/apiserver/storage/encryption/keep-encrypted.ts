@@ -17,16 +17,17 @@ export interface KeepEncryptedOptions {
   /** Whether this node should do the work now. */
   readonly isOurTurn: () => boolean;
   /**
-   * Called after values have been encrypted again, or if some cannot be decrypted. `key` is the id of the
-   * current key.
+   * Called after a check that has re-encrypted values, or has found values that cannot be decrypted. `key` is
+   * the id of the current key.
    */
   readonly onDone: (done: Reencrypted, key: string) => void;
 }
 
 const pollMilliseconds = 5_000;
 /**
- * The time until the next check if the key is new, or if the last check found values to encrypt. It is short
- * because other nodes learn of a new key some seconds later, and keep writing with the old key until then.
+ * The time until the next check if the key is new, or if the last check found values to encrypt. The delay is
+ * short because other nodes learn of a new key some seconds later, and keep writing with the old key until
+ * then.
  */
 const againMilliseconds = 30_000;
 /** The time until the next check if the key is not new, and the last check found no values to encrypt. */

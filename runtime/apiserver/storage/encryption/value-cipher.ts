@@ -1,9 +1,10 @@
 /**
- * Encrypts values of the datastore with AES-256-GCM. The kube-apiserver uses the same format, so it can read
- * them with the same keys. An encrypted value consists of `k8s:enc:aesgcm:v1:ID:` with the id of the
- * encryption key, a random nonce of 12 bytes, the ciphertext, and a tag of 16 bytes. The datastore key of the
- * value is authenticated as well, so that a value cannot be decrypted if it was copied to another key.
- * (k8s.io/apiserver/pkg/storage/value/encrypt/aes/aes.go, pkg/storage/value/transformer.go)
+ * Encrypts values of the datastore with AES-256-GCM. The format is that of kube-apiserver, which can
+ * therefore read the values if it has the same keys. An encrypted value consists of `k8s:enc:aesgcm:v1:ID:`
+ * with the id of the encryption key, a random nonce of 12 bytes, the ciphertext, and a tag of 16 bytes. The
+ * value's path in the datastore is authenticated as well, so that a value that was copied to another path
+ * cannot be decrypted. (k8s.io/apiserver/pkg/storage/value/encrypt/aes/aes.go,
+ * pkg/storage/value/transformer.go)
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type KeyObject, randomBytes } from 'node:crypto';
 

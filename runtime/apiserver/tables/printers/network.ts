@@ -104,7 +104,7 @@ function formatEndpoints(object: unknown): string {
   const all = subsets.flatMap((subset) => {
     const addresses = listAt(subset, 'addresses').map((address) => stringAt(address, 'ip'));
     const ports = listAt(subset, 'ports');
-    // The endpoints of a headless service can be without ports.
+    // The endpoints of a headless service may have no ports.
     if (ports.length === 0) return addresses;
     return ports.flatMap((port) => addresses.map((ip) => joinHostPort(ip, numberAt(port, 'port'))));
   });
