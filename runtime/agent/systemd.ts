@@ -10,7 +10,7 @@ export interface ServiceManager {
   status(text: string): void;
   /** The longest time that systemd waits between two signs of life; null if it does not watch the agent. */
   readonly watchdogMilliseconds: number | null;
-  /** @param moreMilliseconds while the agent starts or stops, systemd waits at least this much longer */
+  /** @param moreMilliseconds asks systemd to wait at least this much longer for the agent to start or stop */
   alive(moreMilliseconds?: number): void;
 }
 

@@ -1,13 +1,13 @@
 /** Decides how long an agent may be silent before it counts as hung instead of busy. Pure. */
 
 /**
- * We assume that a single task takes at most this multiple of the load time (the time in which the main
- * thread loads its code). The load time is the first available measure of the machine's speed.
+ * We assume that a single task takes at most this many times as long as the main thread took to load its code
+ * (the load time). The load time is the first available measure of the machine's speed.
  */
 const loadFactor = 20;
 
 /**
- * Returns the shortest time without an answer after which an agent may count as hung on this machine. Returns
+ * Returns how long an agent on this machine must at least be silent before it may count as hung. Returns
  * 0 if systemd does not watch the agent.
  * @param loadMilliseconds the time since the process began
  */
@@ -24,8 +24,8 @@ export interface Silence {
 
 /**
  * Whether another thread may still send a sign of life for an agent that does not answer. After each sign,
- * systemd waits another `watchdogMilliseconds`. So the last sign must be sent at least that long before the
- * limit.
+ * systemd waits another `watchdogMilliseconds`. So the last sign must be sent at least `watchdogMilliseconds`
+ * before the agent counts as hung.
  */
 export function mayReportAlive({
   silentMilliseconds,

@@ -1,7 +1,7 @@
 /**
  * Sends a sign of life to systemd after each answer of the core thread, because a hung core means a hung
- * agent. On a slow machine the answer may take longer than systemd waits. On such a machine, a separate
- * thread sends more signs of life, up to a time limit that depends on the measured answer times.
+ * agent. On a slow machine, the answer may take longer than systemd's timeout, so a separate thread sends
+ * additional signs of life. It does so only up to a time limit, which depends on the measured answer times.
  */
 import type { Worker } from 'node:worker_threads';
 import type { Log } from '../logging/log.ts';

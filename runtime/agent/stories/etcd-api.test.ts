@@ -1,6 +1,6 @@
 /**
  * Tests etcd's API on real agents, at a node that is not the leader. The clients are etcdctl and the store's
- * test suite. One more test configures an agent to keep its users' data in an external etcd.
+ * test suite. One more test configures an agent to keep the users' data in an external etcd.
  */
 import t, { type Test } from 'tap';
 import { realClock } from '../../datastore/clock.ts';

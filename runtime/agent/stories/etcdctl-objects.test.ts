@@ -143,7 +143,7 @@ await t.test('etcdctl shows the keys that a real kube-apiserver would use, with 
     t.match(object, { kind, metadata: { name: 'x', namespace: 'shop', uid: String } });
     t.notOk(
       'resourceVersion' in object.metadata,
-      'the value has no resource version, because that is the revision of the key',
+      'the value has no resource version, because the revision of the key serves as the resource version',
     );
   }
 });

@@ -122,7 +122,7 @@ t.test('the cluster keeps three voters and two standbys, and replaces lost ones'
   const spare = await find(nodes, spareId);
   await spare.put('from', 'a spare');
   t.equal(await spare.get('from'), 'a spare', 'a spare writes and reads through another node');
-  await t.test('a spare answers a backup request with a backup from the leader', (t) => backUp(t, spare));
+  await t.test('a spare fetches a requested backup from the leader', (t) => backUp(t, spare));
 
   const lostId = formed.nodes.find((node) => node.role === 'voter' && node.id !== formed.leader)?.id ?? null;
   const lost = await find(nodes, lostId);
@@ -148,7 +148,7 @@ t.test('the cluster keeps three voters and two standbys, and replaces lost ones'
   );
 });
 
-t.test('a node gets a snapshot if the entries that it needs are no longer in the leader’s log', async (t) => {
+t.test('a node gets a snapshot if the leader’s log no longer has the entries that it needs', async (t) => {
   const datastore = {
     heartbeatMilliseconds: 50,
     electionMilliseconds: 500,

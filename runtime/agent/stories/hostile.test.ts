@@ -58,8 +58,8 @@ const storeMethods = [
   'store.snapshotPiece',
 ];
 /**
- * The agent's memory may grow by this much during the tests. It would grow more if every invalid request
- * leaked memory.
+ * The agent's memory may grow by at most this much during the tests. A leak in every invalid request would
+ * exceed this limit.
  */
 const maxGrowthMebibytes = 80;
 const answerMilliseconds = 5_000;

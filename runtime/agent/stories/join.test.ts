@@ -33,8 +33,8 @@ async function createToken(node: TestNode, more: object = {}): Promise<string> {
 }
 
 /**
- * Starts two clusters of one node each. Also starts machines with no cluster and no addresses in their
- * configuration.
+ * Starts two clusters of one node each. Also starts machines whose configuration names neither a cluster nor
+ * addresses.
  */
 async function stage(t: Test, blanks: number) {
   const nodes = await makeNodes(t, {
@@ -200,7 +200,7 @@ t.test('a machine keeps trying to join after a timeout, and accepts another "tri
   const token = await createToken(member);
   const client = await connectAdmin(machine.socket);
   t.teardown(() => client.close());
-  // Stop the cluster's only member when the machine has found the cluster and begins to join.
+  // Stop the cluster's only member at the moment when the machine begins to join.
   const stopIt = (event: unknown): void => {
     if (/joining it/.test((event as { text: string }).text)) process.kill(member.pid!, 'SIGSTOP');
   };

@@ -28,7 +28,7 @@ t.test(
 
     const key = makeKey('ada');
     const { url, commit } = makeRepository('shop');
-    // A webhook that cannot be called refuses all ConfigMaps with its label.
+    // This webhook cannot be reached, so all ConfigMaps that match its label selector are refused.
     const webhook = {
       name: 'check.example.net',
       clientConfig: { service: { namespace: 'default', name: 'missing' } },

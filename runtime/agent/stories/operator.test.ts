@@ -112,7 +112,7 @@ t.test('an operator sees a waiting machine, then the cluster, and gets a kubecon
     err: /exists/,
   });
   checkKubeconfig(t, readFileSync(file, 'utf8'), home);
-  // The cluster's CA proves only that some member answers. `--fingerprint` also checks which one.
+  // The cluster's CA proves only that some member answers. `--fingerprint` also checks which member it is.
   const fingerprint = (await third.status()).self.fingerprint ?? '';
   const right = await trivet(
     home,

@@ -22,7 +22,7 @@ async function trivet(
   }
 }
 
-t.test('a survivor without a quorum becomes a new cluster on request, and the others join it', async (t) => {
+t.test('a survivor without a quorum starts a new cluster on request, and the others join it', async (t) => {
   const [a, b, c] = await makeNodes(t, { size: 3 });
   if (!a || !b || !c) throw new Error('makeNodes returned too few nodes');
   const nodes = [a, b, c];
@@ -71,8 +71,8 @@ t.test('a survivor without a quorum becomes a new cluster on request, and the ot
   await a.put('after', 'recovery');
   t.ok(readdirSync(a.dataDirectory).includes('replaced-1'), 'the recovered node keeps its old data');
 
-  // Start the old members one after the other. Together they would form a quorum and keep the old cluster
-  // running.
+  // Start the old members one after the other. If they ran together, they would form a quorum and keep the
+  // old cluster running.
   for (const old of [b, c]) {
     old.start();
     await until('the agent of the old member stops', async () => !old.running);

@@ -58,8 +58,8 @@ t.test('only voters have the key that decrypts the CA’s key', async (t) => {
   for (const node of nodes) {
     const { id } = await node.info();
     if (withRole(status, 'voter').some((voter) => voter.id === id)) continue;
-    // A candidate for voter may have received the key just before another node was chosen instead. Wait until
-    // the candidate has deleted the key.
+    // A node may have received the key in order to become a voter, just before another node was chosen
+    // instead. Wait until such a node has deleted the key.
     await until('a node that is not a voter has no key', async () => !holds(node));
   }
 });

@@ -35,7 +35,7 @@ async function untilAll(nodes: readonly TestNode[], key: string, expected: objec
     );
 }
 
-t.test('a setting applies to all nodes, immediately or from their next start on', async (t) => {
+t.test('a setting applies to all nodes, immediately or after their next start', async (t) => {
   // One of the four nodes becomes a spare. It stores no data, and gets the settings from the leader.
   const nodes = await makeNodes(t, { size: 4, more: { roles: { voters: 3, standbys: 0 } } });
   for (const node of nodes) node.start();

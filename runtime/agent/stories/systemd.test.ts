@@ -42,7 +42,7 @@ t.test('the agent sends systemd its readiness, its status and watchdog notificat
 });
 
 t.test(
-  'on a slow machine, watchdog notifications continue for a while after the core thread hangs, and then stop',
+  'if the core thread hangs on a slow machine, watchdog notifications continue for a while, and then stop',
   async (t) => {
     const directory = t.testdir({});
     const [record, hang] = [path.join(directory, 'record'), path.join(directory, 'hang')];

@@ -57,12 +57,12 @@ t.test('a machine joins with a token instead of the secret, and the token works 
   t.equal(
     status.nodes.find(({ id }) => id === worker.id)?.role,
     'spare',
-    'a machine whose token says "spare" stays a spare, although a standby is missing',
+    'a machine whose token says "spare" stays a spare, although the cluster needs another standby',
   );
   await strangers[1]!.put('key', 'from the spare');
   t.equal(await strangers[0]!.get('key'), 'from the spare');
-  // The cluster stores which machine has used a token. That machine can use the token again, which is
-  // necessary if its power was cut before it had stored the cluster's answer.
+  // The cluster stores which machine has used a token. That machine can use the token again, because it may
+  // have lost power before it stored the cluster's answer.
   t.same(
     (await tokens(first, { action: 'list' })).tokens.map(({ usedBy }) => usedBy).sort(),
     [member.id, worker.id].sort(),

@@ -160,7 +160,7 @@ t.test('machines with cards of a batch do not join the cluster of a machine with
 });
 
 t.test(
-  'of a hundred machines with the same voucher, only one joins, and a copied proof is refused',
+  'only one of a hundred machines with the same voucher joins, and a copied proof is refused',
   async (t) => {
     const { batch, cards, first } = await startCards(t, () => []);
     await untilHighlyAvailable(cards);

@@ -184,7 +184,7 @@ t.test('refuseEscalation refuses roles that grant permissions which the user doe
   });
   t.match(await post(base, role('b', ['delete'])), { code: 201 });
   // Jane may give any permission to the role "own". But she cannot create the role with POST, because her
-  // right is tied to the name, and the path of a POST does not contain the role's name.
+  // permission is limited to that role name, and the path of a POST does not contain the role's name.
   const own = role('own', ['delete']);
   t.match(await post(base, own, 'jane'), { code: 403 });
   t.match(await send('PUT', `${base}/own`, own, 'jane'), { code: 201 });

@@ -18,8 +18,8 @@ export interface DefaultsStore {
 }
 
 /**
- * How often a write is attempted if it conflicts with writes of other servers. If all attempts fail, the last
- * error is thrown.
+ * How many times a write is attempted if it conflicts with writes of other servers. If all attempts fail, the
+ * last error is thrown.
  */
 const maxAttempts = 4;
 const objectsAtOnce = 20;

@@ -1,6 +1,6 @@
 /**
- * Refuses to create or update objects in a namespace that does not exist, and to create objects in a
- * namespace that is being deleted. Protects some namespaces from deletion.
+ * Refuses creations and updates in a namespace that does not exist. Also refuses creations in a namespace
+ * that is being deleted. Protects some namespaces from deletion.
  * (k8s.io/apiserver/pkg/admission/plugin/namespace/lifecycle)
  */
 import { stringAt } from '../objects/read-path.ts';

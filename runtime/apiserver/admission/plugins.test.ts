@@ -32,7 +32,7 @@ const said = (plugin: Plugin, asked: Asked) => {
 };
 
 t.test(
-  'namespaceLifecycle protects three namespaces from deletion, and refuses new objects without an active namespace',
+  'namespaceLifecycle protects three namespaces from deletion, and refuses new objects unless their namespace is active',
   async (t) => {
     const plugin = namespaceLifecycle(
       readsOf({ 'namespaces d': {}, 'namespaces gone': { status: { phase: 'Terminating' } } }),

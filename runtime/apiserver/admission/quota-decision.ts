@@ -61,7 +61,9 @@ export function decideCharge(quota: ResourceQuota, charge: Charge): ChargeDecisi
   return { kind: 'refused', why };
 }
 
-/** A quota on a pod resource, such as CPU, applies to every pod, even to a pod that does not request it. */
+/**
+ * A quota on a compute resource, such as CPU, applies to every pod, even to a pod that does not request it.
+ */
 function concerns({ of, names }: Charge, resource: string): boolean {
   if (names.includes(resource)) return true;
   const isPod = of.group === '' && of.resource === 'pods';

@@ -29,7 +29,7 @@ const user = {
 };
 
 interface Opening {
-  /** The client certificate that the API server shows. Default: one that the extension server trusts. */
+  /** The client certificate that the API server presents. Default: one that the extension server trusts. */
   readonly identity?: ProxyIdentity;
   readonly insecure?: boolean;
   readonly authority?: string;
@@ -106,7 +106,7 @@ async function open(t: Test, { identity, insecure = false, authority }: Opening 
 }
 
 t.test(
-  'a request for an extension server is forwarded with the user, but without identity headers that the client sent',
+  'a request is forwarded to an extension server with the authenticated user, not with the client’s identity headers',
   async (t) => {
     const { ask, extension, available } = await open(t);
     await available('True');

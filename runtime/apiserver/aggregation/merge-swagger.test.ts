@@ -19,7 +19,7 @@ const own: JsonObject & Swagger = {
 };
 
 t.test(
-  'belowPath keeps the paths of a group-version and all definitions that they refer to, also indirectly',
+  'belowPath keeps the paths of a group-version and all definitions that they refer to, directly or indirectly',
   async (t) => {
     const document = {
       paths: { '/apis/g/v1/a': get('A'), '/apis/g/v10/b': get('B'), '/version': get('B') },

@@ -123,8 +123,8 @@ function withNames(value: JsonValue, names: ReadonlyMap<string, string>): JsonVa
 }
 
 /**
- * Returns null if the value is not a reference. The key `$ref` alone is no proof, because a schema can also
- * have a property named `$ref`.
+ * Returns null if the value is not a reference. The key `$ref` alone does not prove that it is one, because a
+ * schema can also have a property named `$ref`.
  */
 function nameOfReference(value: JsonValue): string | null {
   return typeof value === 'string' && value.startsWith(definitionPrefix)

@@ -26,7 +26,7 @@ export function readPlainResources(document: unknown, group: string, version: st
   for (const item of items) {
     const [resource = '', subresource] = stringAt(item, 'name').split('/');
     if (subresource === undefined) continue;
-    // A subresource is listed even if its resource is missing.
+    // A subresource is listed even if the document does not list its parent resource.
     const above = all.get(resource) ?? { ...describe(item, group, version), resource, verbs: [] };
     all.set(resource, above);
     const { responseKind, verbs } = describe(item, group, version);

@@ -71,8 +71,8 @@ export async function passRequest(
 }
 
 /**
- * Whether every server reads the path in the same way. Otherwise the extension server could serve a path that
- * this server has not authorized.
+ * Whether the path is unambiguous. The extension server could interpret an ambiguous path differently, and so
+ * serve something that this server has not authorized.
  */
 function isClear(path: string): boolean {
   const segments = path.replace(/\/$/, '').split('/').slice(1).map(decodeURIComponent);

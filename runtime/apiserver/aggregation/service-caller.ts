@@ -1,5 +1,5 @@
 /**
- * Calls extension servers over HTTPS: connects to an endpoint of their service, and shows this server's
+ * Calls extension servers over HTTPS: connects to an endpoint of their service, and presents this server's
  * client certificate. The extension server's certificate must name the service, unless the APIService turns
  * this check off. Connections are reused.
  */

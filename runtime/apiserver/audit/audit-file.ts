@@ -8,7 +8,8 @@ import path from 'node:path';
 export interface AuditFileOptions {
   readonly file: string;
   /**
-   * Size limit of a file. The file is rotated before a write would exceed it. An empty file is never rotated.
+   * Size limit of a file. The file is rotated before a write would exceed this limit. An empty file is never
+   * rotated.
    */
   readonly mostBytes: number;
   /** Limit on old files that are kept besides the current one. Above it, the oldest is deleted. */

@@ -9,8 +9,8 @@ import type { Claims } from './jwt.ts';
 import { accountUserName } from './service-account-name.ts';
 
 /**
- * An object that a token refers to. Deleting the object invalidates the token. The exception is the node in a
- * token that is bound to a pod.
+ * An object that a token refers to. Deleting the object invalidates the token. There is one exception: a
+ * token that is bound to a pod also names the pod's node, but stays valid without that node.
  */
 export interface BoundReference {
   readonly name: string;

@@ -19,13 +19,14 @@ import { anonymous, type UserInfo, withAuthenticatedGroup } from './user.ts';
 
 export interface AuthenticationRequest {
   readonly headers: Headers;
-  /** The certificates from the TLS handshake, the client's own first; empty if the client showed none. */
+  /** The certificates from the TLS handshake, the client's own first; empty if the client sent none. */
   readonly certificates: readonly X509Certificate[];
 }
 
 export type Identity =
   /**
-   * `audiences`: the requested audiences for which the token is valid. Empty if the credential is no token.
+   * `audiences`: the requested audiences for which the token is valid. Empty if the credential is not a
+   * token.
    */
   | { readonly kind: 'user'; readonly user: UserInfo; readonly audiences: readonly string[] }
   /**

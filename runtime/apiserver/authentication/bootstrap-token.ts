@@ -56,7 +56,7 @@ function readGroups(
 
 /**
  * Compares in constant time, so that the time does not reveal how much of a password is right. The time can
- * reveal only the length, which is no secret.
+ * reveal only the length, which is not secret.
  */
 function isSame(stored: string, given: string): boolean {
   const [left, right] = [Buffer.from(stored), Buffer.from(given)];

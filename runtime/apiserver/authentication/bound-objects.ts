@@ -99,8 +99,8 @@ function checkOne(
 }
 
 /**
- * Whether the object was deleted more than `leewaySeconds` ago. The clocks of two machines may differ by that
- * much.
+ * Whether the object was deleted more than `leewaySeconds` ago. The leeway is needed because the clocks of
+ * two machines may differ.
  */
 function isLongDeleted(object: ApiObject, nowMs: number): boolean {
   const { deletionTimestamp } = object.metadata;

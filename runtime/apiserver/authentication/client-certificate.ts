@@ -1,6 +1,6 @@
 /**
  * Identifies users by client certificate: the common name is the user, the organizations are the groups. The
- * chain is verified here and not by TLS, because clients and proxies have different authorities.
+ * chain is verified here and not by TLS, because clients and proxies are verified against different CAs.
  * (k8s.io/apiserver/pkg/authentication/request/x509)
  */
 import type { X509Certificate } from 'node:crypto';
@@ -19,7 +19,7 @@ const anyUsage = '2.5.29.37.0';
 
 /**
  * Returns why the certificate is invalid, or null if it is valid.
- * @param chain the certificates from the client, its own first
+ * @param chain the certificates that the client sent, the leaf certificate first
  */
 export function checkCertificate(
   chain: readonly X509Certificate[],

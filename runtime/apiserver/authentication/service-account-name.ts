@@ -24,7 +24,7 @@ export function readAccountUserName(userName: string): AccountName | null {
   return isName ? { namespace, name } : null;
 }
 
-/** Returns two groups: that of all service accounts, and that of the namespace's service accounts. */
+/** Returns the group of all service accounts, and the group of the service accounts in this namespace. */
 export function accountGroups(namespace: string): readonly string[] {
   return [groups.serviceAccounts, `${groups.serviceAccounts}:${namespace}`];
 }

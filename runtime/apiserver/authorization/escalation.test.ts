@@ -47,7 +47,7 @@ t.test('checkEscalation refuses a role with rights that the user does not have',
   t.match(
     judge(['get - secrets a'], makeRole('', 'r', 'get - secrets')),
     /not currently held/,
-    'a right for one name does not include all names',
+    'a right for one name does not cover a rule for all names',
   );
   t.match(judge(['get * *'], makeRole('', 'r', 'get /metrics')), /NonResourceURLs:\["\/metrics"\]/);
   t.equal(judge(['get /metrics*'], makeRole('', 'r', 'get /metrics/slis')), null);
@@ -86,7 +86,7 @@ t.test('checkEscalation lets only users with all rights write an aggregation rul
 });
 
 t.test(
-  'checkEscalation lets a user who lacks a role’s rights change the role’s finalizers, but not its labels',
+  'checkEscalation lets users change a role’s finalizers without having its rights, but not its labels',
   async (t) => {
     const role = makeRole('d', 'r', '* * *');
     const changed = { ...role, metadata: { ...role.metadata, finalizers: ['x'], resourceVersion: '5' } };

@@ -29,8 +29,8 @@ const everything: readonly PolicyRule[] = [
 /**
  * Returns null if the user may write this Role, ClusterRole, RoleBinding or ClusterRoleBinding, otherwise the
  * error.
- * @param asked the namespace and the name in the path of the request. The namespace is '' for cluster-scoped
- *   objects. The name is '' if a POST creates the object.
+ * @param asked the namespace and the name from the path of the request. The namespace is '' for
+ * cluster-scoped objects. The name is '' if a POST creates the object.
  * @param old null for a new object
  */
 export function checkEscalation(

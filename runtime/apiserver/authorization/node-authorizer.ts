@@ -26,7 +26,7 @@ export function nodeAuthorizer(isRelated: IsRelated, rules: readonly PolicyRule[
 
 /**
  * Whether the user is a node. A SelfSubjectRulesReview uses this to mark a node's list of rules as
- * incomplete. Some rights of a node depend on its pods, so no rule can express them.
+ * incomplete, because some rights of a node depend on its pods and cannot be expressed as rules.
  */
 export function isNode({ name, groups: ofUser }: UserInfo): boolean {
   return name.startsWith(prefix) && ofUser.includes(groups.nodes);

@@ -1,8 +1,8 @@
 /**
- * Tracks which objects a node may read: those that its pods and their volumes need. References are counted by
- * object and node, so that the time of a lookup does not depend on the number of pods. The caller must report
- * every change of pods, persistent volumes and attachments. (plugin/pkg/auth/authorizer/node/graph.go) Pure
- * except for this state.
+ * Tracks which objects a node may read: those that its pods and their volumes need. The graph counts
+ * references for each pair of object and node, so that lookups do not get slower with more pods. The caller
+ * must report every change of pods, persistent volumes and attachments.
+ * (plugin/pkg/auth/authorizer/node/graph.go) Pure except for the graph's own state.
  */
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { isSet, stringAt } from '../objects/read-path.ts';

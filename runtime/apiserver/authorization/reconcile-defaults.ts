@@ -1,7 +1,7 @@
 /**
  * Decides how to repair a default role or binding when a server starts. Missing rules, subjects, labels and
  * annotations are added, and entries that users have added are kept. A binding that refers to the wrong role
- * is replaced. Objects that users have excluded by an annotation are not changed.
+ * is replaced. An object is not changed if a user has turned off its automatic updates with an annotation.
  * (k8s.io/component-helpers/auth/rbac/reconciliation) Pure.
  */
 import { isDeepStrictEqual } from 'node:util';

@@ -112,8 +112,8 @@ function estimateOf(scope: Scope, node: Node): Found {
       const target = estimate(scope, node.target);
       const names = new Map(scope.names).set(node.name, local(target.extent, target.size));
       const body = estimate({ ...scope, names }, node.body);
-      // cel-go expands the macro to `hasValue()`, `value()` and a loop over an empty list. The loop only
-      // declares the variable.
+      // cel-go expands the macro to `hasValue()`, `value()` and a loop over an empty list. The loop exists
+      // only to declare the variable.
       return found(2 * target.cost + 2 + steps.list + body.cost + 1, { size: body.size });
     }
   }
@@ -148,8 +148,8 @@ interface Loop {
 }
 
 /**
- * `once` is the cost of the loop's initial value and its result. The numbers in `each` are the costs of its
- * condition and its step.
+ * `once` is the cost of the loop's initial value and its result. The numbers in `each` are the costs of the
+ * loop's condition and of its step.
  */
 const loops: Readonly<Record<FoldMacro, Loop>> = {
   all: { once: 1, each: (body) => 2 + 1 + body },

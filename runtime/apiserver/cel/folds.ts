@@ -127,8 +127,8 @@ const folds: Readonly<Record<FoldMacro, (fold: Fold) => Value>> = {
 };
 
 /**
- * Whether the body returns `wanted` for at least one item. An error in the body is thrown only if there is no
- * such item.
+ * Whether the body returns `wanted` for at least one item. An error in the body is thrown only if no item
+ * gives `wanted`.
  */
 function settled({ items, holds, body }: Fold, wanted: boolean): boolean {
   let failure: EvaluationError | null = null;

@@ -116,7 +116,7 @@ const joins: Costed = (target, args) => {
 };
 
 /**
- * The text counts as one character longer; otherwise an expensive pattern would cost nothing on an empty
+ * Adds one to the length of the text, because otherwise an expensive pattern would cost nothing on an empty
  * text.
  */
 const matches: Costed = (target, args) => {

@@ -6,8 +6,8 @@ import { dyn, isScalarName, type Type } from './types.ts';
 import type { Value } from './values.ts';
 
 /**
- * The target of a method is the first argument. The caller has already taken the cost of one step from the
- * budget. The function takes only its further costs.
+ * The target of a method is the first argument. The caller has already charged the budget for one step, so
+ * the function charges only its additional costs.
  */
 export type Run = (args: readonly Value[], budget: Budget) => Value;
 

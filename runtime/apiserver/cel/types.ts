@@ -13,7 +13,7 @@ export type Type =
   /** A type of a library; only the library's own functions read its values. */
   | { readonly kind: 'opaque'; readonly name: string }
   /**
-   * A type parameter of a signature: it stands for any type, but for the same type wherever its name occurs.
+   * A type parameter of a signature: it stands for any type, and all its occurrences stand for the same type.
    */
   | { readonly kind: 'parameter'; readonly name: string };
 

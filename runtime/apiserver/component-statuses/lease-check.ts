@@ -13,7 +13,7 @@ export interface LeaseCheckOptions {
   readonly wait: (milliseconds: number) => Promise<void>;
   /** The name of the lease, for error messages. */
   readonly name: string;
-  /** The work of the lease's holder, for error messages. */
+  /** The work that the lease's holder does, for error messages. */
   readonly work: string;
 }
 

@@ -157,8 +157,8 @@ function storagePrefixesOf({ groupVersions }: Kinds): ReadonlySet<string> {
 }
 
 /**
- * Leaves out custom resources that are in a built-in group-version, or that have the storage prefix of a
- * built-in resource.
+ * Leaves out custom resources that are in a built-in group-version, or that would share the storage prefix of
+ * a built-in resource.
  */
 function summarize(builtIn: Kinds, served: readonly Served[]): Summary {
   const own = new Set(builtIn.groupVersions.map(({ group, version }) => `${group}/${version}`));

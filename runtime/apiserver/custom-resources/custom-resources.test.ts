@@ -80,7 +80,7 @@ const widget = (name: string, spec: object) => ({
 
 type Server = Awaited<ReturnType<typeof openServer>>;
 
-/** Repeats a GET until the reply fits. Throws after about 30 seconds. */
+/** Repeats a GET until `fits` accepts the reply. Throws after about 30 seconds. */
 async function soon(server: Server, path: string, fits: (reply: { code: number; text: string }) => boolean) {
   for (let tries = 0; tries < 3000; tries += 1) {
     const reply = await server.ask('GET', path);

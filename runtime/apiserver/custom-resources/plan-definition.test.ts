@@ -23,7 +23,7 @@ function settled(definition: CustomResourceDefinition, others: readonly CustomRe
   return { ...definition, status: planDefinition(definition, others, now) };
 }
 
-t.test('planDefinition gives a name to the first definition that claims it', async (t) => {
+t.test('planDefinition assigns a contested name to the first definition that claims it', async (t) => {
   const first = settled(define('foos', { shortNames: ['f'] }));
   t.match(first.status, {
     acceptedNames: { plural: 'foos', shortNames: ['f'] },
@@ -77,7 +77,7 @@ t.test('planDefinition sets the approval condition for groups of the Kubernetes 
   t.match(conditionOf('yes', 'kubernetes.io'), { status: 'False', reason: 'InvalidAnnotation' });
 });
 
-t.test('planCleanup releases a deleted definition only when it has no more objects', async (t) => {
+t.test('planCleanup removes a deleted definition’s finalizer only after its last object', async (t) => {
   const ending = (definition: CustomResourceDefinition): CustomResourceDefinition => ({
     ...definition,
     metadata: { ...definition.metadata, deletionTimestamp: now, finalizers: [cleanupFinalizer] },

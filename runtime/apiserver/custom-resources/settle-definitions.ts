@@ -1,8 +1,8 @@
 /**
  * The controller of CustomResourceDefinitions. It accepts a definition's names and marks the definition as
- * established. Before a definition is deleted, it deletes the definition's objects. `plan-definition.ts`
- * decides; this file writes. Every node may run this controller at the same time, because each write is based
- * on the current object, and nothing is written if nothing changes.
+ * established. Before a definition is deleted, the controller deletes the definition's objects.
+ * `plan-definition.ts` decides; this file writes. Every node may run this controller at the same time,
+ * because each write is based on the current object, and nothing is written if nothing changes.
  */
 import { noAdmission } from '../handlers/admission.ts';
 import { deleteObject } from '../handlers/delete.ts';

@@ -51,8 +51,8 @@ function hasBeginning(query: URLSearchParams): boolean {
 }
 
 /**
- * A watch that begins with the existing objects gives its seat back when it sends its first bytes. If there
- * are no objects, it sends nothing, and gives the seat back after this time.
+ * The longest time that a watch holds its seat. A watch that begins with the existing objects releases its
+ * seat when it sends its first bytes. If there are no objects, it sends nothing, so this limit applies.
  */
 const maxBeginningMs = 1_000;
 

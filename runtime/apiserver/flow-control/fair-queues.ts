@@ -1,6 +1,6 @@
 /**
  * The queues of one priority level. The next request comes from the queue that has used the least so far
- * (start-time fair queuing). A queue cannot save up unused time while it is empty. The caller measures how
+ * (start-time fair queuing). A queue earns no credit while it is empty. The caller measures how
  * long each request runs. (k8s.io/apiserver/pkg/util/flowcontrol/fairqueuing/queueset, simplified) Pure,
  * except for its own state.
  */
@@ -23,8 +23,8 @@ interface Queue {
   readonly index: number;
   readonly waiting: Waiting[];
   /**
-   * Each request adds its seats times its duration in milliseconds. When an idle queue gets a request, `used`
-   * is first raised to `virtualNow`.
+   * The work that this queue has received: for each request, its seats times its duration in milliseconds.
+   * When an idle queue gets a request, `used` is first raised to `virtualNow`.
    */
   used: number;
   seatsRunning: number;

@@ -73,7 +73,7 @@ export interface LevelLoad {
 /** Whether a request of a level may start, with the level's own seats or with free ones of other levels. */
 export function maySeat(level: LevelLoad, others: readonly LevelLoad[], seats: number): boolean {
   const { plan, inUse } = level;
-  // A request takes no more seats than its level has; otherwise it would wait for ever.
+  // Cap the request's seats at the number that its level has. Otherwise the request would wait for ever.
   const wanted = inUse + Math.min(seats, Math.max(1, plan.seats));
   const all = [level, ...others];
   const total = all.reduce((sum, one) => sum + one.plan.seats, 0);

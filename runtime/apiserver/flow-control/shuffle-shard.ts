@@ -17,7 +17,7 @@ export function hashFlow(schema: string, distinguisher: string): bigint {
 
 /**
  * @param handSize the number of queues to choose, at most `queues`.
- * @returns different indices
+ * @returns distinct queue indices
  */
 export function dealHand(hash: bigint, queues: number, handSize: number): readonly number[] {
   const hand: number[] = [];

@@ -27,7 +27,7 @@ export interface Admitted {
 
 /**
  * Passes the object of a request to the policies that may change it.
- * @param name of the object, or '' if it has none. Default: the name in the path of the request
+ * @param name the name of the object, or '' if it has none. Default: the name in the path of the request
  * @throws ApiError
  */
 export async function admitCreate(
@@ -63,7 +63,7 @@ export async function admitCreate(
 }
 
 /**
- * Lets policies refuse a connection by its options.
+ * Lets policies refuse a connection, based on the connection's options.
  * @throws ApiError
  */
 export async function admitConnection(asked: SpecialRequest): Promise<void> {

@@ -10,8 +10,8 @@ import { normalized, type ServedKind } from './served-kind.ts';
 import type { Surroundings } from './surroundings.ts';
 
 /**
- * Limit on attempts to find free values. This almost always suffices for a single value, even if only one
- * value in fifty is free.
+ * Limit on attempts to find free values. When one value is needed, this many attempts almost always find it,
+ * even if only one value in fifty is free.
  */
 const tries = 256;
 

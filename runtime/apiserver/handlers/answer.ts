@@ -43,7 +43,7 @@ export function answerObject(kind: ServedKind, object: StoredObject, options: An
 }
 
 /**
- * Items of built-in kinds have no `kind` and `apiVersion`, because the list's `kind` tells their kind. Items
+ * Items of built-in kinds have no `kind` and `apiVersion`, because the list's `kind` implies them. Items
  * of custom resources have both fields. Items in the metadata-only form have them too.
  */
 export function answerList(kind: ServedKind, list: StoredList, options: AnswerOptions): Pieces {

@@ -17,7 +17,7 @@ const nameTries = 8;
 const prefixLength = 58;
 
 /**
- * @param namespace of the request; '' for cluster-scoped resources
+ * @param namespace the namespace of the request; '' for cluster-scoped resources
  * @returns the object; its revision is 0 after a dry run
  * @throws ApiError
  */
@@ -79,8 +79,8 @@ async function prepare(
   const { dryRun, sent = {}, warn, nameInPath } = options;
   const asked = { ...about, nameInPath, dryRun, warn, options: sent };
   const filled = normalized(kind, strategy.fillIn, kind.normalize(wanted));
-  // The managed fields are updated here, because the client does not own the fields that the server sets
-  // below.
+  // Update the managed fields first, so that the client does not become the owner of the fields that the
+  // server sets below.
   const accounted = options.isAccounted
     ? filled
     : accountUpdate(kind, null, filled, { manager: options.fieldManager, subresource: '', time });

@@ -149,7 +149,7 @@ t.test('a write through a subresource gives its manager only the fields in `writ
   });
 });
 
-t.test('a repeated patch is not stored if the kind reverts its change', async (t) => {
+t.test('a repeated patch is not stored if the kind’s own rules undo its change', async (t) => {
   const { create, patch } = await openKind(t, 'apps', 'deployments', true, {
     prepareUpdate: (next, old) => ({ ...next, spec: old.spec }),
   });

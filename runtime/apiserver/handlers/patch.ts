@@ -184,7 +184,7 @@ async function applyObject(
       );
       return { stored, isNew: true };
     } catch (error) {
-      // If another request has created the object meanwhile, try again to change it.
+      // If another request has created the object meanwhile, try again, and this time update the object.
       if (!isReason(error, 'AlreadyExists')) throw error;
     }
   }

@@ -160,7 +160,7 @@ function readProtobuf(registry: Registry, type: ApiType | null, bytes: Uint8Arra
 
 /**
  * Decodes a protobuf body.
- * @param expected the type of a body that names none.
+ * @param expected the type to use if the body names no kind.
  * @throws ApiError (400)
  */
 export function decodeBody(registry: Registry, bytes: Uint8Array, expected: ApiType): JsonObject {

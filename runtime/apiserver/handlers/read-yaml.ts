@@ -1,5 +1,5 @@
 /**
- * Parses YAML to JSON values, and finds duplicate keys. The last value of a key counts; field validation
+ * Parses YAML to JSON values, and finds duplicate keys. The last value of a key wins. Field validation
  * warns of duplicates or refuses them. (sigs.k8s.io/yaml) Pure.
  */
 import { isScalar, LineCounter, parseDocument, visit, type YAMLMap } from 'yaml';

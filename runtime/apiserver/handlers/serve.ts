@@ -160,7 +160,9 @@ async function remove(service: Service, kind: ServedKind, request: Served): Prom
   };
 }
 
-/** Deletes the selected objects one after the other. The answer lists them as they were before. */
+/**
+ * Deletes the selected objects one after the other. The answer lists them as they were before the deletion.
+ */
 async function removeAll(service: Service, kind: ServedKind, request: Served): Promise<Answer> {
   const form = formOf(request, kind);
   const options = readDeleteOptions(service.registry, request);

@@ -68,8 +68,7 @@ export interface Strategy {
   /**
    * Allocates unique values for the fields that were left out.
    * @param random from 0 to 1
-   * @param free the still unused claims from an earlier attempt. These claims are
-   *   used first.
+   * @param free claims that an earlier attempt chose and that are still unused. They are tried first.
    */
   readonly allocate?: (object: ApiObject, random: () => number, free: ReadonlySet<string>) => ApiObject;
   /**
@@ -89,7 +88,7 @@ export interface Strategy {
   readonly checkStatusUpdate?: (next: ApiObject, old: ApiObject) => readonly FieldError[];
   /**
    * The grace period of a deletion in seconds; 0 for none.
-   * @param wished null if the client named none
+   * @param wished the grace period that the client asked for; null if it named none
    */
   readonly graceSeconds?: (object: ApiObject, wished: number | null) => number;
   /** Changes further fields when a deletion marks the object instead of removing it. */
@@ -154,7 +153,7 @@ export interface ServedKind {
    * null for built-in kinds, whose `scale` is served by `runtime/subresources/scale.ts`.
    */
   readonly scale: ScaleView | null;
-  /** The warning in every answer if the version is deprecated. */
+  /** The warning that every answer carries if the version is deprecated. */
   readonly notice: string | null;
   /**
    * Aborted when the kind is no longer served in this form; its watches then end, and clients start new ones.

@@ -45,8 +45,8 @@ export interface WriteOptions extends RequestOptions {
   /** The name of a new object if it is in the path of the request, as in a PUT. Default: '', as in a POST. */
   readonly nameInPath?: string;
   /**
-   * True if server-side apply has already updated the managed fields of the object. Default: false, and the
-   * managed fields are updated by comparing the new object with the old one.
+   * True if server-side apply has already updated the managed fields of the object. If false (the default),
+   * the managed fields are updated by comparing the new object with the old one.
    */
   readonly isAccounted?: boolean;
 }

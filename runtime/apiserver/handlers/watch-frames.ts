@@ -16,7 +16,10 @@ import type { ServedKind } from './served-kind.ts';
 export interface WatchFrames {
   readonly mediaType: string;
   readonly event: (event: ObjectEvent) => Uint8Array;
-  /** Like `event`, for a change that other watches get too. It is encoded only once for all of them. */
+  /**
+   * Like `event`, for a change that other watches get too. The event is encoded only once for all these
+   * watches.
+   */
   readonly sharedEvent: (event: ObjectEvent) => Uint8Array;
   /** @param endsInitialEvents true for the bookmark after the last of the existing objects */
   readonly bookmark: (revision: number, endsInitialEvents: boolean) => Uint8Array;
@@ -27,8 +30,8 @@ type EventType = ObjectEvent['type'] | 'BOOKMARK' | 'ERROR';
 
 /**
  * The annotations that mark the end of a streamed list. The blueprint is the list without its items, in the
- * encoding of the watch. client-go adds the items to the blueprint. Without a blueprint, it falls back to an
- * ordinary list request. (k8s.io/apiserver/pkg/endpoints/handlers/response.go, watchListTransformer)
+ * encoding of the watch. client-go adds the items to the blueprint. Without a blueprint, client-go falls back
+ * to an ordinary list request. (k8s.io/apiserver/pkg/endpoints/handlers/response.go, watchListTransformer)
  */
 function initialEventsEnd(kind: ServedKind, { form, registry }: AnswerOptions): Record<string, string> {
   const isPartial = form.as !== null;

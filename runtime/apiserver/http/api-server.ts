@@ -45,7 +45,7 @@ export interface ApiServer {
   /** Never rejects. */
   readonly handle: HttpHandler;
   readonly upgrades: MayUpgrade;
-  /** Handles a request of this process itself, for a user who is known already. Never rejects. */
+  /** Handles a request from within this process, as the given user, without authentication. Never rejects. */
   readonly handleAs: (user: UserInfo, request: HttpRequest) => Promise<HttpAnswer>;
 }
 
@@ -75,8 +75,8 @@ export interface ApiServerOptions extends Service {
    */
   readonly slis?: { readonly write: WriteMeasures; readonly meter: HealthMeter };
   /**
-   * Whether this node can serve watches. `obstacle` says why it cannot, or is null. `lost` aborts when the
-   * node stops being able to serve them. Default: watches are always served.
+   * Whether this node can serve watches. `obstacle` is null if it can, and otherwise gives the reason. `lost`
+   * aborts when the node can no longer serve watches. Default: watches are always served.
    */
   readonly serving?: { readonly obstacle: string | null; readonly lost: AbortSignal };
   /** Middleware for requests from the network. */

@@ -10,14 +10,14 @@ const headersMilliseconds = 32_000;
 const maxHeaderBytes = 1024 * 1024;
 const streamWindowBytes = 64 * 1024;
 /**
- * The maximum number of unfinished requests of a connection. It is the sum of two limits in Go: `maxStreams`
- * running requests, and four times as many waiting ones. If the client resets a request, the request still
- * counts until its handler ends.
+ * The maximum number of unfinished requests of a connection. This is the sum of two limits of Go's HTTP/2
+ * server: `maxStreams` running requests, and four times as many waiting ones. If the client resets a request,
+ * the request still counts until its handler ends.
  */
 const maxUnfinished = 5 * maxStreams;
 /**
- * Node.js refuses new requests on a connection that takes more memory than this. The maximum of 250 streams
- * needs less than this, including their windows, headers and buffers of `pieceBytes` (send-answer.ts).
+ * Node.js refuses new requests on a connection that takes more memory than this. The limit is high enough for
+ * the maximum of 250 streams, including their windows, headers and buffers of `pieceBytes` (send-answer.ts).
  */
 const sessionMegabytes = 1_000;
 

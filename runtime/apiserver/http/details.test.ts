@@ -132,7 +132,7 @@ t.test('health checks list their results; a single check gives its error; `/` li
 });
 
 t.test(
-  'a DELETE without Content-Length is answered, and its body is refused as an invalid second request',
+  'a DELETE without Content-Length is answered, and its body is then refused as if it were a second request',
   async (t) => {
     const seen: string[] = [];
     const server = await openServer(t, {

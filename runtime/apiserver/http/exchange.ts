@@ -14,7 +14,7 @@ export interface HttpRequest {
   /** The query as it was received, to pass it on unchanged. Default: the text of `query`. */
   readonly rawQuery?: string;
   readonly headers: RequestHeaders;
-  /** Names and values alternately, as they were received. A name can occur several times. */
+  /** Alternating names and values, as they were received. A name can occur several times. */
   readonly rawHeaders: readonly string[];
   /** The client's certificate from the TLS handshake, then the rest of its chain. Empty if there is none. */
   readonly certificates: () => readonly X509Certificate[];
@@ -40,7 +40,7 @@ export interface HttpAnswer {
   readonly headers: Headers;
   /** Buffers that are sent one after the other, or a function that sends bytes until the answer ends. */
   readonly body: readonly Uint8Array[] | Stream;
-  /** For an answer with the code 101: gets the connection to the client, and must close it. */
+  /** For an answer with the code 101: this function receives the client's connection, and must close it. */
   readonly takeOver?: (client: Duplex) => void;
 }
 

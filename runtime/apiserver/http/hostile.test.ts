@@ -19,7 +19,7 @@ async function isWell(t: Test, { ask, faults }: Server): Promise<void> {
   t.same(faults, [], 'the server reports no faults of its own');
 }
 
-t.test('invalid bodies are refused with a short reason; a field `constructor` is no error', async (t) => {
+t.test('invalid bodies are refused with a short reason; a field `constructor` is accepted', async (t) => {
   const server = await openServer(t);
   const deep = `${'{"a":'.repeat(20_000)}1${'}'.repeat(20_000)}`;
   const wide = Object.fromEntries(Array.from({ length: 20_000 }, (_, index) => [`f${index}`, index]));

@@ -214,8 +214,8 @@ function hasBody(incoming: Incoming): boolean {
 const maxCertificates = 8;
 
 /**
- * The certificate chains by connection. Each one is read when its connection opens, because the client may
- * have disconnected before the chain is needed.
+ * The certificate chains by connection. Each chain is read as soon as its connection opens, because the
+ * client may already be gone when the chain is needed.
  */
 const chains = new WeakMap<object, readonly X509Certificate[]>();
 

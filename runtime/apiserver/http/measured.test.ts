@@ -234,8 +234,8 @@ function pieces(
 }
 
 /**
- * Returns the group and version of a kind, unless they are empty or the same as in `place`. In that case,
- * returns an empty object.
+ * Returns the group and version of a kind. Returns an empty object if they are empty, or the same as in
+ * `place`.
  */
 function foreign(
   place: { readonly group: string; readonly version: string },

@@ -32,8 +32,8 @@ export interface Line {
   /** The expected exit code. Default 0. */
   readonly code?: number;
   /**
-   * Run the command again until the output is as expected. This is necessary where a controller changes the
-   * objects.
+   * Run the command again until the output is as expected. Use this if the output depends on a controller,
+   * which acts with a delay.
    */
   readonly soon?: true;
   /**

@@ -31,7 +31,7 @@ const variables: Readonly<Record<string, Type>> = {
 
 /**
  * The cache keeps at most this many compiled expressions. Above this number, the oldest expression is
- * removed. A cluster uses only a few expressions.
+ * removed. The limit is rarely reached, because a cluster uses only a few expressions.
  */
 const maxCompiled = 1_000;
 

@@ -36,7 +36,7 @@ export function policyOf(labels: Readonly<Record<string, string>>): Policy {
   const audit = read('audit');
   const warned = read('warn');
   // Without a `warn` label, warn at the enforced level: a client that creates a workload then learns at once
-  // that its pods will be refused.
+  // if the workload's pods will be refused.
   const isSilent = labels[`${prefix}warn`] === undefined && enforce.level !== 'privileged';
   const version = labels[`${prefix}warn-version`] === undefined ? enforce.version : warned.version;
   const warn = isSilent ? { level: enforce.level, version } : warned;

@@ -24,10 +24,7 @@ export type FindParams = (
 ) => Promise<{ readonly isNamespaced: boolean; readonly objects: readonly ApiObject[] } | null>;
 
 export type Params =
-  /**
-   * If the policy has no parameters, `all` has the single element null, so that the policy is still
-   * evaluated.
-   */
+  /** If the policy has no parameters, `all` is `[null]`, so that the policy is still evaluated. */
   | { readonly kind: 'found'; readonly all: readonly Value[] }
   | { readonly kind: 'failed'; readonly why: string };
 

@@ -14,8 +14,8 @@ export interface Review {
 type Answer = object | string | null;
 
 /**
- * Listens on loopback. If an answer is `null`, the server never responds. If it is a promise, the server
- * waits for it.
+ * Listens on loopback. If an answer is `null`, the server never responds. If an answer is a promise, the
+ * server responds when the promise resolves.
  */
 export async function serveHooks(
   t: Test,

@@ -38,7 +38,7 @@ const usual = {
 
 /**
  * The webhooks, sorted by the name of their configuration. Mutating webhooks are called in this order.
- * @param configurations all of the same sort, mutating or validating
+ * @param configurations either all mutating or all validating
  */
 export function webhooksOf(sort: Webhook['sort'], configurations: readonly ApiObject[]): readonly Webhook[] {
   const nameOf = ({ metadata }: ApiObject): string => metadata.name ?? '';

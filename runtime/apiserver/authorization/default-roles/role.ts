@@ -11,8 +11,8 @@ export interface DefaultRole {
   /** The aggregated role (admin, edit or view) that includes this role's rules; null for none. */
   readonly aggregatesTo: AggregatedRole | null;
   /**
-   * Set only for an aggregated role, to the role's own name. The role collects the rules of all roles whose
-   * `aggregatesTo` has this name. Null for a role with rules of its own.
+   * For an aggregated role, this is the role's own name. Such a role collects the rules of all roles that
+   * name it in `aggregatesTo`. Null for a role with rules of its own.
    */
   readonly gathers: AggregatedRole | null;
 }

@@ -125,7 +125,7 @@ export const arithmetic: FunctionTable = {
 };
 
 /**
- * Concatenates two lists if the schema declares a list type (`set` or `map`) for `a`. In a set, the items of
+ * Concatenates two lists, where the schema declares `a` to be a `set` or a `map`. In a set, the items of
  * `b` that `a` already has are left out. In a `map`, an item of `b` replaces the item of `a` with the same
  * keys.
  */
@@ -202,8 +202,8 @@ const sizeOf: Run = ([value], budget) => {
 const sized = ['string', 'bytes', 'list<T>', 'map<K, V>'];
 
 /**
- * Converts a number to an integer. The number must lie strictly between `above` and `below`. So the smallest
- * value of the integer type is refused, as in cel-go.
+ * Converts a number to an integer. The number must lie strictly between `above` and `below`. As in cel-go,
+ * this refuses even the smallest value of the integer type.
  */
 function fromNumber(value: number, above: number, below: number, problem: string): bigint {
   if (!(value > above && value < below)) throw new EvaluationError(problem);

@@ -39,7 +39,7 @@ export function matchesPattern(pattern: Pattern, text: string): boolean {
 }
 
 /**
- * Compiles the pattern, and takes the cost of a match from the budget. The cost is proportional to text
+ * Compiles the pattern, and charges the budget for one match. The cost is proportional to text
  * length times pattern length, as in kube-apiserver, because the time of RE2 grows with this product.
  */
 function patternFor(pattern: string, text: string, budget: Budget): Pattern {

@@ -26,8 +26,8 @@ const keepsUnknown = 'x-kubernetes-preserve-unknown-fields';
 const kindsWord = 'x-kubernetes-group-version-kind';
 
 /**
- * Leaves out the properties of a kind that keeps unknown fields. If they were listed, kubectl would refuse
- * every field that the schema does not name.
+ * Leaves out the properties of a kind that keeps unknown fields. If the properties were listed, kubectl would
+ * refuse every field that the schema does not name.
  */
 function kindToVersionTwo(schema: JsonValue): JsonValue {
   if (!isObject(schema) || schema[keepsUnknown] !== true) return toVersionTwo(schema);

@@ -46,8 +46,8 @@ export function compileRules(schema: Schema, isRoot: boolean): RuleTree | null {
 }
 
 /**
- * @param ruleSchema the schema whose rules are compiled. It differs from `typeSchema` inside an `allOf`,
- *   whose items contain rules but no types.
+ * @param ruleSchema the schema whose rules are compiled. This is the same as `typeSchema`, except inside an
+ * `allOf`, whose items contain rules but no types.
  * @param typeSchema the schema that defines the type of the value
  */
 function compileTree(ruleSchema: Schema, typeSchema: Schema, type: Type | null): RuleTree | null {

@@ -27,7 +27,7 @@ export function extentOfSchema(schema: Schema, isRoot: boolean): Extent | null {
   return measure(schema, isRoot)?.extent ?? null;
 }
 
-/** How often a value can occur in a request if the list or map that contains it has no limit. */
+/** How many times a value can occur in a request if the list or map that contains it has no limit. */
 export function mostPlaces(schema: Schema, isRoot: boolean): number {
   const { leastBytes } = measure(schema, isRoot) ?? { leastBytes: 1 };
   return Math.floor(requestBytes / (leastBytes + 1));

@@ -7,7 +7,7 @@ import type { FieldError } from '../../status.ts';
 import { below, duplicateAt, invalidAt, within } from './faults.ts';
 import { itemsOf, listKeysOf, listTypeOf, propertyOf, type Schema, valuesOf } from './schema.ts';
 
-/** @param path of the value; '' at the root */
+/** @param path the path of the value; '' at the root */
 export function checkLists(value: JsonValue, schema: Schema, path: string): readonly FieldError[] {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);

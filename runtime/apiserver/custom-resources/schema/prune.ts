@@ -31,8 +31,8 @@ export function prune(value: JsonValue, root: Schema): Pruned {
 }
 
 /**
- * Prunes a default value. It is not a whole object, so its kind, apiVersion and metadata are removed unless
- * the schema names them.
+ * Prunes a default value. A default value is not a whole object, so its kind, apiVersion and metadata are
+ * removed unless the schema names them.
  */
 export function pruneDefault(value: JsonValue, schema: Schema): JsonValue {
   return pruneValue(value, schema, '', []);

@@ -16,9 +16,9 @@ import { isIntOrString, itemsOf, propertyOf, type Schema, valuesOf } from './sch
 const maxErrors = 100;
 
 /**
- * @param path of the value; '' at the root
- * @param old The value before the update, undefined if there was none. Unchanged parts are skipped, but
- * `anyOf`, `oneOf`, `allOf` and `not` check the whole of a changed value.
+ * @param path the path of the value; '' at the root
+ * @param old The value before the update, undefined if there was none. Unchanged parts are skipped, except
+ * that `anyOf`, `oneOf`, `allOf` and `not` check a changed value in full.
  */
 export function validateValue(
   value: JsonValue,

@@ -56,8 +56,8 @@ export function customStrategy(schema: Schema, { subresources }: CustomResourceD
 }
 
 /**
- * Many controllers use finalizers whose names contain no slash. Custom resources accept them with a warning.
- * Built-in kinds refuse them.
+ * Many controllers use finalizers whose names contain no slash. Custom resources accept such names with a
+ * warning. Built-in kinds refuse them.
  */
 function warnOfFinalizers(next: ApiObject, old: ApiObject | null): readonly string[] {
   const before = new Set(old === null ? [] : finalizersOf(old));
