@@ -115,10 +115,10 @@ t.test(
     others[0]!.start();
     const expected = [
       new RegExp(`voucher ${idOf(own[1]!)} of this machine was used by .* \\(node ${ids[1]}\\)`),
-      /The cluster [0-9a-f]{16} at .* is ignored: it was begun by a machine of another batch/,
+      /The cluster [0-9a-f]{16} at .* is ignored: it was started by a machine of another batch/,
       /admits only machines with a voucher .*, and this machine has none/,
       /admits only machines with a voucher .*, and this machine has none/,
-      /is of another batch \(key [0-9a-f]{32}\)/,
+      /belongs to another batch \(key [0-9a-f]{32}\)/,
       /is for the cluster "another", and this cluster is "test"/,
     ];
     for (const [i, text] of expected.entries())
@@ -160,7 +160,7 @@ t.test('machines with cards of a batch do not join the cluster of a machine with
 });
 
 t.test(
-  'of a hundred machines with the same voucher, only one joins, and a copied proof is refused',
+  'only one of a hundred machines with the same voucher joins, and a copied proof is refused',
   async (t) => {
     const { batch, cards, first } = await startCards(t, () => []);
     await untilHighlyAvailable(cards);
