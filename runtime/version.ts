@@ -51,8 +51,8 @@ export function commitOf(directory: string): string {
 }
 
 /**
- * Returns the commit of sources that come from `git archive`, which writes it into `commit.txt`. The file
- * .gitattributes in the same directory tells git to do so.
+ * Returns the commit of sources that were exported with `git archive`. Git writes the commit into
+ * `commit.txt`, as configured by .gitattributes in the same directory.
  */
 function archivedCommit(directory: string): string | null {
   const file = path.join(directory, 'image/launch/commit.txt');

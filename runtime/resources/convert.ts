@@ -17,7 +17,7 @@ const conversions: Readonly<Record<string, (object: ApiObject) => ApiObject>> = 
 
 /**
  * Returns the object in another version, or the same object if it has that version. Throws `Error` if there
- * is no conversion, which is a fault of this program.
+ * is no conversion, which indicates a bug in Trivet.
  */
 export function convertStored(object: ApiObject, to: GroupVersionKind): ApiObject {
   const apiVersion = to.group === '' ? to.version : `${to.group}/${to.version}`;

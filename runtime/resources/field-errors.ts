@@ -14,7 +14,7 @@ export function invalidValue(field: string, value: unknown, why: string): FieldE
   return { reason: 'FieldValueInvalid', field, message: `Invalid value: ${show(value)}: ${why}` };
 }
 
-/** The error for a name whose object does not exist. */
+/** The error for a reference to an object that does not exist. */
 export function notFoundValue(field: string, value: unknown, why = ''): FieldError {
   const message = `Not found: ${show(value)}${why === '' ? '' : `: ${why}`}`;
   return { reason: 'FieldValueNotFound', field, message };
@@ -60,8 +60,8 @@ export function tooMany(field: string, count: number, maxItems: number): FieldEr
 }
 
 /**
- * Messages show at most this many characters of a value. A value can be as large as a request, and each of
- * its parts can have an error that shows the whole value.
+ * Messages show at most this many characters of a value. The limit is needed because a value can be as large
+ * as the request, and each of its parts can cause an error that repeats the whole value.
  */
 const maxShownCharacters = 10_000;
 

@@ -1,6 +1,6 @@
 /**
- * Raises the generation for metadata changes. Only some kinds do this: a deployment, for example, counts
- * changed annotations. Pure.
+ * Raises the generation when metadata changes. Only some kinds need this: for example, the generation of a
+ * deployment rises when its annotations change. Pure.
  */
 import type { ObjectMeta } from '../apiserver/schemas/generated/types/meta-v1.ts';
 

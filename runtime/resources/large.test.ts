@@ -4,7 +4,7 @@ import { otherStrategies } from './others.ts';
 import { created, normalize, patched, withDefaults } from './testing/strategy-steps.ts';
 import { deployment, job } from './testing/workloads.ts';
 
-/** This is much less than the timeout of a request, and much more than the checks need. */
+/** This limit is far below the request timeout, and far above the time that the checks need. */
 const maxMilliseconds = 20_000;
 const many = (count: number, make: (index: number) => unknown): unknown[] =>
   Array.from({ length: count }, (_, index) => make(index));

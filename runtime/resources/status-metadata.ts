@@ -1,6 +1,6 @@
 /**
- * Keeps the old metadata in a status update, for the few kinds that need this. For most kinds, a status
- * update can also change metadata, and clients of kube-apiserver rely on this.
+ * Makes a status update keep the old metadata. Only a few kinds use this function. For the other kinds, a
+ * status update may also change metadata, and clients of kube-apiserver rely on that behaviour.
  * (k8s.io/apimachinery/pkg/apis/meta/v1, ResetObjectMetaForStatus) Pure.
  */
 import type { ObjectMeta } from '../apiserver/schemas/generated/types/meta-v1.ts';

@@ -8,7 +8,7 @@ import { otherStrategies } from './others.ts';
 
 const all = { ...coreStrategies, ...otherStrategies };
 
-/** Throws `Error` if the resource has no strategy, which is a fault of this program. */
+/** Throws `Error` if the resource has no strategy, which indicates a bug in Trivet. */
 export function strategyOf({ group, resource }: Resource): Strategy {
   const name = `${group}/${resource}`;
   const strategy = Object.hasOwn(all, name) ? all[name] : undefined;

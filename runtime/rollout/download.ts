@@ -9,10 +9,10 @@ import path from 'node:path';
 import type { FileEntry } from '../fleet/channel-index.ts';
 import { FleetError } from '../fleet/fleet-error.ts';
 
-/** Opens the bytes of the file from this offset on. */
+/** Opens the file as a stream of bytes that starts at `offset`. */
 export type OpenBytes = (offset: number) => Promise<AsyncIterable<Uint8Array>>;
 
-/** The download leaves this share of the disk free, for the datastore and for pods. */
+/** The download leaves this fraction of the disk free, for the datastore and for pods. */
 const minFreeShare = 0.15;
 
 /** @returns the path of the complete file. Rejects with `FleetError`. */
@@ -85,7 +85,7 @@ async function append(
     throw new FleetError('The connection ended before the update was complete: the download continues soon.');
   if (size > sizeBytes) {
     await output.truncate(0);
-    throw new FleetError('The server sends more than the index says: upload the files of the source again.');
+    throw new FleetError('The update is larger than the index says: upload the files of the source again.');
   }
   await output.sync();
 }

@@ -60,7 +60,7 @@ async function keepUp(options: OwnMachineOptions, signal: AbortSignal): Promise<
 class OwnMachine {
   readonly #options: OwnMachineOptions;
   #system: SystemStatus | null = null;
-  /** The facts that were last written to the Node. */
+  /** The system facts (see `system-facts.ts`) that were last written to the Node. */
   #published = '';
   #problem: string | null = null;
   #retry = { version: '', afterMs: 0, waitMs: firstRetryMilliseconds };
@@ -76,8 +76,8 @@ class OwnMachine {
    */
   async step(): Promise<boolean | null> {
     const { client, nodeName, readSystem, tidy } = this.#options;
-    // Read the slots again only while the running version is on trial. At other times, only an installation
-    // changes them.
+    // Read the slots again only while the running version is on trial. At other times, the slots change only
+    // during an installation.
     if (this.#system === null || this.#system.state !== 'good') this.#system = readSystem();
     if (this.#system === null) return null;
     const name = nodeName();

@@ -168,7 +168,7 @@ t.test('planRollout skips a machine that cannot install the version', async (t) 
   t.equal(plan({ state }).state.turn?.node, 'c');
 });
 
-/** A simulated machine of the next test. */
+/** A simulated machine for the test below. */
 interface Simulated {
   version: string;
   state: 'good' | 'trial';
@@ -192,7 +192,7 @@ t.test('in a random cluster, planRollout restarts one machine at a time, and the
       let phaseSteps = 0;
       for (let step = 0; step < 400; step += 1) {
         const draw = draws[step] ?? 1;
-        // Each step takes two minutes. Power losses are random during the first steps.
+        // Each step takes two minutes. During the first steps, machines lose power at random.
         const victim = cluster[Math.floor(draw * 10 * count) % count]!;
         if (draw < 0.1) restart(victim, isGood, tried, cluster.indexOf(victim));
         for (const each of cluster) each.off = Math.max(0, each.off - 1);
@@ -253,7 +253,7 @@ function restart(machine: Simulated, isGood: boolean, tried: Set<number>, number
 }
 
 t.test(
-  'planRollout does not restart a machine after a withdrawal, a lower pin or a pause during its turn',
+  'planRollout does not restart a machine if, during its turn, the version is withdrawn, a lower one is pinned, or updates are paused',
   async (t) => {
     const installed = facts('1', { other: { version: '2', state: 'trial' } });
     for (const phase of ['install', 'drain'] as const) {

@@ -26,7 +26,7 @@ export interface RolloutRules {
    * forbid it.
    */
   readonly drainMilliseconds: number;
-  /** If true, `drainMilliseconds` is ignored: the machine waits until all its pods could be evicted. */
+  /** If true, `drainMilliseconds` is ignored: the machine waits until all its pods have been evicted. */
   readonly isStrict: boolean;
   /** An updated machine must be healthy for this time before the next one begins. */
   readonly settleMilliseconds: number;
@@ -34,7 +34,7 @@ export interface RolloutRules {
 
 export interface RolloutObservation {
   readonly state: RolloutState;
-  /** Null while the index could not be read. */
+  /** Null until the index has been read successfully. */
   readonly index: ChannelIndex | null;
   readonly clusterId: string;
   readonly machines: readonly RolloutMachine[];
@@ -47,7 +47,7 @@ export interface RolloutObservation {
    * when another node becomes the leader.
    */
   readonly phaseMilliseconds: number;
-  /** Pods that still have to leave the machine whose turn it is. */
+  /** The number of pods that still have to leave the machine that is being updated. */
   readonly podsLeft: number;
   readonly rules: RolloutRules;
 }
@@ -55,9 +55,9 @@ export interface RolloutObservation {
 export interface RolloutPlan {
   /** The same object as before if nothing changes. */
   readonly state: RolloutState;
-  /** The node that must take no new pods, and whose pods must leave; null for none. */
+  /** The node to cordon and drain; null for none. */
   readonly drain: string | null;
-  /** Nodes that may take new pods again. */
+  /** The nodes to uncordon, so that they accept new pods again. */
   readonly uncordon: readonly string[];
   /** The current step of the rollout, or the reason why it waits, as a sentence. */
   readonly text: string;
@@ -65,7 +65,7 @@ export interface RolloutPlan {
 
 /** The rollout skips a machine that cannot install a version within this time. */
 export const installLimitMilliseconds = 2 * 3_600_000;
-/** A machine that has not returned this long after its restart counts as failed. */
+/** A machine counts as failed if it is not back within this time after its restart. */
 export const returnLimitMilliseconds = 3_600_000;
 
 /** In a cluster with fewer machines than this, a restart interrupts the cluster. */
@@ -143,7 +143,7 @@ function obstacleOf(observation: RolloutObservation): string | null {
     return 'The cluster is not highly available, so no machine may restart.';
   if (startedByOperator) return null;
   if (machines.length < leastMachines && !hasWindows)
-    return `A restart interrupts a cluster with fewer than three machines: name the times when this may happen (updates.windows), or start the update with trivet update now.`;
+    return `A restart interrupts a cluster with fewer than three machines: set the times when restarts are allowed (updates.windows), or start the update with trivet update now.`;
   return closedWindow;
 }
 

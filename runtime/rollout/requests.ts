@@ -1,6 +1,6 @@
 /**
  * An operator's requests about the updates of the cluster (`trivet update status`, `now`, `pause`, `resume`,
- * `pin`). They work on every node.
+ * `pin`). Any node can answer these requests.
  */
 import * as z from 'zod';
 import type { RolloutAnswer } from '../admin/protocol.ts';

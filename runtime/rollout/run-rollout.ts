@@ -1,5 +1,5 @@
 /**
- * Updates the cluster from its update source. This controller runs on one node, beside the scheduler.
+ * Updates the cluster from its update source. This controller runs only on the node that runs the scheduler.
  * `plan-rollout.ts` decides which machine's turn it is, and that machine updates itself (`own-machine.ts`).
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
@@ -210,7 +210,8 @@ class Rollout {
     const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
     const place = { ...placeIn(resources.pods, pod.metadata), subresource: 'eviction' };
     await this.#options.client.post(place, eviction).catch((error: unknown) => {
-      // Ignore the refusal by a disruption budget, and a pod that is already gone. The next step tries again.
+      // Ignore the error if a disruption budget refuses the eviction, or if the pod is already gone. The next
+      // step tries again.
       if (error instanceof ApiError && ['TooManyRequests', 'NotFound'].includes(error.reason)) return;
       throw error;
     });

@@ -12,7 +12,7 @@ import { textAnswer } from '../apiserver/http/plain-answers.ts';
 import { masterUser } from '../controllers/open-context.ts';
 import { FleetError } from '../fleet/fleet-error.ts';
 
-/** The speed limit of a copy. It is below that of most networks, so that applications are not disturbed. */
+/** The speed limit of a copy. It leaves bandwidth for applications on most networks. */
 const bytesPerSecond = 10_000_000;
 const pieceBytes = 256 * 1024;
 

@@ -24,19 +24,16 @@ const files =
     response.writeHead(text === undefined ? 404 : 200).end(text);
   };
 
-t.test(
-  'readSource refuses an index whose number is lower than one that the cluster has already seen',
-  async (t) => {
-    const url = await serve(t, files({ 'stable.json': indexOf(4) }));
-    t.equal((await read(url, { indexNumber: 4 })).index.number, 4);
-    await t.rejects(read(url, { indexNumber: 5 }), {
-      message: /has the number 4, but this cluster has seen number 5/,
-    });
-  },
-);
+t.test('readSource refuses an index with a lower number than the cluster has already seen', async (t) => {
+  const url = await serve(t, files({ 'stable.json': indexOf(4) }));
+  t.equal((await read(url, { indexNumber: 4 })).index.number, 4);
+  await t.rejects(read(url, { indexNumber: 5 }), {
+    message: /has the number 4, but this cluster has seen number 5/,
+  });
+});
 
 t.test('readSource accepts a lower number if the index keys are new', async (t) => {
-  // A thief of the old index key may have published an index with the highest possible number.
+  // Someone who stole the old index key may have published an index with the highest possible number.
   const next: RootKeys = { ...keys, index: makeKey() };
   const second = makeRoot(2, next);
   const texts = { 'root/2.json': JSON.stringify(second), 'stable.json': indexOf(3, next.index) };

@@ -42,15 +42,15 @@ export async function readSource(options: SourceOptions): Promise<ReadSource> {
   const roots = [...known.roots];
   while (roots.length < maxRoots) {
     const name = rootPath(root.number + 1);
-    // A bucket whose files may not be listed answers 403 for a file that does not exist.
+    // A storage bucket that forbids listing answers 403 for a file that does not exist.
     const text = await readDocument(url, name, [403, ...missingCodes]);
     if (text === null) break;
     const document = parseSignedDocument(text, name);
     root = readNextRoot(root, document);
     roots.push(document);
   }
-  // After the index keys were replaced, accept any index number, because a thief of the old key may have
-  // published a very high number.
+  // After the index keys were replaced, accept any index number, because someone who stole the old key may
+  // have published a very high number.
   const hasNewKeys = String(root.index.keys) !== String(known.root.index.keys);
   return { roots, index: await readNewestIndex(url, channel, root, hasNewKeys ? 0 : indexNumber) };
 }
@@ -158,7 +158,7 @@ function getOnce(url: URL, headers: Readonly<Record<string, string>>): Promise<I
       { headers, agent: agentForUrl(url) },
       resolve,
     );
-    request.setTimeout(silenceMilliseconds, () => request.destroy(new Error('it was silent for a minute')));
+    request.setTimeout(silenceMilliseconds, () => request.destroy(new Error('no data arrived for a minute')));
     request.on('error', fail);
   });
 }

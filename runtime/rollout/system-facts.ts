@@ -24,9 +24,14 @@ const factsSchema = z.object({
   target: z.string(),
   version: z.string(),
   state: z.enum(['good', 'trial', 'unknown']),
-  /** The version in the inactive slot. `trial`: the next start tries it. `failed`: it was given up. */
+  /**
+   * The version in the inactive slot. State `trial`: the next boot tries it. State `failed`: its trial
+   * failed.
+   */
   other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
-  /** Why the machine cannot install the version of its turn; null if there is no problem. */
+  /**
+   * Why the machine cannot install the version that the rollout assigned to it; null if there is no problem.
+   */
   problem: z.string().nullable(),
   /** The SHA-256 of an update that other machines can copy from this one; null if there is none. */
   holds: z.string().nullable().default(null),
@@ -46,7 +51,7 @@ export function factsOf(
   return { name, architecture, target, version, state, other: slot, ...more };
 }
 
-/** Returns null if the Node has no facts that this version understands. Then the machine is not updated. */
+/** Returns null if the Node has no facts that this version can parse. Such a machine is not updated. */
 export function factsIn(node: ApiObject | null): SystemFacts | null {
   const annotation = stringAt(node, 'metadata', 'annotations', systemAnnotation);
   try {

@@ -28,7 +28,10 @@ t.test('a window follows the time zone, including daylight saving time', async (
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T01:30:00Z', 'Europe/Berlin'), false);
 });
 
-t.test('without windows every time is allowed, and without a clock no window is open', async (t) => {
-  t.equal(isOpen([], '1970-01-01T00:00:00Z'), true);
-  t.match(explainClosed({ windows: ['00:00-24:00'], timeZone: 'UTC' }, 0), /clocks .* are not set/);
-});
+t.test(
+  'any time is allowed if there are no windows, and no window is open if the clock is not set',
+  async (t) => {
+    t.equal(isOpen([], '1970-01-01T00:00:00Z'), true);
+    t.match(explainClosed({ windows: ['00:00-24:00'], timeZone: 'UTC' }, 0), /clocks .* are not set/);
+  },
+);

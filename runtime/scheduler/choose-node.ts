@@ -15,14 +15,14 @@ export type Choice =
       readonly message: string;
       /** Changes after which the pod may fit. */
       readonly helpedBy: ReadonlySet<ClusterChange>;
-      /** The nodes on which the pod may fit when other pods are removed. */
+      /** The nodes on which the pod might fit if other pods were removed. */
       readonly candidates: readonly string[];
     };
 
 /** The search for nodes ends early only after it has found at least this many suitable nodes. */
 const minFitting = 100;
 
-/** @param random returns a number from 0 to 1. It chooses between nodes that are equally good. */
+/** @param random returns a number from 0 to 1. It breaks ties between nodes. */
 export function chooseNode(pod: PodFacts, cluster: Snapshot, profile: Profile, random: () => number): Choice {
   const { nodes } = cluster;
   const helpedBy = new Set<ClusterChange>(['node']);

@@ -1,4 +1,4 @@
-/** Passes the changes of pods and nodes on to the state of the cluster and to the queue of waiting pods. */
+/** Applies the changes of pods and nodes to the cluster state and to the queue of waiting pods. */
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, numberAt, stringAt } from '../apiserver/objects/read-path.ts';
@@ -78,8 +78,8 @@ function hasEnded(pod: ApiObject): boolean {
 }
 
 /**
- * Returns the profile with which this scheduler must find a node for the pod. Null if the pod needs no node,
- * belongs to another scheduler, or still has scheduling gates.
+ * Returns the profile to use for scheduling the pod. Null if the pod needs no node, belongs to another
+ * scheduler, or still has scheduling gates.
  */
 export function profileFor(profiles: FollowedProfiles, pod: ApiObject): Profile | null {
   const isWaiting =

@@ -9,11 +9,11 @@ import type { EventText, RecordEvent } from '../controllers/machinery/record-eve
 
 export interface WaitingReports {
   /**
-   * @param notes more events, which help to understand the message
+   * @param notes additional events that explain the message
    * @throws ApiError if the condition cannot be written
    */
   readonly report: (pod: ApiObject, message: string, notes: readonly EventText[]) => Promise<void>;
-  /** Call it when the pod has a node or is gone. */
+  /** Call this function when the pod has been scheduled or deleted. */
   readonly forget: (uid: string) => void;
 }
 

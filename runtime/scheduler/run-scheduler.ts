@@ -116,8 +116,8 @@ export function runScheduler(
       return;
     }
     if (!nominations.isEmpty() && !fitsOn(facts, choice.name, state.snapshot, profile)) {
-      // The pod fits on this node only when a nominated pod runs there, for example because of a pod
-      // affinity. Try again later.
+      // The pod will fit on this node only after a nominated pod has started there, for example because of a
+      // pod affinity. Try again later.
       queue.retry(key, null);
       return;
     }
@@ -180,7 +180,8 @@ async function bind(client: ApiClient, { metadata }: ApiObject, nodeName: string
     {
       kind: 'Binding',
       apiVersion: 'v1',
-      // The server refuses the binding if another pod has the name now.
+      // With the UID, the server refuses the binding if the pod was replaced by another pod with the same
+      // name.
       metadata: { name, namespace, uid },
       target: { kind: 'Node', name: nodeName },
     },

@@ -8,7 +8,7 @@ import type { Clock } from '../controllers/machinery/clock.ts';
 import type { Log } from '../logging/log.ts';
 
 export interface SchedulingLoop {
-  /** Continues if pods are ready. Call this whenever a pod becomes ready. */
+  /** Resumes the loop if any pods are ready. Call this whenever a pod becomes ready. */
   readonly run: () => void;
   /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. A failure is logged. */
   readonly write: (key: string, send: () => Promise<void>) => void;

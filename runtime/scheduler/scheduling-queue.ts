@@ -1,7 +1,7 @@
 /**
  * The pods that wait for a node. Ready pods are ordered by priority, then by the time at which they became
- * ready. A pod that fitted nowhere gets a back-off pause. The pod becomes ready again when the pause is over
- * and a change has happened that can help the pod. Pauses grow with each failure.
+ * ready. A pod that fits on no node gets a back-off pause. It becomes ready again once the pause is over and
+ * the cluster has changed in a way that may let it fit. Pauses grow with each failure.
  * (pkg/scheduler/backend/queue)
  */
 import type { Clock } from '../controllers/machinery/clock.ts';
@@ -36,7 +36,7 @@ interface Entry {
   failures: number;
   /** The end of the pause. */
   pausedUntilMs: number;
-  /** Empty if the pod will be ready after its pause. */
+  /** The changes that the pod waits for. Empty if it waits only for the end of its pause. */
   helpedBy: ReadonlySet<ClusterChange>;
   callOff: () => void;
 }

@@ -10,7 +10,7 @@ import type { VirtualNetwork } from './network.ts';
 import { VirtualNode, type World } from './node.ts';
 
 const dutyMilliseconds = 400;
-/** A node deletes its data after the leader has seen it as a spare in this many checks in a row. */
+/** A node deletes its data once the leader has seen it as a spare in this many consecutive checks. */
 const spareChecks = 3;
 
 export interface ClusterCounts {
@@ -64,10 +64,10 @@ export class VirtualCluster {
   }
 
   /**
-   * Whether the cluster keeps all confirmed data if this machine loses its disk. Returns false while there is
-   * no leader, while the configuration is being changed, and while a disk is damaged or a voter is lost. If
-   * this machine is a voter, there must be at least three voters. Other machines may be off, because they
-   * return with their data.
+   * Whether the cluster would keep all confirmed data if this machine lost its disk. Returns false if there
+   * is no leader, the configuration is being changed, a disk is damaged, or a voter is lost. If this machine
+   * is a voter, there must be at least three voters. Other machines may be off, because they return with
+   * their data.
    */
   mayLose(node: VirtualNode): boolean {
     const leader = this.leader()?.replica;

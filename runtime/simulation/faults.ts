@@ -163,8 +163,8 @@ export class Faults {
   }
 
   /**
-   * Returns a function that causes a power failure. The node usually restarts at once, while other nodes
-   * still wait for its response.
+   * Returns a function that causes a power failure. The node usually restarts so quickly that other nodes are
+   * still waiting for its response.
    */
   #shortCut(node: VirtualNode, soonShare: number): () => void {
     return () => {
@@ -178,7 +178,7 @@ export class Faults {
 
   /**
    * Lets some voters fall behind. Then the log of one up-to-date voter is damaged while the other up-to-date
-   * voters are off. The nodes that still run must not elect a leader that lacks confirmed data.
+   * voters are off. The nodes that are still running must not elect a leader that lacks confirmed data.
    */
   damageWhileOthersLag(): boolean {
     const leader = this.#cluster.leader();

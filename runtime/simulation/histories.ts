@@ -1,4 +1,4 @@
-/** Records in order what the clients of a run did and saw, for the checkers. */
+/** Records the operations of the clients and their results, in order. The checkers read this history. */
 import type { Operation, OperationAction } from '../checkers/linearizability.ts';
 
 export class History {

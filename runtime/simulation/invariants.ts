@@ -46,7 +46,7 @@ export class Invariants {
     this.#onCommitted = onCommitted;
   }
 
-  /** Allows the node's commit index to return to 0, because the node is a spare that deletes its data. */
+  /** Allows the node's commit index to drop back to 0, because the node is a spare that deletes its data. */
   becomesBlank(id: NodeId, start: number): void {
     this.#blanks.add(`${id} ${start}`);
   }

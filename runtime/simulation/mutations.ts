@@ -16,7 +16,7 @@ export interface Mutation {
   readonly fault: number;
   readonly name: string;
   readonly patches: readonly Patch[];
-  /** Whether the simulator runs with the bug. */
+  /** Whether to run the simulator to detect this bug. */
   readonly simulation: boolean;
   /**
    * A test file that fails with this bug; null if only the simulator detects the bug. The test runs if

@@ -90,7 +90,7 @@ export class VirtualNode implements Endpoint {
   onVote: (() => void) | null = null;
   /** Called after the machine has stopped by itself. */
   onEnd: (reason: 'damaged' | 'failed') => void = () => {};
-  /** The leader according to other nodes, for a node that has no contact with the leader. */
+  /** Returns the leader as other nodes know it. Used when this node has no contact with the leader. */
   leaderHint: () => NodeId | null = () => null;
   readonly #world: World;
   readonly #files = new MemoryFiles();

@@ -1,4 +1,4 @@
-/** Sums up many runs, and describes a failed run, as text. Pure. */
+/** Formats the summary of many runs, and the description of a failed run. Pure. */
 import type { RunResult } from './run-result.ts';
 import type { SeedResult } from './run-seed.ts';
 

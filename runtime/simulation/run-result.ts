@@ -1,4 +1,4 @@
-/** The part of a run's result that all simulations have. */
+/** The fields of a run's result that are common to all simulations. */
 
 export interface RunResult {
   readonly seed: number;

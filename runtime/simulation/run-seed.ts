@@ -33,7 +33,7 @@ export interface SeedResult extends RunResult {
 
 /** After the faults have ended, each step of the recovery must complete within this much virtual time. */
 const maxRecoveryMilliseconds = 120_000;
-/** More events than this in one step of the recovery mean that there is an endless loop. */
+/** If one step of the recovery has more events than this, the run is assumed to be in an endless loop. */
 const maxRecoverySteps = 400_000;
 const leaseTolerance = { clockError: 0.11, slackMilliseconds: 3_000 };
 

@@ -35,7 +35,7 @@ export class Scheduler {
   }
 
   /**
-   * Runs the next event, and every promise callback that follows from it without delay. Returns false if
+   * Runs the next event, and then all promise callbacks that the event makes ready to run. Returns false if
    * there is no event.
    */
   async step(): Promise<boolean> {

@@ -1,7 +1,8 @@
 /**
  * The storage for a node's state, in memory. The state machine is the real one, but its SQLite database is in
- * memory. A copy of the database's bytes stands for the disk. A power failure leaves the state of the last
- * checkpoint. At random, it leaves a newer state instead, as if that state had already reached the disk.
+ * memory. A copy of the database's bytes represents the disk. After a power failure, the disk has the state
+ * of the last checkpoint. Sometimes, at random, it has a newer state, as if later writes had already reached
+ * the disk.
  */
 import { createHash } from 'node:crypto';
 import { StateView } from '../datastore/state-machine/reading.ts';

@@ -97,7 +97,8 @@ async function takeFromBudget(asked: SpecialRequest, dryRun: boolean): Promise<s
 }
 
 /**
- * Adds a condition to the pod's status, which names the eviction as the reason for the deletion.
+ * Adds a condition to the pod's status. The condition says that the pod is being deleted because of an
+ * eviction.
  * @returns the resource version that the pod must still have when it is deleted; null if any version is
  * accepted
  */

@@ -8,9 +8,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 const [firstPauseMilliseconds, longestPauseMilliseconds] = [5, 100];
 
 /**
- * Resolves with the first result of `condition` that is neither null, undefined nor false. An error of
- * `condition` means "not yet". Rejects after `limitSeconds`. The message contains `expected` and the last
- * error.
+ * Resolves with the first result of `condition` that is neither null, undefined nor false. If `condition`
+ * throws, it is tried again. Rejects after `limitSeconds`, with a message that contains `expected` and the
+ * last error.
  */
 export async function until<Result>(
   expected: string,

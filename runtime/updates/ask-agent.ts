@@ -6,7 +6,7 @@ import { connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeInfo } from '../admin/protocol.ts';
 import type { HealthLook } from './health.ts';
 
-/** The time limit is long, so that a good version is not given up on a slow machine. */
+/** The time limit is long, so that a good version does not fail its trial on a slow machine. */
 const patience = { timeoutMilliseconds: 30_000 };
 
 /** Null if the agent does not answer. */

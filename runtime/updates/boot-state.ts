@@ -94,8 +94,9 @@ function readEntries(device: Device): readonly Entry[] {
 }
 
 /**
- * Returns the state of a slot from the counters in the names of its kernel images. systemd-boot counts a try
- * before it starts the image. So a system in its last try has no tries left, but is still on trial.
+ * Returns the state of a slot from the counters in the names of its kernel images. systemd-boot decrements
+ * the counter before it starts the image. So during the last try the counter is 0, but the system is still on
+ * trial.
  */
 function stateByCounter(entries: readonly Entry[], isRunning: boolean): SlotState {
   const isGood = entries.some(({ triesLeft }) => triesLeft === null);

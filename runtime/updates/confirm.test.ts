@@ -54,8 +54,8 @@ interface Scenario {
 }
 
 /**
- * Runs confirmUpdate on a machine whose condition changes every second, as in `looks`. The last entry is
- * repeated.
+ * Runs confirmUpdate on a simulated machine. `looks` lists the machine's health for each second. The last
+ * entry is repeated.
  */
 async function confirmStory(
   t: Test,

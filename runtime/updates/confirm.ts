@@ -1,8 +1,8 @@
 /**
  * Implements `trivet update confirm`, which `trivet-health.service` runs at every start. If the version is on
  * trial, the command waits until the machine is healthy, and then marks the version good. If the machine does
- * not become healthy in time, there are two cases. If this version can be the cause, the command fails and
- * systemd restarts the machine. Otherwise the version is still marked good.
+ * not become healthy in time and this version may be the cause, the command fails and systemd restarts the
+ * machine. If the cause must lie elsewhere, the version is marked good anyway.
  */
 import { readdirSync } from 'node:fs';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
@@ -65,8 +65,8 @@ function readTrial(device: Device): BootState | null {
 }
 
 /**
- * Whether systemd-boot reports, in the variable `LoaderBootCountPath`, that the kernel image it started has a
- * counter.
+ * Whether the kernel image that systemd-boot started has a boot counter. systemd-boot reports this in the
+ * variable `LoaderBootCountPath`.
  */
 function loaderCounts({ paths }: Device): boolean {
   try {

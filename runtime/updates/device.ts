@@ -1,6 +1,6 @@
 /**
- * The machine that an update is for: the facts in its image, the paths of its slots, and the actions needed
- * to write them.
+ * Describes the machine that is being updated: the metadata of its image, the paths of its slots, and the
+ * actions needed to write the slots.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

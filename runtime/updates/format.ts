@@ -27,7 +27,9 @@ export const updatePartitionName = 'trivet-update';
  * rest of the chunk.)
  */
 export const frameBytes = 4 * 1024 * 1024;
-/** The limit for a stored frame: content that cannot be compressed grows a little. */
+/**
+ * The size limit for a stored frame. It is above `frameBytes`, because incompressible content grows a little.
+ */
 const longestFrameBytes = frameBytes + 64 * 1024;
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');

@@ -1,7 +1,7 @@
 /**
- * Judges whether a version on trial is good: a pure function of observations of the agent. Only problems that
- * the version can cause count against it. An unreachable cluster may be the network's fault, and the older
- * version would not reach it either.
+ * Judges whether a version on trial is good, based on observations of the agent (a pure function). A problem
+ * counts against the version only if the version could have caused it. An unreachable cluster may be the
+ * network's fault, and the older version would not reach it either.
  */
 
 import type { ClusterStatus } from '../admin/protocol.ts';
@@ -41,7 +41,7 @@ export type HealthVerdict =
 
 /**
  * Judges the machine from one observation. `confirmUpdate` waits until the verdict is `healthy`. When the
- * time limit ends, it accepts `notToBlame` too.
+ * time limit expires, it accepts `notToBlame` too.
  */
 export function judgeHealth(look: HealthLook, before: HealthBefore | null): HealthVerdict {
   const { agent, networkDevices } = look;

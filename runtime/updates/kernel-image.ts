@@ -11,15 +11,15 @@ import { closeSync, openSync, readSync } from 'node:fs';
 const headerPointerOffset = 0x3c;
 const coffBytes = 24;
 const sectionBytes = 40;
-/** The rest of a longer section is not read. */
+/** At most this many bytes of a section are read. */
 const longestSectionBytes = 64 * 1024;
 
 /** The unit that a disk writes completely or not at all. */
 export const sectorBytes = 512;
 
 /**
- * Whether firmware would take the file for a program. False while the file is still being written, because
- * its first sector is written last.
+ * Whether firmware would recognize the file as a program. False while the file is still being written,
+ * because its first sector is written last.
  */
 export function isStartable(file: string): boolean {
   const start = Buffer.alloc(2);

@@ -25,8 +25,8 @@ export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
 }
 
 /**
- * Returns the state that `noteBefore` has recorded. Null if the note is missing or damaged; the new version
- * then has to meet fewer conditions.
+ * Returns the state that `noteBefore` has recorded. Null if the note is missing or damaged. The health check
+ * then skips its comparisons with the previous state.
  */
 export function readBefore(paths: DevicePaths): HealthBefore | null {
   return readJson(path.join(paths.notes, 'before.json'), beforeSchema);

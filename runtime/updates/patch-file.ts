@@ -1,6 +1,6 @@
 /**
- * Reads a patch: makes the parts of the new version from the running version and the pieces in the patch.
- * Every part must match its digest in the signed manifest, as with a full update.
+ * Reads a patch: reconstructs the parts of the new version from the running version and the pieces in the
+ * patch. Every part must match its digest in the signed manifest, as with a full update.
  */
 import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -98,7 +98,7 @@ export class PatchFile {
   }
 
   /**
-   * Makes the whole new version once, without writing it, and compares it with the signed digests.
+   * Reconstructs the whole new version once, without writing it, and compares it with the signed digests.
    * @throws `UpdateError` `otherBase` if this machine needs the full update file; `damaged`
    */
   async checkWhole(): Promise<void> {
@@ -106,7 +106,8 @@ export class PatchFile {
     const computesTree = this.#description.parts.some(({ isHashTree }) => isHashTree);
     try {
       for (const part of this.manifest.parts) {
-        // The hash tree is computed from the root. If it is right, the root is right too.
+        // The hash tree is computed from the root. So if the tree matches its digest, the root is correct
+        // too.
         if (part.kind === 'root' && computesTree) continue;
         for await (const _piece of this.content(part));
       }
@@ -118,8 +119,8 @@ export class PatchFile {
   }
 
   /**
-   * Yields the part's content. The digest is checked only after the last piece, so the caller may already
-   * have used wrong content before the error.
+   * Yields the part's content. The digest is checked only after the last piece, so the caller may receive
+   * wrong content before the error is thrown.
    * @throws `UpdateError` `otherBase` or `damaged`
    */
   async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {

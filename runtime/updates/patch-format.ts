@@ -32,7 +32,9 @@ const longestUpdateStartBytes = headBytes + 1024 * 1024;
  */
 export const pieceBytes = 2 * 1024 * 1024;
 export const longestRangeBytes = 4 * 1024 * 1024;
-/** The limit for a stored piece: content that cannot be compressed grows a little. */
+/**
+ * The size limit for a stored piece. It is above `pieceBytes`, because incompressible content grows a little.
+ */
 const longestStoredBytes = pieceBytes + 64 * 1024;
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');

@@ -1,4 +1,6 @@
-/** Reads the running version, from which a patch makes the new version. The running slot is never written. */
+/**
+ * Reads the running version, which is the base that a patch is applied to. The running slot is never written.
+ */
 import { readFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';

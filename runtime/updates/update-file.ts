@@ -85,7 +85,7 @@ export class UpdateFile {
 
   /**
    * Yields the part's unpacked content. The digest is checked only after the last piece, so the caller may
-   * already have used damaged content before the error.
+   * receive damaged content before the error is thrown.
    * @throws `UpdateError` `damaged`.
    */
   async *content(part: UpdatePart): AsyncGenerator<Uint8Array> {

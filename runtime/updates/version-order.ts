@@ -29,8 +29,8 @@ export function compareVersions(a: string, b: string): number {
 }
 
 /**
- * Compares two runs of digits, or two of letters. If only one text has digits at this place, the
- * other text counts as older.
+ * Compares two runs of digits, or two of letters. If only one text has digits at this position, that text
+ * counts as newer.
  */
 function compareSegments(first: string, second: string): number {
   if (!/^\d/.test(first) && !/^\d/.test(second)) return first < second ? -1 : Number(first > second);

@@ -49,8 +49,9 @@ export function seedOf(privateKey: KeyObject): Buffer {
 }
 
 /**
- * Decodes base64url. Returns null if the text is not the canonical encoding of `length` bytes, or of at least
- * one byte if `length` is null. Without this check, two different texts could stand for the same bytes.
+ * Decodes base64url. The result must have `length` bytes, or at least one byte if `length` is null. Returns
+ * null otherwise. Also returns null if the encoding is not canonical, so that two different texts never
+ * decode to the same bytes.
  */
 export function exactBase64(text: string, length: number | null): Buffer | null {
   const bytes = Buffer.from(text, 'base64url');

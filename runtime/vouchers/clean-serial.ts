@@ -8,8 +8,8 @@ const placeholder =
   /^(0+|none|n\/?a|not (specified|applicable)|to be filled by o\.?e\.?m\.?|default string|system serial number|unknown|oem)$/i;
 
 /**
- * Removes NUL characters, and white space at both ends. Returns null if the rest is a maker's default text or
- * is not 1 to 64 printable ASCII characters.
+ * Removes NUL characters, and white space at both ends. Returns null if the rest is a manufacturer's
+ * placeholder, or is not 1 to 64 printable ASCII characters.
  */
 export function cleanSerial(text: string): string | null {
   const serial = text.replaceAll('\0', '').trim();

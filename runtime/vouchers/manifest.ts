@@ -1,7 +1,7 @@
 /**
- * A batch's manifest lists its devices and their cluster, signed by the batch's key. A claim is the manifest
- * together with a voucher of the kind `claim`. With the claim, a person can make an existing cluster trust
- * the batch.
+ * A batch's manifest lists the batch's devices and their cluster. It is signed with the batch's key. A claim
+ * is the manifest together with a voucher of the kind `claim`. With the claim, a person can make an existing
+ * cluster trust the batch.
  */
 import { type KeyObject, sign, verify } from 'node:crypto';
 import * as z from 'zod';
@@ -103,7 +103,7 @@ export function readClaim(text: string): Claim | { readonly fault: string } {
     voucher.cluster === manifest.cluster;
   return fits
     ? { manifest, voucher }
-    : { fault: 'its voucher is damaged, of another batch or cluster, or not of the kind "claim"' };
+    : { fault: 'its voucher is damaged, belongs to another batch or cluster, or is not of the kind "claim"' };
 }
 
 function parseJson(text: string): unknown {

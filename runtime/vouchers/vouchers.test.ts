@@ -84,7 +84,7 @@ t.test('a signature of signStatement is valid only for its voucher and its state
   t.notOk(isStatementSigned(voucher, ['enrol', 'edge', 'ab'], ''));
 });
 
-t.test('parseBatchKey accepts only one text for each batch key', async (t) => {
+t.test('parseBatchKey accepts only the canonical encoding of a batch key', async (t) => {
   const text = formatBatchKey(batchKey);
   t.equal(formatBatchKey(parseBatchKey(text)!), text);
   t.equal(parseBatchKey(`${text}A`), null);

@@ -8,8 +8,8 @@ import { isSet, numberAt, objectAt, type Reader, stringAt } from '../../apiserve
 import type { JsonObject, JsonValue } from '../../apiserver/schemas/protobuf/json-value.ts';
 
 /**
- * Whether the metrics are targets in the spec, or current values in the status. The value also appears in
- * field names: `target` in v2, `targetValue` in v1.
+ * Whether the metrics are targets in the spec, or current values in the status. The word itself is also part
+ * of field names: `target` in v2, `targetValue` in v1.
  */
 type Tense = 'target' | 'current';
 
@@ -73,7 +73,8 @@ const sourcesToV2: Readonly<Record<SourceName, Change>> = {
   object: (source, tense) => {
     const averageValue = textOf(source.averageValue);
     const value = textOf(source[`${tense}Value`]);
-    // v1 requires a value, so a metric with only an average value has the value 0 there. v2 omits this 0.
+    // v1 requires a value, so a metric with only an average value gets the value 0 in v1. The conversion to
+    // v2 drops this 0.
     const isNone = averageValue !== undefined && value === '0';
     return {
       describedObject: referenceOf(source.target),

@@ -14,8 +14,8 @@ import { selects } from '../meta/selection.ts';
 const uidLabel = 'batch.kubernetes.io/controller-uid';
 
 /**
- * Returns the labels with the job's name and UID. Each value is written to two labels: a label whose key has
- * a domain, and a legacy label without a domain.
+ * Returns the labels with the job's name and UID. Each value is written to two labels: the current one, whose
+ * key has a domain prefix, and a legacy one without the prefix.
  */
 function ownLabels({ metadata }: Job): Readonly<Record<string, string>> {
   const { uid = '', name = '' } = metadata ?? {};
@@ -36,8 +36,8 @@ export function withSelector(job: Job): Job {
       ? template?.metadata?.labels
       : { ...ownLabels(job), ...template?.metadata?.labels };
   // If a job has no labels, kube-apiserver gives it the labels of its pod template each time it reads the
-  // job. `fillInJob` has made the first copy, before `ownLabels` were added. So if the labels of the job are
-  // still those of the template, copy them again.
+  // job. `fillInJob` has already copied the labels, but that was before `ownLabels` were added to the
+  // template. So copy them again, unless the job has labels that differ from the template's.
   const isOpen =
     Object.keys(metadata?.labels ?? {}).length === 0 || isSame(metadata?.labels, template?.metadata?.labels);
   const named = isOpen && labels ? { ...job, metadata: { ...metadata, labels } } : job;

@@ -66,8 +66,8 @@ function checkJob(job: Job): FieldError[] {
 }
 
 /**
- * Checks the host names of the pods of an indexed job. A host name is the job's name and the index. With the
- * largest index, it must still be a DNS label.
+ * Checks the host names of the pods of an indexed job. A host name consists of the job's name and the pod's
+ * index. It must be a valid DNS label even for the largest index.
  */
 function checkHostNames({ metadata, spec }: Job): FieldError[] {
   const { completions = 0, completionMode } = spec ?? {};
@@ -79,8 +79,8 @@ function checkHostNames({ metadata, spec }: Job): FieldError[] {
 }
 
 /**
- * Returns whether the job runs or has ever run. Before its first start, an update may change on which nodes
- * its pods will run.
+ * Returns whether the job runs or has ever run. Until the job first starts, an update may change the fields
+ * that select nodes for its pods.
  */
 function hasStarted({ spec, status }: Job): boolean {
   return spec?.suspend !== true || Boolean(status?.startTime);

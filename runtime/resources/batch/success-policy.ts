@@ -1,5 +1,5 @@
 /**
- * Checks the rules by which an indexed job succeeds before all its indexes have succeeded.
+ * Checks `successPolicy`, whose rules let an indexed job succeed before all its indexes have succeeded.
  * (pkg/apis/batch/validation/validation.go) Pure.
  */
 

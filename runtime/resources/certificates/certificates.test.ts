@@ -77,7 +77,7 @@ t.test('updates cannot change the spec of a request', async (t) => {
 });
 
 t.test(
-  'a request is either approved or denied, and only through `approval`, which changes nothing but the conditions',
+  'only `approval` can approve or deny a request; it cannot do both, and it changes only the conditions',
   async (t) => {
     const old = created(requests, request);
     const sent = patched(old, { spec: { username: 'x' }, status: { conditions: [approved], certificate } });

@@ -42,8 +42,8 @@ export function checkConditions(
 }
 
 /**
- * Returns a function that is called with the type of each condition in turn. That function returns true for
- * `Approved` after `Denied`, and for `Denied` after `Approved`.
+ * Returns a function that detects contradicting conditions. Call it with the type of each condition in turn.
+ * It returns true for `Approved` after `Denied`, and for `Denied` after `Approved`.
  */
 function makeOpposites(): (type: string) => boolean {
   const seen = new Set<string>();

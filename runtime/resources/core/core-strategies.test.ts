@@ -22,7 +22,7 @@ const stored = builtInGroupVersions
   .flatMap(({ resources }) => resources)
   .filter(({ storage }) => storage !== null);
 
-/** The depth of the random objects. Five levels include the probes of containers, and claims in volumes. */
+/** The depth of the random objects. Five levels are enough to reach container probes and volume claims. */
 const depth = 5;
 
 function arbitrary({ group, version, kind }: Resource): fc.Arbitrary<ApiObject> {

@@ -1,4 +1,4 @@
-/** Pod templates that are objects of their own. (pkg/registry/core/podtemplate) Pure. */
+/** Standalone pod templates (the kind `PodTemplate`). (pkg/registry/core/podtemplate) Pure. */
 import type { Strategy } from '../../apiserver/handlers/served-kind.ts';
 import { dnsSubdomain } from '../../apiserver/objects/name-rules.ts';
 import type { JsonObject } from '../../apiserver/schemas/protobuf/json-value.ts';

@@ -1,8 +1,8 @@
 /**
- * Brings the subsets of endpoints into a canonical form. Each port is in only one subset. Ports share a
- * subset if they have the same ready addresses and the same unready ones. (pkg/api/v1/endpoints/util.go,
- * RepackSubsets) The kube-apiserver sorts ports and subsets by a hash of Go's output; here they are sorted by
- * their content. Pure.
+ * Rearranges the subsets of an Endpoints object into a canonical form. Each port is in only one subset. Ports
+ * share a subset if they have the same ready addresses and the same unready ones.
+ * (pkg/api/v1/endpoints/util.go, RepackSubsets) The kube-apiserver sorts ports and subsets by a hash of Go's
+ * output; here they are sorted by their content. Pure.
  */
 
 import type {

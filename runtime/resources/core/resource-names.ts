@@ -17,7 +17,7 @@ const requestsAndLimits = [
   'limits.memory',
   'limits.ephemeral-storage',
 ];
-/** Resources that count objects, so their quantities must be whole numbers. */
+/** These resources count objects, so their quantities must be whole numbers. */
 const objects = [
   'pods',
   'resourcequotas',
@@ -36,7 +36,7 @@ export function isHugePages(name: string): boolean {
   return name.startsWith('hugepages-');
 }
 
-/** Whether the resource is Kubernetes' own, and not a vendor's. */
+/** Whether Kubernetes itself defines the resource, rather than a vendor. */
 export function isNative(name: string): boolean {
   return !name.includes('/') || name.includes('kubernetes.io/');
 }

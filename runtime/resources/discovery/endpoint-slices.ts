@@ -64,7 +64,7 @@ function withKnownTopology(next: EndpointSlice, old: EndpointSlice): EndpointSli
   });
 }
 
-/** Raises the generation if the labels change, because a label names the service of the slice. */
+/** Raises the generation if the labels change, because a label says which service the slice belongs to. */
 function withCountedLabels(next: EndpointSlice, old: EndpointSlice): EndpointSlice {
   if (isSame(next.metadata?.labels ?? {}, old.metadata?.labels ?? {})) return next;
   return withRaisedGeneration(next, old);

@@ -99,8 +99,8 @@ export const suggestedFlowSchemas: readonly FlowSchema[] = [
 ];
 
 /**
- * Returns metadata with an annotation. As long as the annotation is "true", the server resets a changed spec
- * to the default.
+ * Returns metadata with the annotation `apf.kubernetes.io/autoupdate-spec`. As long as the annotation is
+ * "true", the server resets a changed spec to the default.
  */
 function metadataOf(name: string) {
   return { name, annotations: { 'apf.kubernetes.io/autoupdate-spec': 'true' } };

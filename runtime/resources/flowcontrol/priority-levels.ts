@@ -19,7 +19,7 @@ import { checkConditionTypes } from './conditions.ts';
 import { mandatoryPriorityLevels } from './default-objects.ts';
 
 const maxQueues = 10_000_000;
-/** One hash with this number of bits decides which queues a flow can use. */
+/** The size of the hash that decides which queues a flow can use, in bits. */
 const hashBits = 60;
 const defaultShares = 30;
 

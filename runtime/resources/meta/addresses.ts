@@ -27,7 +27,7 @@ export function readAddress(text: string): Address | null {
   return bits >> 32n === 0xffffn ? { family: 4, bits: bits & 0xffffffffn } : { family: 6, bits };
 }
 
-/** Returns null if the text is not a range. The bits after the prefix may be set. */
+/** Returns null if the text is not a range. The host bits (those after the prefix) need not be zero. */
 export function readRange(text: string): (Address & { readonly length: number }) | null {
   const match = /^([^/]+)\/(\d{1,3})$/.exec(text.slice(0, maxAddressLength + 1));
   const address = match === null ? null : readAddress(match[1]!);
@@ -87,7 +87,7 @@ function readIpv4(text: string): bigint | null {
 
 function readIpv6(text: string): bigint | null {
   const halves = text.split('::');
-  // An IPv4 address can only be at the end.
+  // An embedded IPv4 address is allowed only at the end.
   if (halves.length > 2 || (halves.length === 2 && halves[0]?.includes('.'))) return null;
   const [head, tail] = halves.map(readGroups);
   if (head === null || head === undefined || tail === null) return null;

@@ -10,8 +10,8 @@ const maxLines = 20;
 const maxValueLength = 500;
 
 /**
- * Returns a line with path and value for each old value that is gone (`-`), and for each new value (`+`). A
- * replaced value has both lines.
+ * Returns one line for each removed value (`-`) and each added value (`+`). A line shows the path and the
+ * value. A replaced value has both lines.
  */
 export function describeChanges(old: unknown, next: unknown): string {
   const lines = changesOf(old as JsonValue | undefined, next as JsonValue | undefined, '');

@@ -125,7 +125,7 @@ export function checkAllNotNegative<T extends object>(
   return names.flatMap((name) => checkNotNegative(object?.[name] as Whole, `${field}.${name}`));
 }
 
-/** @param show writes the new value for the error message. The default suffices for scalars */
+/** @param show writes the new value for the error message. The default works for scalars */
 export function checkUnchanged(
   next: unknown,
   old: unknown,

@@ -28,7 +28,7 @@ export function withChanged<T extends object>(
   return { ...object, ...changed };
 }
 
-/** Turns a change of one item into a change of a whole list. */
+/** Returns a function that applies `change` to each item of a list. */
 export function each<T>(change: (item: T) => T): (items: readonly T[]) => readonly T[] {
   return (items) => items.map(change);
 }

@@ -13,8 +13,8 @@ export function addQuantities(a: Quantities, b: Quantities): Quantities {
 }
 
 /**
- * Returns by how much each quantity in `a` is larger than the quantity with the same name in `b`. Quantities
- * that are not larger are left out.
+ * Returns `a` minus `b` for each name in `a`. A name is left out unless its quantity in `a` is the larger
+ * one.
  */
 export function moreThan(a: Quantities, b: Quantities): Quantities {
   const more = Object.entries(a).flatMap(([name, quantity]) => {

@@ -61,9 +61,9 @@ function namedByQuotas(requests: Quantities, limits: Quantities): Quantities {
 }
 
 /**
- * Returns the largest amount of each resource that the pod needs at any time, with the pod's overhead. This
- * is either the sum of all containers and sidecars, or an init container together with the sidecars that
- * started before it.
+ * Returns the largest amount of each resource that the pod needs at any time, with the pod's overhead. The
+ * peak is reached either when all containers and sidecars run, or when an init container runs together with
+ * the sidecars that started before it.
  * (k8s.io/component-helpers/resource)
  */
 function podTotal(

@@ -1,6 +1,6 @@
 /**
- * Computes how much of a quota an object uses. Every object counts as one of its kind. Pods, services and
- * volume claims also use other resources, such as memory, node ports or storage.
+ * Computes how much of a quota an object uses. Every object adds 1 to the object count of its kind. Pods,
+ * services and volume claims also use other resources, such as memory, node ports or storage.
  * (pkg/quota/v1/evaluator/core) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';

@@ -12,8 +12,8 @@ import { strategyOf } from '../strategies.ts';
 import { normalize, patched } from './strategy-steps.ts';
 
 /**
- * A line that gives the base object for the cases in the lines below it. Each case applies a merge patch to
- * the base object. `of` is the plural name of the resource.
+ * A line that defines the base object for the cases that follow. Each case applies a merge patch to the base
+ * object. `of` is the plural name of the resource.
  */
 export interface Subject {
   readonly of: string;
@@ -21,8 +21,8 @@ export interface Subject {
 }
 
 /**
- * The test object is the base object with the merge patch `with`. The other fields are further writes, and
- * the expected results:
+ * The test object is the base object after the merge patch in the field `with` is applied. The other fields
+ * describe further writes and the expected results:
  * - `then`: a merge patch that updates the stored object.
  * - `status`: a new status for the stored object. `with` can contain the old status.
  * - `says`: the expected errors as `REASON FIELD`, sorted. Empty if the object is valid.

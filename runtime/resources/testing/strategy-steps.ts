@@ -14,8 +14,8 @@ import type { FieldError } from '../../apiserver/status.ts';
 export const registry = new Registry(readGenerated(typesFile).toString());
 
 /**
- * Encodes the object as protobuf and decodes it again, so that empty fields look as kube-apiserver returns
- * them.
+ * Encodes the object as protobuf and decodes it again, so that empty fields have the same form as in a
+ * response from kube-apiserver.
  */
 export function normalize(object: object): ApiObject {
   return decodeObject(registry, encodeObject(registry, object as JsonObject)) as ApiObject;

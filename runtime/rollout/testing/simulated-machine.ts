@@ -1,4 +1,4 @@
-/** A machine with two slots, as far as a rollout sees it. A restart takes a moment. */
+/** Simulates the parts of a two-slot machine that a rollout can observe. A restart takes a moment. */
 import type { SystemStatus } from '../../admin/protocol.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';

@@ -20,7 +20,7 @@ export interface ClusterState {
   readonly putNode: (node: ApiObject) => boolean;
   readonly removeNode: (name: string) => void;
   /**
-   * Counts a pod on this node, and no longer on its previous node.
+   * Adds a pod to the totals of this node, and removes it from the totals of its previous node.
    * @returns whether anything changed that matters to other pods
    */
   readonly putPod: (pod: PodFacts, nodeName: string) => boolean;

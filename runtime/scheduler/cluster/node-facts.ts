@@ -30,8 +30,8 @@ export function nodeFacts(object: ApiObject): NodeFacts {
 }
 
 /**
- * Returns the node's taints, plus the not-ready taint if the node is not ready. The node controller writes
- * the same taint, but only a little after the condition has changed.
+ * Returns the node's taints, plus the not-ready taint if the node is not ready. The node controller adds the
+ * same taint, but with a short delay.
  */
 function taintsOf({ spec, status }: Node): readonly Taint[] {
   const taints = spec?.taints ?? [];

@@ -16,7 +16,7 @@ export interface PodFacts {
   readonly owner: string;
   readonly ownerKind: string;
   readonly isTerminating: boolean;
-  /** A pod may displace pods with a lower priority. */
+  /** A pod may preempt pods with a lower priority. */
   readonly priority: number;
   readonly spec: PodSpec;
   readonly affinity: Affinity;

@@ -14,7 +14,7 @@ export interface Snapshot {
   readonly nodes: readonly NodeView[];
   readonly node: (name: string) => NodeView | null;
   readonly groupsIn: (namespace: string) => Iterable<PodGroup>;
-  /** The groups whose pods have rules about other pods, in all namespaces. */
+  /** The groups whose pods have pod affinity or anti-affinity rules, in all namespaces. */
   readonly groupsWithAffinity: () => Iterable<PodGroup>;
   /** The number of nodes that have a container image. */
   readonly nodesWithImage: (name: string) => number;
@@ -30,7 +30,10 @@ export interface Snapshot {
   readonly namespaces: () => readonly string[];
 }
 
-/** A node with the sums of its pods. The sums include pods whose binding the API does not show yet. */
+/**
+ * A node with the total resource use of its pods. The totals include pods whose binding the API does not show
+ * yet.
+ */
 export interface NodeView {
   readonly facts: NodeFacts;
   readonly podCount: number;
@@ -42,8 +45,8 @@ export interface NodeView {
 }
 
 /**
- * Pods with equal namespace, owner, labels and affinity. Rules about other pods treat them the same, so a
- * rule is checked once for the group and not for each pod.
+ * Pods with equal namespace, owner, labels and affinity. A rule about other pods, such as anti-affinity,
+ * gives the same result for all pods of a group, so it is checked once per group.
  */
 export interface PodGroup {
   readonly namespace: string;

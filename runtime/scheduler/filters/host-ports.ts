@@ -1,4 +1,4 @@
-/** Lets only one pod of a node use a port of the host. Pure. */
+/** Keeps two pods that use the same host port off the same node. Pure. */
 import { isSamePort } from '../../resources/core/pods/host-ports.ts';
 import { type Filter, fits } from './filter.ts';
 

@@ -7,8 +7,8 @@ const isOther = ["node(s) didn't match Pod's node affinity/selector"];
 const isOutside = ["node(s) didn't match scheduler-enforced node affinity"];
 
 /**
- * Checks only the node names in the affinity. This filter comes first, so that the message for a DaemonSet's
- * pod does not list the problems of nodes that the pod is not meant for.
+ * Checks only the node names in the affinity. A DaemonSet's pod is meant for one node. This filter comes
+ * first, so that the message for such a pod does not list the problems of all other nodes.
  */
 export const nodeNames: Filter = {
   helpedBy: [],

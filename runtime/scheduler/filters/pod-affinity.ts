@@ -1,6 +1,7 @@
 /**
  * Applies the required affinity and anti-affinity between pods: the rules of the new pod, and the
- * anti-affinity of the pods that run already. (pkg/scheduler/framework/plugins/interpodaffinity) Pure.
+ * anti-affinity of the pods that are already running. (pkg/scheduler/framework/plugins/interpodaffinity)
+ * Pure.
  */
 import type { PodAffinityTerm } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { PodFacts } from '../cluster/pod-facts.ts';
@@ -66,7 +67,7 @@ function antiAffinityTest(
   return refuseWhere(counts, isTogether);
 }
 
-/** Applies the anti-affinity of the pods that run already. */
+/** Applies the anti-affinity of the pods that are already running. */
 function othersTest(pod: PodFacts, cluster: Snapshot): NodeTest | null {
   const counts = new TopologyCounts();
   for (const group of cluster.groupsWithAffinity()) {

@@ -12,7 +12,7 @@ const isInUse = [
 ];
 const isOtherZone = ['node(s) had no available volume zone'];
 const zoneKeys = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
-/** A volume in several zones lists them in one label, with this text between them. */
+/** The separator between the zones in the label of a volume that spans several zones. */
 const zoneSeparator = '__';
 
 export const singlePodClaims: Filter = {
@@ -34,7 +34,7 @@ export const volumeZones: Filter = {
       .filter(([key]) => zoneKeys.includes(key));
     if (rules.length === 0) return null;
     return ({ facts: { labels } }) => {
-      // A node without a zone and region can use every volume.
+      // A node with neither a zone nor a region can use every volume.
       if (zoneKeys.every((key) => labelAt(labels, key) === undefined)) return fits;
       const isInside = rules.every(([key, zones]) => zones.split(zoneSeparator).includes(labels[key] ?? ''));
       return isInside ? fits : isOtherZone;

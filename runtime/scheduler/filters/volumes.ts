@@ -1,6 +1,6 @@
 /**
- * Keeps a pod on the nodes that can reach its volumes, or on which its claims can get volumes.
- * `controllers/volumes/plan-binding.ts` binds such claims after the pod has its node.
+ * Restricts a pod to the nodes that can reach its volumes. For an unbound claim, the node must be able to get
+ * a volume. `controllers/volumes/plan-binding.ts` binds such a claim after the pod has been scheduled.
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';

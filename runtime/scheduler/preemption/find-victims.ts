@@ -1,6 +1,6 @@
 /**
- * Finds the pods that must go so that a pod with a higher priority fits on a node. It removes as few pods as
- * possible, and respects disruption budgets if it can. (pkg/scheduler/framework/preemption)
+ * Finds the victims: the pods to preempt so that a pod with a higher priority fits on a node. Chooses as few
+ * victims as possible, and respects disruption budgets where possible. (pkg/scheduler/framework/preemption)
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
@@ -28,7 +28,7 @@ export interface VictimsOptions {
 }
 
 /**
- * At most this many nodes are compared, because a comparison takes long, and the first nodes usually include
+ * At most this many nodes are compared, because each comparison is slow, and the first nodes usually include
  * a good one.
  */
 const maxNodes = 100;
@@ -116,7 +116,7 @@ function rankOf(
   return [
     victims.filter((one) => protectedPods.has(one)).length,
     highest,
-    // Priorities may be negative. Adding 2^31 makes each summand positive, so that more victims give a higher
+    // Priorities may be negative. Adding 2^31 makes each term positive, so that more victims give a higher
     // sum.
     victims.reduce((sum, { priority }) => sum + priority + 2 ** 31, 0),
     victims.length,

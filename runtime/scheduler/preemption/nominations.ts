@@ -14,7 +14,10 @@ export interface Nominations {
   readonly nodeOf: (uid: string) => string | null;
   /** Removes and returns the nominated pods on this node with a lower priority. */
   readonly displace: (nodeName: string, priority: number) => readonly PodFacts[];
-  /** Calls `decide` while the state of the cluster includes the nominated pods that `pod` must respect. */
+  /**
+   * Calls `decide` with nominated pods temporarily added to the cluster state, so that `pod` cannot take room
+   * that is reserved for them.
+   */
   readonly respect: <Result>(pod: PodFacts, decide: () => Result) => Result;
 }
 

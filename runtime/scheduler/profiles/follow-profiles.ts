@@ -19,7 +19,7 @@ export interface ProfilesOptions {
   readonly signal: AbortSignal;
 }
 
-/** The settings are read at this interval, because a change causes no event here. */
+/** The settings are polled at this interval, because this module is not notified of changes. */
 const everyMilliseconds = 2_000;
 
 export function followProfiles({ settings, onChange, clock, signal }: ProfilesOptions): FollowedProfiles {

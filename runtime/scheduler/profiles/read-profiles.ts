@@ -31,8 +31,8 @@ export const defaultSettings: SchedulerSettings = { percentageOfNodesToScore: 0,
 type Plugins = NonNullable<ProfileSettings['plugins']>;
 
 /**
- * Returns the profiles by name. The default profile always exists, so that a user who adds a profile does not
- * stop the scheduling of all other pods.
+ * Returns the profiles by name. The default profile always exists, so that ordinary pods are still scheduled
+ * after a user adds a custom profile.
  */
 export function readProfiles(settings: SchedulerSettings): ReadonlyMap<string, Profile> {
   const profiles = [{}, ...settings.profiles].map((one) => readProfile(one, settings));

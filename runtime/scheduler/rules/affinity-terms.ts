@@ -16,7 +16,10 @@ export interface SelectedPods {
   readonly groups: () => readonly PodGroup[];
 }
 
-/** @param ownNamespace the namespace of the pod that has the term, for terms that select no namespaces */
+/**
+ * @param ownNamespace the namespace of the pod that has the term. It is used if the term selects no
+ * namespaces
+ */
 export function selectedPods(
   { labelSelector, namespaces, namespaceSelector }: PodAffinityTerm,
   ownNamespace: string,

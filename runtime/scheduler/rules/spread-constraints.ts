@@ -16,7 +16,10 @@ export interface Spread {
 /** A profile's default constraints apply to the pods of these owners, and to the pods of Services. */
 const replicatingKinds = ['ReplicaSet', 'ReplicationController', 'StatefulSet'];
 
-/** Returns the pod's constraints of one kind. A pod without any constraint gets those of its profile. */
+/**
+ * Returns the pod's constraints of one kind. A pod without constraints gets the default constraints of its
+ * profile.
+ */
 export function spreadsOf(
   pod: PodFacts,
   cluster: Snapshot,

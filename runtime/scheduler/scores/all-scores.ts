@@ -1,7 +1,7 @@
 /**
  * The scores with their default weights. A user's preferences count most. The next most important score keeps
- * the pods of one owner on separate machines: on a site with few machines, this is worth more than equal
- * load.
+ * the pods of one owner on separate machines: on a site with few machines, this separation matters more than
+ * an even load.
  */
 import type { PluginArguments, PluginName } from '../../config/scheduler-schema.ts';
 import { allocation, balancedAllocation } from './free-resources.ts';

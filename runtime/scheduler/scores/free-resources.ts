@@ -1,5 +1,5 @@
 /**
- * Rates nodes by how much of their resources would be used with the new pod, and by how equally the resources
+ * Rates nodes by how much of their resources would be used with the new pod, and by how evenly the resources
  * would be used. (pkg/scheduler/framework/plugins/noderesources) Pure.
  */
 import type { PluginArguments } from '../../config/scheduler-schema.ts';
@@ -15,8 +15,8 @@ const usualResources: Resources = [{ name: 'cpu' }, { name: 'memory' }];
 const bestOfShape = 10;
 
 /**
- * By default, prefers nodes with much free CPU and memory. For containers that request nothing, an estimate
- * is used.
+ * By default, prefers the nodes with the most free CPU and memory. For containers that request nothing, an
+ * estimate is used.
  */
 export function allocation({ scoringStrategy = { type: 'LeastAllocated' } }: PluginArguments): Score {
   const rate = ratingOf(scoringStrategy);
@@ -48,7 +48,10 @@ function ratingOf({ type, requestedToCapacityRatio }: Strategy): (used: number) 
   }
 }
 
-/** The points are connected by straight lines. Before the first and after the last, the score is constant. */
+/**
+ * The points are connected by straight lines. Before the first point and after the last point, the score is
+ * constant.
+ */
 function scoreAt(shape: Shape, percent: number): number {
   const index = shape.findIndex(({ utilization }) => utilization >= percent);
   const [from, to] = [shape[index - 1], shape.at(index)];

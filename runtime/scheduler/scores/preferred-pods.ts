@@ -1,6 +1,7 @@
 /**
  * Applies the preferred affinity and anti-affinity between pods, in both directions: the preferences of the
- * new pod, and those of the pods that run already. (pkg/scheduler/framework/plugins/interpodaffinity) Pure.
+ * new pod, and those of the pods that are already running. (pkg/scheduler/framework/plugins/interpodaffinity)
+ * Pure.
  */
 import type {
   Affinity,
@@ -44,8 +45,8 @@ function termsOf({ podAffinity, podAntiAffinity }: Affinity): readonly WeightedP
 }
 
 /**
- * Returns the required affinity terms of a running pod as preferences with a small weight, because they also
- * attract new pods.
+ * Returns the required affinity terms of a running pod as preferences with a small weight. A running pod
+ * thereby attracts the new pods that match its terms.
  */
 function requiredTermsOf({ podAffinity }: Affinity, weight: number): readonly WeightedPodAffinityTerm[] {
   const required = podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];

@@ -1,7 +1,7 @@
 /**
  * Spreads pods over nodes and zones. `preferredSpread` follows the pod's topology spread constraints with
- * `ScheduleAnyway`. If the pod has no constraints at all, `ownerSpread` keeps it away from the other pods of
- * its owner or its Services. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
+ * `ScheduleAnyway`. If the pod has no constraints at all, `ownerSpread` keeps the pod away from the other
+ * pods of its owner or its Services. (pkg/scheduler/framework/plugins/podtopologyspread) Pure.
  */
 import type { PluginArguments } from '../../config/scheduler-schema.ts';
 import type { NodeView, Snapshot } from '../cluster/snapshot.ts';
@@ -37,7 +37,7 @@ export function ownerSpread({ defaultingType }: PluginArguments): Score {
 
 /**
  * Returns for each node the number of pods in its topology domain. The count includes nodes on which the new
- * pod does not fit. A node without the label is a domain of its own.
+ * pod does not fit. A node without the label counts as a separate domain.
  */
 function countsByTopology(
   key: string,

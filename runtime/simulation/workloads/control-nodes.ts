@@ -1,6 +1,6 @@
 /**
- * The machines that can run the controllers and the scheduler. One of them leads. They crash, restart, and
- * lose their connection.
+ * The machines that can run the controllers and the scheduler. One of them is the leader. The simulation
+ * makes these machines crash, restart, and lose their connection.
  */
 import { startControllers } from '../../controllers/start-controllers.ts';
 import { startWorkloads } from '../../controllers/start-workloads.ts';

@@ -1,6 +1,6 @@
 /**
  * Simulates a participant's connection to the API: answers take time, requests fail before or after they were
- * carried out, and watches are late and break off.
+ * carried out, and watches lag and disconnect.
  */
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { HttpAnswer, Stream } from '../../apiserver/http/exchange.ts';
@@ -15,7 +15,7 @@ export interface Link {
   readonly runs: () => boolean;
   /** Whether the participant reaches the API. */
   readonly isConnected: () => boolean;
-  /** The share of requests that fail, from 0 to 1. */
+  /** The fraction of requests that fail, from 0 to 1. */
   readonly errorShare: () => number;
   /** The average time that a message takes in one direction, in milliseconds. */
   readonly milliseconds: () => number;

@@ -1,5 +1,5 @@
 /**
- * The machines that run pods. The simulation knows which containers really run, also while a machine cannot
+ * The machines that run pods. The simulation knows which containers really run, even while a machine cannot
  * be reached. The API only learns what the machines report.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -24,7 +24,7 @@ export interface Machine {
    * return, only after a delay.
    */
   isOnline: boolean;
-  /** Containers take this many times longer to start and to end. */
+  /** The factor by which containers on this machine start and stop more slowly. */
   slowness: number;
   /** The pods whose containers run, by UID. */
   readonly running: Map<string, RunningPod>;
@@ -202,8 +202,8 @@ export class Machines {
     else if (['Succeeded', 'Failed'].includes(stringAt(current, 'status', 'phase'))) return;
     else if (!isRunning) this.#start(machine, current);
     else if (machine.running.get(uid)?.isReady && !isReady(current))
-      // While the machine counted as lost, the cluster has marked its pods as not ready. Report them as ready
-      // again.
+      // The cluster marked the machine's pods as not ready while it considered the machine lost. Report them
+      // as ready again.
       this.#step(machine, uid, reportMilliseconds, () => this.#writeReady(current, true));
   }
 
@@ -236,7 +236,10 @@ export class Machines {
     });
   }
 
-  /** @param isConfirmed whether the API still has the pod, and waits for its end */
+  /**
+   * @param isConfirmed whether the pod still exists in the API, which waits for the machine to confirm that
+   * the pod has stopped
+   */
   #end(machine: Machine, uid: string, isConfirmed: boolean): void {
     this.#step(machine, uid, endMilliseconds * machine.slowness, async () => {
       machine.running.delete(uid);
@@ -263,7 +266,7 @@ export class Machines {
     });
   }
 
-  /** Does `work` later if the pod still runs then. */
+  /** Runs `work` after a delay, unless the pod has stopped by then. */
   #act(machine: Machine, uid: string, milliseconds: number, work: (pod: ApiObject) => Promise<void>): void {
     this.#world.time.after(milliseconds, machine.name, () => {
       const pod = this.pods.lister.all().find(({ metadata }) => metadata.uid === uid);

@@ -19,7 +19,7 @@ export const mutations: readonly Mutation[] = [
     find: 'if (gone.has(node)) return',
     replace: "if (gone.has(node) && node === '') return",
   }),
-  bug('a pod is evicted although its budget allows no more', {
+  bug('a pod is evicted although its budget allows no more disruptions', {
     file: 'runtime/resources/policy/eviction.ts',
     find: 'if (disruptionsAllowed === 0) {',
     replace: 'if (disruptionsAllowed < 0) {',

@@ -34,7 +34,7 @@ const quietMilliseconds = 130_000;
 const maxLeaseWrites = 4;
 const errorShare = 0.03;
 const controlNodes = 3;
-/** In this share of the runs, a machine is lost for good, and removed from the cluster. */
+/** In this fraction of the runs, a machine is lost for good, and removed from the cluster. */
 const removedShare = 0.4;
 const baseSeed = 1;
 
@@ -72,7 +72,7 @@ async function makeBase(): Promise<Buffer> {
 
 async function pass({ time }: World, milliseconds: number, until = () => false): Promise<void> {
   const endMs = time.now + milliseconds;
-  // Without this event, the virtual time could not reach its end.
+  // Virtual time advances only with events, so schedule one at the end of the period.
   time.after(milliseconds, 'pass', () => {});
   while (time.now < endMs && !until()) await time.step();
 }

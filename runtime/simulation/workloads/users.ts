@@ -15,7 +15,9 @@ export interface Application {
 }
 
 const namespace = 'default';
-/** Controllers may learn of a disruption this much later. Until then, they allow too many evictions. */
+/**
+ * Controllers may notice a disruption only after this delay. Until then, they may allow too many evictions.
+ */
 const excusedMilliseconds = 120_000;
 const tolerations = ['not-ready', 'unreachable'].map((key) => ({
   key: `node.kubernetes.io/${key}`,
@@ -53,7 +55,9 @@ export class Users {
     });
   }
 
-  /** Does something that users do. Errors are normal, because objects change meanwhile. */
+  /**
+   * Does something that users do. Errors are expected, because other participants change the same objects.
+   */
   async act(): Promise<void> {
     const { random } = this.#world;
     const work = pick(random, [

@@ -25,7 +25,7 @@ export interface World {
   readonly random: Random;
   readonly store: Store;
   readonly server: Pick<ApiServer, 'handleAs'>;
-  /** A client without faults that may do everything. */
+  /** A client that has all permissions and is not affected by faults. */
   readonly client: ApiClient;
   /** Marks the run as failed. Only the first failure counts. */
   readonly fail: (rule: string, message: string) => void;

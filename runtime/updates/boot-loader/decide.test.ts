@@ -32,7 +32,7 @@ t.test('judgeCopy replaces only an older or damaged systemd-boot', async (t) => 
   for (const [content, state] of cases) t.equal(judgeCopy(copyOf(content), loader), state);
 });
 
-t.test('findObstacle requires that the firmware would start the new boot loader', async (t) => {
+t.test('findObstacle refuses a boot loader that the firmware would not start', async (t) => {
   t.equal(obstacleIn({}), null);
   t.equal(obstacleIn({ secureBoot: 'off' }), null);
   t.match(obstacleIn({ secureBoot: 'untrusted' }), /Add the image's db\.crt/);

@@ -5,7 +5,7 @@ import type { LoaderDescription } from './description.ts';
 import { temporaryName } from './replace-file.ts';
 import type { SecureBootVerdict } from './secure-boot.ts';
 
-/** The boot loader in the running version's root. */
+/** The boot loader in the root file system of the running version. */
 export interface Loader extends LoaderDescription {
   readonly program: Buffer;
   readonly version: string;

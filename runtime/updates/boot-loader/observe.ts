@@ -1,4 +1,7 @@
-/** Reads what `decide.ts` needs: the boot loader in the root, its copies, and the state of the machine. */
+/**
+ * Reads what `decide.ts` needs: the boot loader in the root file system, its copies, and the state of the
+ * machine.
+ */
 import { closeSync, existsSync, openSync, readFileSync, readSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import { type FatDamage, findDamage } from '../../../image/formats/fat/damage.ts';

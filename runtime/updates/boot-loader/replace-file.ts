@@ -1,5 +1,6 @@
 /**
- * Replaces a file on FAT so that it has its old or its new content after a power cut at any moment.
+ * Replaces a file on FAT atomically. Whenever the power is cut, the file has either its old or its new
+ * content.
  *
  * Firmware finds a file by its directory entry, which names the first cluster and the size. When Linux
  * renames a file onto an existing file, it changes the existing entry in place. A disk writes that one sector
@@ -26,7 +27,7 @@ import { withWritableBootPartition } from '../boot-partition.ts';
 import type { Device } from '../device.ts';
 import { UpdateError } from '../update-error.ts';
 
-/** A short name in capitals needs only one directory entry, so a power cut cannot leave half of the name. */
+/** An upper-case 8.3 name needs only one directory entry, so a power cut cannot leave it half written. */
 export const temporaryName = 'LOADER.NEW';
 
 export function temporaryFileOf(file: string): string {
@@ -59,7 +60,8 @@ export async function replaceFile(device: Device, file: string, content: Buffer)
 /**
  * Removes the temporary file of an interrupted `replaceFile`. The temporary file must share no clusters with
  * another file. If its chain of clusters is broken, Linux makes the file system read-only after the name is
- * removed. So this removal makes the partition writable on its own, and later writes make it writable again.
+ * removed. So the removal has its own call of `withWritableBootPartition`, and later writes remount the
+ * partition as writable again.
  */
 export async function removeTemporaryFile(device: Device, file: string): Promise<void> {
   const temporary = temporaryFileOf(file);

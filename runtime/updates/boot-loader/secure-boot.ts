@@ -85,7 +85,7 @@ function judge(
   return authorities.length > 0 || hasDigest(db) ? 'accepted' : 'untrusted';
 }
 
-/** Returns the certificates in the list that equal the signer's certificate or have issued it. */
+/** Returns each certificate in the list that is the signer's certificate or its issuer. */
 function authoritiesOf(signer: X509Certificate, list: readonly Signature[]): readonly X509Certificate[] {
   return dataOf(list, signatureTypes.certificate).flatMap((data) => {
     try {

@@ -34,7 +34,7 @@ function trust({ paths }: Device, certificate: Buffer): void {
   writeVariables(paths.efiVariables, { state: Uint8Array.of(1), db });
 }
 
-/** A machine with Secure Boot, whose root has the version 257. */
+/** A machine with Secure Boot, whose root file system contains version 257 of systemd-boot. */
 function makeMachine(t: Test, installed: readonly string[], options: FileDeviceOptions = {}) {
   const { device, directory, remounts } = makeDevice(options);
   t.teardown(() => rmSync(directory, { recursive: true }));
@@ -89,7 +89,7 @@ t.test('updateBootLoader finishes an update that was interrupted', async (t) => 
   t.notOk(existsSync(temporaryFileOf(files[1]!)));
 });
 
-t.test('updateBootLoader leaves newer, foreign and missing copies, and says so', async (t) => {
+t.test('updateBootLoader skips newer, foreign and missing copies, and reports them', async (t) => {
   const { device, remounts, files } = makeMachine(t, [newer, 'MZ shim']);
   t.match(await updateBootLoader(device), {
     ok: true,

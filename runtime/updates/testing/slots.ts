@@ -11,8 +11,8 @@ import { compareVersions } from '../version-order.ts';
 import { makeContent, makeDevice, rootHashOf, sha256 } from './update.ts';
 
 /**
- * Installs version 2.0 again and again, and interrupts a later step each time. The machine must always be
- * able to start, and to install the update afterwards.
+ * Installs version 2.0 repeatedly, and interrupts the installation one step later each time. The machine must
+ * always be able to start, and to install the update afterwards.
  * @param update the bytes of a full update, or of a patch from version 1.0
  */
 export async function cutPowerAtEachStep(
@@ -31,7 +31,7 @@ export async function cutPowerAtEachStep(
     const steps = planSteps(device, opened);
     for (const step of steps.slice(0, prefix)) await step.run();
     await opened.close();
-    // Interrupt the next step in the middle: half of the root, or an incomplete kernel image.
+    // Interrupt the next step halfway, which leaves half of the root or an incomplete kernel image.
     if (steps[prefix]?.name.startsWith('write')) spoil(device, steps[prefix]!.name);
     const name = `${prefix} steps, then "${steps[prefix]?.name ?? 'the end'}"`;
     const choice = bootChoice(device);
@@ -50,7 +50,7 @@ export function entries(device: Device): string[] {
   return readdirSync(path.join(device.paths.bootPartition, 'EFI/Linux')).sort();
 }
 
-/** The files that firmware would take for programs. */
+/** The files that firmware would recognize as programs. */
 function startable(device: Device): string[] {
   return entries(device).filter((name) =>
     isStartable(path.join(device.paths.bootPartition, 'EFI/Linux', name)),

@@ -56,8 +56,8 @@ export function checkContainer(
 }
 
 /**
- * Refuses an image name that begins or ends with whitespace. Call this for pods only: kube-apiserver still
- * accepts such names in templates, because existing templates may contain them.
+ * Refuses an image name that begins or ends with whitespace. Call this function for pods only: kube-apiserver
+ * still accepts such names in templates, because existing templates may contain them.
  */
 export function checkImageSpaces({ image = '' }: Container, field: string): readonly FieldError[] {
   const why = 'must not have leading or trailing whitespace';

@@ -28,7 +28,7 @@ const maxDeadlineSeconds = 2147483647;
 
 export interface PodSpecContext {
   readonly isPod: boolean;
-  /** The name of the pod; null for a template, whose pods get names of their own. */
+  /** The name of the pod; null for a template, because the names of its pods are not known yet. */
   readonly podName: string | null;
 }
 

@@ -55,8 +55,8 @@ function isGated({ schedulingGates }: PodSpec): boolean {
 }
 
 /**
- * Checks that an update only adds or shortens the deadline. If `isFinal` is true, kube-apiserver reports only
- * these errors.
+ * Checks that an update only adds or shortens the deadline. If `isFinal` is true in the result,
+ * kube-apiserver reports the returned errors and no others.
  */
 function checkDeadline(
   { activeDeadlineSeconds: after }: PodSpec,

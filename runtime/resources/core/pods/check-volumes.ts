@@ -33,7 +33,7 @@ import { checkDescendingPath } from '../volumes/paths.ts';
 import { checkConfigMap, checkDownwardApi, checkProjected, checkSecret } from './check-file-volumes.ts';
 import type { Volumes } from './check-mounts.ts';
 
-/** @param podName null for a template, whose pods get names of their own */
+/** @param podName null for a template, because the names of its pods are not known yet */
 export function checkVolumes(
   volumes: readonly Volume[] | undefined,
   podName: string | null,
@@ -147,8 +147,8 @@ function checkSource(volume: Volume, podName: string | null, field: string): rea
 }
 
 /**
- * Refuses a volume that names the generated claim of an ephemeral volume of the same pod. Such a claim can be
- * used only through its ephemeral volume.
+ * Refuses a volume that refers to a claim generated for one of the pod's own ephemeral volumes. Such a claim
+ * can be used only through its ephemeral volume.
  */
 function checkClaimNotMade(
   { persistentVolumeClaim }: Volume,

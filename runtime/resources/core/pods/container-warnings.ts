@@ -25,7 +25,7 @@ export function warnOfContainers(spec: PodSpec, field: string): readonly string[
   ];
 }
 
-/** Resources that are counted in bytes, so a fraction is probably a mistake. */
+/** These resources are counted in bytes, so a fractional amount is probably a mistake. */
 const countedInBytes = ['memory', 'ephemeral-storage'] as const;
 
 export function warnOfFractions(quantities: Quantities | undefined, field: string): readonly string[] {
@@ -97,7 +97,7 @@ function relationOf(a: ContainerPort, b: ContainerPort): string {
   return isAmbiguous ? 'dangerously ambiguous' : '';
 }
 
-/** Returns the port as Go writes the struct. */
+/** Formats the port the way Go prints its struct. */
 function showPort({
   name = '',
   hostPort = 0,

@@ -1,4 +1,4 @@
-/** The ports of the host that a pod uses. Only one pod of a node can use a port. Pure. */
+/** The ports of the host that a pod uses. Two pods on the same node cannot use the same port. Pure. */
 import type { PodSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 
 export interface HostPort {

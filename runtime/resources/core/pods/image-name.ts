@@ -4,8 +4,8 @@
  */
 
 /**
- * Longer texts count as invalid. A valid name has at most 255 characters, a tag 128, and a digest fewer than
- * 200.
+ * An image reference longer than this is invalid. A valid name has at most 255 characters, a tag 128, and a
+ * digest fewer than 200.
  */
 const maxReferenceLength = 600;
 const maxNameLength = 255;
@@ -31,7 +31,7 @@ export function defaultPullPolicy(image: string): 'Always' | 'IfNotPresent' {
 function isLatest(image: string): boolean {
   if (image.length > maxReferenceLength) return false;
   const [rest = '', digest = null, ...more] = image.split('@');
-  // A colon before the last slash belongs to a port.
+  // A colon before the last slash introduces the registry's port, not a tag.
   const colon = rest.indexOf(':', rest.lastIndexOf('/') + 1);
   const [repository, tag] = colon < 0 ? [rest, null] : [rest.slice(0, colon), rest.slice(colon + 1)];
   const isName = more.length === 0 && repository.length <= maxNameLength && name.test(repository);

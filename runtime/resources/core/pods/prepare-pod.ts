@@ -47,8 +47,8 @@ function gatedCondition(
 }
 
 /**
- * Adds expressions to the label selector of each affinity term: one for each label of this pod whose key is
- * in the term's `matchLabelKeys` or `mismatchLabelKeys`.
+ * Extends the label selector of each affinity term. The selector gets an expression for each key in
+ * `matchLabelKeys` or `mismatchLabelKeys` for which this pod has a label.
  */
 function withSelectedLabels(spec: PodSpec, labels: Texts): PodSpec {
   const ofTerm = (term: PodAffinityTerm): PodAffinityTerm => withExpressions(term, labels);

@@ -69,7 +69,7 @@ t.test('allocateService allocates only valid addresses and ports, whatever the r
 });
 
 t.test(
-  'allocateService reuses the free ports that earlier attempts drew, so it finds 20 ports in few attempts',
+  'allocateService keeps the free ports from earlier attempts, so it finds 20 ports in few attempts',
   async (t) => {
     const random = Math.random;
     const isTaken = (claim: string): boolean =>

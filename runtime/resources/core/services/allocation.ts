@@ -20,8 +20,8 @@ import { isHeadless } from './cluster-addresses.ts';
 import { hasAddresses, hasNodePorts, needsHealthCheck } from './kept-values.ts';
 
 /**
- * Returns how many addresses at the start of the range are never drawn, so that users can choose them. The
- * addresses of the API and of the DNS server are among them.
+ * Returns how many addresses at the start of the range are reserved. They are never allocated at random, so
+ * that users can request them explicitly. The addresses of the API and of the DNS server are among them.
  */
 function reservedAddresses({ size }: AddressRange): number {
   return Math.min(Math.max(16, size / 16), 256);
@@ -35,8 +35,8 @@ const nodePorts = { first: 30_000, last: 32_767 };
 /**
  * @param range the addresses for Services in this cluster
  * @param random returns a number from 0 up to, but not including, 1
- * @param free the claims from the last attempt to store this service, except claims that another object
- * holds. Their values are reused before new values are drawn
+ * @param free the claims that were still free in the last attempt to store this service. Their values are
+ * reused before new values are drawn
  */
 export function allocateService(
   range: AddressRange,
@@ -81,7 +81,7 @@ export function serviceClaimError(object: ApiObject, claim: string): FieldError 
 }
 
 /**
- * Whether the client may choose the node ports. A `LoadBalancer` may have chosen ports even if
+ * Whether the client may choose the node ports. For a `LoadBalancer`, the client may choose them even if
  * `allocateLoadBalancerNodePorts` is false.
  */
 function takesNodePorts({ type }: ServiceSpec): boolean {
@@ -159,8 +159,8 @@ function withPorts(spec: ServiceSpec, random: () => number, free: readonly numbe
 }
 
 /**
- * Draws a port that the service does not use yet. A few tries are enough, because a service has only a few of
- * the thousands of ports. After 100 tries, returns any port.
+ * Draws a port that the service does not use yet. A few tries are enough, because a service uses only a small
+ * part of the range, which has thousands of ports. After 100 tries, returns any port.
  */
 function drawOther(draw: () => number, used: ReadonlySet<number>): number {
   for (let tries = 0; tries < 100; tries += 1) {

@@ -21,8 +21,8 @@ export function isHeadless({ clusterIPs = [] }: ServiceSpec): boolean {
 }
 
 /**
- * Checks the addresses, the address families and the family policy. A service without `clusterIP` and
- * `clusterIPs` is valid.
+ * Checks the addresses, the address families and the family policy. A service that sets neither `clusterIP`
+ * nor `clusterIPs` is valid.
  */
 export function checkClusterAddresses(spec: ServiceSpec): readonly FieldError[] {
   if (spec.type === 'ExternalName') return [];

@@ -61,8 +61,8 @@ function withNodePorts(
 }
 
 /**
- * Removes values that the new type does not use, if the client left them unchanged. Values that the client
- * changed stay, so that the check reports them.
+ * Removes values that the new type does not use, if the client left them unchanged. If the client changed
+ * such a value, it is kept, so that validation reports it.
  */
 function dropUnused(next: ServiceSpec, before: ServiceSpec): ServiceSpec {
   const spec = { ...next };

@@ -1,5 +1,5 @@
 /**
- * Checks volumes that are described inside a volume attachment, instead of in an object of their own.
+ * Checks inline volumes, which are defined inside a volume attachment rather than as separate objects.
  * (pkg/apis/core/validation) Pure.
  */
 import type { PersistentVolumeSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';

@@ -13,8 +13,8 @@ const patterns: Readonly<Record<string, RegExp>> = {
   naa: /^naa.[a-zA-Z0-9]{32}$/,
 };
 /**
- * Longer names are refused before `patterns` are tried, because matching them could take quadratic time. All
- * valid names are shorter: RFC 3720 allows only 223 bytes.
+ * A name longer than this is refused before `patterns` are tried, because matching could take quadratic time.
+ * All valid names are shorter: RFC 3720 allows only 223 bytes.
  */
 const maxNameLength = 1024;
 

@@ -188,7 +188,7 @@ export function checkSources(spec: PersistentVolumeSpec, name: string, field: st
 }
 
 /**
- * Returns the name of the source in errors about its fields. The kube-apiserver writes `persistentDisk` there
+ * Returns the name that error messages use for this source. The kube-apiserver writes `persistentDisk`
  * instead of `gcePersistentDisk`.
  */
 function fieldOf(source: keyof PersistentVolumeSource): string {

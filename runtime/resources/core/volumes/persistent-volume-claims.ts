@@ -87,7 +87,7 @@ function withoutDisabledFields(
 }
 
 /**
- * Removes an unsupported `dataSource` without an error, unless `dataSourceRef` is set too. The older field
+ * Silently removes an unsupported `dataSource`, unless `dataSourceRef` is set too. The older field
  * `dataSource` accepts only claims and snapshots.
  */
 function withoutOldSource(spec: PersistentVolumeClaimSpec): PersistentVolumeClaimSpec {
@@ -185,8 +185,8 @@ function annotationOf(object: ApiObject): string | undefined {
 }
 
 /**
- * Checks that the annotation with the storage class is unchanged. An update may remove the annotation if it
- * copies the value to `storageClassName`.
+ * Checks that the annotation with the storage class is unchanged. An update may remove the annotation if the
+ * same update copies the value to `storageClassName`.
  */
 function checkClassAnnotation(next: ApiObject, old: ApiObject): readonly FieldError[] {
   const [after, before] = [annotationOf(next), annotationOf(old)];

@@ -171,7 +171,7 @@ function sourceOf(spec: PersistentVolumeSpec): PersistentVolumeSource {
 }
 
 /**
- * Returns the new source for the comparison with the old one. If the old source has no
+ * Returns the new source, prepared for comparison with the old one. If the old source has no
  * `controllerExpandSecretRef`, the result has none either, because an update may add this field.
  */
 function withAddedSecret(

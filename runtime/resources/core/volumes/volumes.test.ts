@@ -146,7 +146,7 @@ t.test('NFS volumes can have the annotation with mount options, but hostPath vol
 });
 
 t.test(
-  'the source and affinity of a volume are immutable, except for a new affinity, a new CSI expansion secret and renamed beta labels',
+  'the source and affinity of a volume are immutable, but an update may add an affinity or a CSI expansion secret, or rename beta labels',
   async (t) => {
     const nodes = (key: string): object => ({
       nodeAffinity: {
