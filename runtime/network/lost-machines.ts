@@ -1,6 +1,6 @@
 /**
- * Finds endpoints on machines that the cluster has lost, even before a controller has changed the
- * EndpointSlices. Pure.
+ * Finds endpoints on lost machines (those that the cluster can no longer reach), without waiting for a
+ * controller to update the EndpointSlices. Pure.
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../apiserver/objects/read-path.ts';

@@ -4,15 +4,15 @@ import { addressInRange, type Family, normalRange } from './addresses.ts';
 
 /**
  * The address at which the DNS server listens on every node. It is the same in every cluster, because systemd
- * opens the sockets before the agent knows the cluster's Service range. Machines that choose their own
- * link-local address never choose this one (RFC 3927, 2.1).
+ * opens the sockets before the agent knows the cluster's Service range. No machine picks this address when it
+ * assigns itself a link-local address (RFC 3927, 2.1).
  */
 export const dnsListener = '169.254.0.53';
 
 /** One address family of this node's pods. */
 export interface NodeRange {
   readonly family: Family;
-  /** The address under which pods see this node. */
+  /** This node's address as its pods see it. */
   readonly nodeAddress: string;
 }
 

@@ -1,7 +1,6 @@
 /**
- * Returns the address ranges that belong to Services. Usually, this is the whole Service range. If a network
- * outside of the cluster uses addresses of this range, only the addresses of existing Services belong to
- * Services.
+ * Returns the address ranges to treat as Service addresses. Usually, this is the whole Service range. If a
+ * network outside the cluster overlaps with that range, only the addresses of existing Services are returned.
  */
 import { isIP } from 'node:net';
 import type { Surroundings } from './surroundings.ts';

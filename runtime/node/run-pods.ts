@@ -64,8 +64,8 @@ export interface RunPodsOptions {
 }
 
 /**
- * The number of pods on which the node works at the same time. It is higher than a node's maximum number of
- * pods, so no pod waits while the image of another pod is pulled.
+ * The number of pods that the node processes concurrently. It is higher than a node's maximum number of pods,
+ * so no pod waits while the image of another pod is pulled.
  */
 const workers = 200;
 /**

@@ -80,8 +80,8 @@ export interface RunningNode {
   readonly problem: () => string;
   readonly localPods: () => LocalPods;
   /**
-   * Stops the agent's work for containers. The pods keep running, unless the machine shuts down: then they
-   * get `shutdownMilliseconds` to end.
+   * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
+   * that case, they get `shutdownMilliseconds` to end.
    */
   readonly stop: () => Promise<void>;
 }
@@ -161,8 +161,8 @@ async function start(
   const { runtimeName, runtimeVersion } = await engine.version({});
   const own = observe();
   if (own === null) throw new Error('this machine is not a member of a cluster yet');
-  // The steps below fail while the API is unavailable, and then this function is repeated every second. To
-  // spare the disk, register the images only once for each run of containerd.
+  // While the API is unavailable, the steps below fail, and this function is retried every second. To avoid
+  // needless disk writes, register the images only once for each run of containerd.
   const run = runOf(places.engine);
   if (state.registered !== run) {
     const { images, problems } = readRootImages(places.images);

@@ -1,8 +1,8 @@
 /**
- * Gives colleagues limited access to the Kubernetes API, and takes it away. A certificate cannot be revoked,
- * so it gives no rights by itself. The rights come from a ClusterRoleBinding that names the certificate's
- * user. Each certificate has a user name of its own, so an old certificate stays without rights if the same
- * colleague gets access again.
+ * Grants colleagues limited access to the Kubernetes API, and revokes that access. A certificate cannot be
+ * revoked, so it gives no rights by itself. The rights come from a ClusterRoleBinding that names the
+ * certificate's user. Each certificate has a unique user name, so granting the same colleague access again
+ * does not reactivate an old certificate.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import https from 'node:https';
@@ -10,7 +10,7 @@ import * as z from 'zod';
 import type { OperatorCertificate } from '../admin/protocol.ts';
 import type { KubeconfigNode } from './kubeconfig.ts';
 
-/** Names of colleagues. They are parts of object names and user names. */
+/** Valid names for colleagues. Such a name becomes part of object names and user names. */
 export const colleagueName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 
 /** The operator's access to a node's Kubernetes API. */
@@ -33,7 +33,7 @@ const signedSchema = z.object({ certificate: z.string().includes('BEGIN CERTIFIC
 
 /**
  * @param sign asks the cluster for a certificate (`certificate`)
- * @returns what a kubeconfig of the colleague contains
+ * @returns the data for the colleague's kubeconfig
  */
 export async function grantAccess(
   api: ApiAccess,

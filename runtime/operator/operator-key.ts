@@ -88,7 +88,7 @@ export function readOperatorKey(directory: string): OperatorKey {
     return { file, privateKey: text, publicKey };
   } catch (error) {
     throw new OperatorKeyError(
-      `${file} is not a P-256 key in PEM without a password: take it from your backup, or remove it and build the image anew.`,
+      `${file} is not a P-256 key in PEM without a password: restore it from your backup, or remove it and rebuild the image.`,
       { cause: error },
     );
   }

@@ -68,7 +68,7 @@ function meet(
         : ' If this is another cluster of the same name, give it a different name here: --cluster NAME.';
     return {
       kind: 'refused',
-      reason: `${shown}, but ${what}. Somebody may be intercepting the connection. If the cluster was created anew, remove ${fileOf(contradicted.name)} and compare the fingerprint with a node's console (--fingerprint).${other}`,
+      reason: `${shown}, but ${what}. Somebody may be intercepting the connection. If the cluster was recreated, remove ${fileOf(contradicted.name)} and compare the fingerprint with a node's console (--fingerprint).${other}`,
     };
   }
   const { clusterName, clusterId } = claims;

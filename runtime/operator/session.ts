@@ -29,7 +29,7 @@ const helloSchema: z.ZodType<OperatorHello> = z.object({
   ca: z.string().max(maxBundleCharacters),
   history: z.string().max(maxBundleCharacters),
 });
-/** Long, because a slow or busy machine may need half a minute to sign a certificate. */
+/** The timeout is long, because a slow or busy machine may need half a minute to sign a certificate. */
 const answerMilliseconds = 60_000;
 
 export interface SessionOptions {
@@ -53,8 +53,8 @@ export interface Answerer {
   /** The fingerprint of the node's key, as 64 hexadecimal digits. */
   readonly fingerprint: string;
   /**
-   * The name of the node's cluster on this workstation. Null if the machine is not a member: then no CA
-   * confirms its identity.
+   * The name of the node's cluster on this workstation. Null if the machine is not a member, in which case no
+   * CA vouches for its identity.
    */
   readonly cluster: string | null;
 }

@@ -1,7 +1,7 @@
 /**
  * The connections that members have opened to this node. A removed node is refused, and its open connections
- * are closed when it is removed. A second machine with a node's identity is refused while the first one is
- * connected.
+ * are closed when it is removed. If two machines have the same node identity, the second is refused while the
+ * first is connected.
  */
 import type { TLSSocket } from 'node:tls';
 import type { NodeId } from '../raft/types.ts';
@@ -42,7 +42,7 @@ export class AcceptedConnections {
   }
 }
 
-/** The types of Node.js lack the property `servername` of a socket that a server has accepted. */
+/** Reads `servername` from an accepted socket. The Node.js type definitions lack this property. */
 function serverName(socket: TLSSocket): string | false | null {
   return (socket as TLSSocket & { readonly servername?: string | false | null }).servername ?? null;
 }

@@ -16,8 +16,8 @@ export class AddressBook {
   readonly #reached = new Set<NodeId>();
 
   /**
-   * Puts an address from the cluster's state first. A link-local address goes last, because it may belong to
-   * another link.
+   * Adds an address from the cluster's state at the front of the list. A link-local address goes last,
+   * because it may belong to another link.
    */
   add(id: NodeId, endpoint: Endpoint): void {
     if (isLinkLocal(endpoint.host)) this.addLast(id, endpoint);
@@ -25,8 +25,8 @@ export class AddressBook {
   }
 
   /**
-   * Puts an address last, because the known addresses are more reliable. If the node already has `maxHints`
-   * addresses, the new one is dropped.
+   * Adds an address at the end of the list, because the addresses already in the list are more reliable. If
+   * the node already has `maxHints` addresses, the new one is dropped.
    */
   addLast(id: NodeId, endpoint: Endpoint): void {
     const known = this.#hints.get(id) ?? [];

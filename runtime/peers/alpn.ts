@@ -4,7 +4,7 @@
  */
 
 export const alpn = {
-  /** Consensus messages in one direction. On this connection, the receiver sends only signs of life. */
+  /** Consensus messages in one direction. On this connection, the receiver sends only keep-alive messages. */
   raft: 'trivet-raft/1',
   /** Requests and responses between members: forwarding, reports, snapshots. */
   rpc: 'trivet-rpc/1',

@@ -1,7 +1,7 @@
 /**
  * Timeouts that adapt to each peer. With a fixed timeout, every request to a slow peer would fail. So the
- * timeout for a peer is several times the duration of its recent answers, and doubles each time that it
- * expires. The caller chooses a key for each peer. The key can also contain the kind of request.
+ * timeout for a peer is a multiple of its recent response times. The timeout doubles whenever it expires. The
+ * caller chooses a key for each peer. The key can also contain the kind of request.
  */
 
 /** The timeout is this many times the duration of the slowest recent answer. */

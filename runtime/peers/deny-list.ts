@@ -22,8 +22,8 @@ export class DenyList {
   }
 
   /**
-   * Adds nodes for good: a removed machine can only return with a new key.
-   * @returns whether any of them was not in the list
+   * Adds nodes permanently: a removed machine can only return with a new key.
+   * @returns whether any of the nodes is new to the list
    */
   add(ids: readonly NodeId[]): boolean {
     const added = ids.filter((id) => !this.#ids.has(id));

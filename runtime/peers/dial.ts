@@ -41,8 +41,8 @@ export class DialError extends Error {
  */
 const reachMilliseconds = 5_000;
 /**
- * Timeout for the TLS handshake, which the other agent's process must answer. After a machine has not
- * answered in time, its next timeout is longer.
+ * Timeout for the TLS handshake, which needs a response from the other agent's process. If a machine misses
+ * the timeout, it gets a longer one next time.
  */
 const handshakeMilliseconds = 10_000;
 /** Durations of handshakes, by address. All kinds of connections share them. */

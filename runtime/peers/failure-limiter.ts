@@ -15,8 +15,8 @@ export interface Allowance {
 }
 
 /**
- * A machine with a wrong secret tries at most once a second, so it is never slowed down and always learns
- * that the secret is wrong.
+ * A machine that is configured with a wrong secret tries at most once a second. It stays below this limit,
+ * and so always learns that its secret is wrong.
  */
 const perSource: Allowance = { burst: 30, forgiveMilliseconds: 500 };
 const together: Allowance = { burst: 500, forgiveMilliseconds: 50 };

@@ -82,7 +82,7 @@ export function writeFrames(stream: Duplex, frames: readonly Uint8Array[]): bool
 
 /**
  * The number of bytes to wait for before parsing again, so that the pieces of a large frame are joined only
- * once. There is no wait for a frame above the limit, so that it is refused at once.
+ * once. A frame above the limit is not waited for, so that it is refused at once.
  */
 function neededBytes(chunks: readonly Buffer[], buffered: number, limitBytes: number): number {
   const first = chunks[0];

@@ -74,7 +74,7 @@ t.test('both sides get a message when a member connects to a machine without a c
   const { endpoint, reasons } = await open(t, null);
   const told = await toldWhenDialing(dialMember(endpoint, alpn.rpc, await makeMember(), null, 'a'));
   t.match(told, /^127\.0\.0\.1:\d+ has no certificate for members: it is not a member of a cluster/);
-  await untilTold(reasons, /^takes this machine for a member of its cluster, .*wiped or never joined/);
+  await untilTold(reasons, /^expects this machine to be a member of its cluster, .*wiped or never joined/);
 });
 
 t.test('a node reports that a client does not know the CA of the node', async (t) => {

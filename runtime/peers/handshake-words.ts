@@ -44,7 +44,7 @@ const table: readonly Words[] = [
   {
     code: /NO_SUITABLE_SIGNATURE_ALGORITHM/,
     accepted:
-      'takes this machine for a member of its cluster, but this machine has no certificate: if both are yours, this one was wiped or never joined (run trivet status on both)',
+      'expects this machine to be a member of its cluster, but this machine has no certificate: if both are yours, this one was wiped or never joined (run trivet status on both)',
   },
   { code: /HTTP_REQUEST/, accepted: 'speaks HTTP, but this port is for peers' },
   {

@@ -1,7 +1,8 @@
 /**
- * Decides which of several machines with the same identity may speak for a node. A copied memory card has the
- * original's key and certificate. But each agent process, called an instance, gives itself a random name when
- * it starts. While one instance of a node is connected, another one is refused and recorded as a copy.
+ * Decides which machine may act as a node if several machines have that node's identity. A copied memory card
+ * has the original's key and certificate. But each agent process, called an instance, gives itself a random
+ * name when it starts. While one instance of a node is connected, another one is refused and recorded as a
+ * copy.
  */
 import { randomBytes } from 'node:crypto';
 import type { NodeId } from '../raft/types.ts';

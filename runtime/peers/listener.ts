@@ -1,7 +1,7 @@
 /**
  * The peer port. Each connection is authenticated before its first message is read: a member by its
  * certificate, an operator by a key, and a machine that wants to enrol by a pre-shared key (TLS-PSK). All
- * others are closed.
+ * other connections are closed.
  */
 
 import type net from 'node:net';
@@ -58,7 +58,7 @@ export class PeerPortError extends Error {
  */
 const handshakeTimeoutMilliseconds = 120_000;
 const keepAliveMilliseconds = 30_000;
-/** Far more connections than a cluster needs. Further ones are closed at once. */
+/** The limit of open connections, far above what a cluster needs. Connections above it are closed at once. */
 const maxConnections = 512;
 
 /**
@@ -153,8 +153,8 @@ function dispatch(
     handlers.onRefused(address, kind, reason);
   };
   if (socket.alpnProtocol === alpn.enrolment) {
-    // TLS 1.3 has pre-shared keys too, but its cipher names do not reveal whether one was used. So only this
-    // TLS 1.2 cipher suite shows that the peer knows the secret.
+    // TLS 1.3 has pre-shared keys too, but its cipher names do not reveal whether one was used. So the only
+    // proof that the peer knows the secret is that this TLS 1.2 cipher suite was negotiated.
     const isProved = socket.getProtocol() === 'TLSv1.2' && socket.getCipher().name === enrolmentCipher;
     if (isProved && identity !== null) handlers.onEnrolment(socket, identity);
     else refuse('untrusted', 'it wants to enrol but did not prove the secret');

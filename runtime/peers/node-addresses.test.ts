@@ -1,7 +1,7 @@
 import t from 'tap';
 import { nodeAddresses } from './node-addresses.ts';
 
-t.test('nodeAddresses prefers addresses that routers forward', async (t) => {
+t.test('nodeAddresses prefers routable addresses', async (t) => {
   const loopback = ['127.0.0.1', '::1'];
   for (const [seen, hosts, expected] of [
     ['192.0.2.7', [], ['192.0.2.7']],

@@ -1,5 +1,5 @@
 /**
- * Chooses the addresses under which other machines reach a node. A link-local address is used only if the
+ * Chooses the addresses at which other machines reach a node. A link-local address is used only if the
  * machine has no other.
  */
 import { isIP } from 'node:net';

@@ -1,6 +1,6 @@
 /**
- * Operator connections on the peer port, both sides: how a node refuses a client with an unknown key, and how
- * an operator's program connects. The agent handles the requests.
+ * Both sides of operator connections on the peer port. `refuseOperator` is for a node that refuses an unknown
+ * key, and `dialAsOperator` is for an operator's program. The agent handles the requests.
  */
 
 import type tls from 'node:tls';

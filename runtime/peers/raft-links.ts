@@ -24,20 +24,20 @@ import type { PeerGate } from './gate.ts';
 import { decodeMessage, encodeMessage } from './raft-messages.ts';
 import type { Credentials } from './trust.ts';
 
-/** While more bytes than this wait in a socket, messages to it are dropped. */
+/** While a socket has more than this many bytes buffered, new messages for it are dropped. */
 const maxBufferedBytes = 8 * 1024 * 1024;
 /**
  * A connection is dead if no sign of life comes for this long after a message. A slow node gets more time.
  */
 const silenceMilliseconds = 3_000;
-/** The least time between two signs of life from a receiver. */
+/** The minimum time between two signs of life from a receiver. */
 const signEveryMilliseconds = 500;
 const firstRetryMilliseconds = 100;
 const maxRetryMilliseconds = 2_000;
 
 interface Link {
   socket: TLSSocket | null;
-  /** The time of the first message since the last sign of life. */
+  /** When the first message after the last sign of life was sent. */
   unansweredSince: number | null;
   /** Messages that were added in this turn of the event loop, and are not sent yet. */
   waiting: Uint8Array[];
@@ -72,7 +72,7 @@ export class RaftLinks {
   }
 
   /**
-   * Sends the message. The message is dropped if too many bytes wait in the socket, or if there is no
+   * Sends the message. The message is dropped if the socket's buffer is too full, or if there is no
    * connection. In the second case, a connection attempt begins.
    */
   send(message: Message): void {

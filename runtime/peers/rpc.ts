@@ -1,6 +1,6 @@
 /**
- * Requests and responses over one connection, several at a time. Each is JSON with byte strings
- * (`encoding/envelope.ts`) in one frame.
+ * Requests and responses over one connection. Several requests can be in flight at once. Each message is one
+ * frame that contains JSON and byte strings (`encoding/envelope.ts`).
  */
 import type { Duplex } from 'node:stream';
 import { decodeEnvelope, encodeEnvelope } from '../encoding/envelope.ts';

@@ -1,6 +1,6 @@
 /**
  * The enrolment secret as a TLS pre-shared key. In the handshake, both sides prove that they know the secret.
- * It is never sent.
+ * The secret itself is never sent.
  */
 import { hkdfSync, scryptSync } from 'node:crypto';
 

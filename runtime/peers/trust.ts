@@ -1,8 +1,8 @@
 /**
  * Authenticates members by their certificates. The cluster's own CA issues them, and each one names the
  * cluster and the node in a URI. TLS proves that the peer has the key; this file checks the certificate.
- * Validity periods are ignored, because a device without a clock must still reach its peers
- * (docs/decisions/enrolment.md).
+ * The validity periods of certificates are ignored, because a device without a clock must still reach its
+ * peers (docs/decisions/enrolment.md).
  */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from 'node:crypto';
 import type { NodeId } from '../raft/types.ts';
@@ -110,8 +110,8 @@ export function nodeIdOf(publicKey: KeyObject | string): NodeId {
 }
 
 /**
- * Checks that a CA of this cluster has issued a peer's certificate, and that the certificate names this
- * cluster and the node to which its key belongs.
+ * Checks that a CA of this cluster has issued a peer's certificate. The certificate must also name this
+ * cluster, and its node ID must match its key.
  */
 export function judgeCertificate(certificate: X509Certificate | undefined, own: Credentials): TrustOutcome {
   if (certificate === undefined) return untrusted('it showed no certificate');

@@ -6,7 +6,10 @@ import type { AgentProcess } from './agent-process.ts';
 import type { Operation } from './history.ts';
 
 const clientCount = 6;
-/** The keys that all clients use. They are few, so that clients often use the same key at the same time. */
+/**
+ * The keys that all clients use. There are only a few, so that clients often use the same key at the same
+ * time.
+ */
 const sharedKeys = ['s/0', 's/1', 's/2'];
 const answerMilliseconds = 4_000;
 /** A client uses one node for this many operations. */

@@ -132,7 +132,7 @@ t.test(
   },
 );
 
-t.test('checkWatches finds missing, repeated, disordered and different events', async (t) => {
+t.test('checkWatches finds missing, repeated, out-of-order and different events', async (t) => {
   const event = (revision: number, value = `v${revision}`): WatchEvent => ({ key: 'k', value, revision });
   const whole = [event(1), event(2), event(3)];
   const check = (
@@ -163,7 +163,7 @@ t.test('checkWatches finds missing, repeated, disordered and different events', 
 });
 
 t.test(
-  'checkWatches accepts several changes with one revision, but finds missing, disordered and repeated ones',
+  'checkWatches accepts several changes with one revision, but finds missing, out-of-order and repeated ones',
   async (t) => {
     const event = (key: string): WatchEvent => ({ key, value: `v-${key}`, revision: 1 });
     const check = (...streams: string[][]): string =>

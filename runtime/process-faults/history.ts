@@ -3,7 +3,7 @@
  * only one copy of the data.
  *
  * The store gives every write a revision, so the order of the writes is known. The history is linearizable if
- * that order never contradicts time: if operation A ended before operation B began, B must not come before A
+ * that order agrees with real time: if operation A ended before operation B began, B must not come before A
  * in the order. Pure.
  */
 

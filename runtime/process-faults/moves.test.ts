@@ -34,7 +34,7 @@ const stories = {
   subnet:
     'the cluster heals when a running follower, and then the leader, can be reached only at its link-local IPv6 address',
   flood:
-    'during a flood of false announcements, a cluster forms, accepts writes, finds a moved node, and needs little more memory',
+    'during a flood of false announcements, a cluster forms, accepts writes, finds a moved node, and uses only slightly more memory',
 };
 
 /**

@@ -15,8 +15,8 @@ import { pause, Stage, say } from './stage.ts';
 
 const otherSubnet = '10.78.0';
 /**
- * The story `lease` moves nodes to addresses that begin with these numbers. These addresses are still in the
- * nodes' old network, 10.77.0.0/16.
+ * The story `lease` moves nodes to addresses with this prefix. These addresses are still in the nodes' old
+ * network, 10.77.0.0/16.
  */
 const otherAddresses = '10.77.9';
 const nameServer = '10.9.9.9';

@@ -8,14 +8,12 @@ import { spawnSync } from 'node:child_process';
 
 const nobody = '02:00:00:00:00:fe';
 /**
- * Nodes whose addresses have the same first two numbers can reach each other without a router. The third
- * number changes when a node gets a new address in the same network.
+ * Nodes whose addresses have the same first two octets can reach each other without a router. The third octet
+ * changes when a node gets a new address in the same network.
  */
 const firstSubnet = '10.77.0';
 const prefixLength = 16;
-/**
- * The last number in the address of a subnet's gateway. `addGateway` gives that address to the bridge.
- */
+/** The last octet in the address of a subnet's gateway. `addGateway` gives that address to the bridge. */
 const gatewayHost = 254;
 
 export class Network {

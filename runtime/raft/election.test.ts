@@ -213,7 +213,7 @@ t.test(
 );
 
 t.test(
-  'for any set of cut links, Raft has a stable leader exactly if two of three nodes are connected (9.6)',
+  'for any set of cut links, Raft has a stable leader if and only if two of three nodes are connected (9.6)',
   async (t) => {
     const links = ['ab', 'ba', 'ac', 'ca', 'bc', 'cb'];
     for (let set = 0; set < 2 ** links.length; set++) {

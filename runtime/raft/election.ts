@@ -33,8 +33,9 @@ export function onElectionTimeout(node: RaftNode): void {
 
 /**
  * Handles the loss of the connection from another node. If the other node was the leader, this node forgets
- * the leader, and can vote at once. If the old leader sends another message, this node follows it again. This
- * is as safe as waiting for the timeout. Returns false if the other node was not the leader.
+ * the leader, and can vote at once. If the old leader sends another message, this node follows it again.
+ * Forgetting the leader early is as safe as waiting for the election timeout. Returns false if the other node
+ * was not the leader.
  */
 export function onLostTouch(node: RaftNode, id: NodeId): boolean {
   if (node.role !== 'follower' || node.leader !== id) return false;

@@ -83,7 +83,7 @@ function reject(node: RaftNode, message: AppendRequest): void {
   });
 }
 
-/** Leaves out the entries at the beginning that the log already has with the same term. */
+/** Skips the leading entries that are already in the log with the same term. */
 function withoutKnown(node: RaftNode, entries: readonly Entry[]): readonly Entry[] {
   const first = entries.findIndex((entry) => node.log.termAt(entry.index) !== entry.term);
   return first === -1 ? [] : entries.slice(first);

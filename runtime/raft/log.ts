@@ -1,8 +1,8 @@
 /**
- * The log in memory. The base is the position up to which the log was compacted; all later entries are here.
- * Several indexes track how far the entries are committed, handed out, applied, written and durable. The
- * newest configuration in the log is in force: it applies as soon as it is appended, and is withdrawn if its
- * entry is truncated (section 4.1).
+ * The log in memory. The base is the position up to which the log was compacted; this class holds all later
+ * entries. Several indexes track how far the entries are committed, handed out, applied, written and durable.
+ * The newest configuration in the log is in force: it applies as soon as it is appended, and is withdrawn if
+ * its entry is truncated (section 4.1).
  */
 import { decodeConfiguration } from './configuration.ts';
 import { invariant } from './invariant.ts';
@@ -93,9 +93,9 @@ export class RaftLog {
   }
 
   /**
-   * Finds where this log may still agree with a log that has `term` at `index`. Returns the highest index, up
-   * to `index`, whose entry has a term of at most `term`. Returns the base if there is no such entry. Later
-   * entries cannot agree, because terms never decrease in a log.
+   * Finds where this log may still agree with a log that has `term` at `index`. Searches backwards from
+   * `index`, and returns the index of the first entry whose term is at most `term`. Returns the base if there
+   * is no such entry. Later entries cannot agree, because terms never decrease in a log.
    */
   lastWithTermAtMost(index: LogIndex, term: Term): LogIndex {
     let candidate = Math.min(index, this.lastIndex);

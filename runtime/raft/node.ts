@@ -24,7 +24,7 @@ export interface WaitingRead {
 export interface ReadState {
   /** The newest round of heartbeats that was sent for reads; 0 before the first. */
   round: number;
-  /** The reads that the current round will answer, and the index that they get. */
+  /** The reads that the current round will answer, and the read index to answer them with. */
   running: { readonly index: LogIndex; readonly reads: readonly WaitingRead[] } | null;
   /** The reads that the next round will answer. */
   queued: WaitingRead[];
@@ -57,14 +57,14 @@ export interface RaftNode {
   readonly maxInflight: number;
   readonly maxInflightBytes: number;
   /**
-   * The end of the log that this node discarded when it became a spare (a node that stores no log). Until the
-   * new log reaches this index, the node does not vote, because its vote could elect a leader that lacks
-   * committed entries. 0 if the log is complete.
+   * If this node discarded its log to become a spare (a node that stores no log), this is the index at which
+   * the old log ended. Until the new log reaches this index, the node does not vote, because its vote could
+   * elect a leader that lacks committed entries. 0 if the log is complete.
    */
   readonly voteFloor: LogIndex;
   /**
-   * If true, a new commit index usually gets no message of its own. It is sent with the next entries or the
-   * next heartbeat. After `releaseCommitNews`, it is sent at once.
+   * If true, a new commit index is usually not announced in a separate message. It is piggybacked on the next
+   * entries or the next heartbeat. After `releaseCommitNews`, it is sent at once.
    */
   readonly holdCommitNews: boolean;
   commitNewsReleased: boolean;
@@ -78,8 +78,8 @@ export interface RaftNode {
   role: RaftRole;
   leader: NodeId | null;
   /**
-   * Followers: ticks since they last heard a live leader, granted a vote or began a campaign. Leaders: ticks
-   * since they last asked followers to verify their logs.
+   * Followers: ticks since they last heard from a live leader, granted a vote or began a campaign. Leaders:
+   * ticks since they last asked followers to verify their logs.
    */
   electionElapsed: number;
   /** Random, in [electionTicks, 2 * electionTicks). */
@@ -103,7 +103,10 @@ export interface RaftNode {
   outbox: Outbox;
   pending: PendingReady[];
   readyNumber: number;
-  /** The number of the Ready whose snapshot must be in place before later entries may be applied. */
+  /**
+   * The number of the Ready that carries a snapshot. Later entries may be applied only after that snapshot is
+   * installed.
+   */
   snapshotReady: number | null;
   /**
    * The base of the log. While a snapshot is being installed, `log.base` is already the position of the
@@ -136,9 +139,9 @@ export function isReplacing(node: RaftNode): boolean {
 
 /**
  * Whether the node is allowed to stand for election. It must be a voter in the newest configuration or in the
- * newest committed configuration. The second case matters if only this node has the log entry that removes
- * it. Then no other node can finish the change (end of section 4.2.2). A node whose state machine is ahead of
- * its log must not stand, because its log lacks committed entries.
+ * newest committed configuration. The second case matters if a log entry removes this node, and only this
+ * node has that entry. No other node can then finish the change (end of section 4.2.2). A node whose state
+ * machine is ahead of its log must not stand, because its log lacks committed entries.
  */
 export function isPromotable(node: RaftNode): boolean {
   const { log } = node;
@@ -175,8 +178,8 @@ export function restartElectionTimer(node: RaftNode): void {
 }
 
 /**
- * Whether the log on this node's disk contains all entries that the node has confirmed to leaders. A node
- * that lacks some of these entries must not take part in elections.
+ * Whether the log on this node's disk contains all entries that the node has ever acknowledged to a leader. A
+ * node that lacks some of these entries must not take part in elections.
  */
 export function hasConfirmedEntries(node: RaftNode): boolean {
   return node.log.durable >= node.voteFloor;

@@ -1,8 +1,8 @@
 /**
  * Decides which followers get their entries in batches. A commit needs only the fastest quorum. A follower
  * outside this quorum "rests" after it was sent entries: it gets no further entries until the driver calls
- * `endRests`. So it syncs its disk once for many writes. If a faster follower fails, a commit waits for one
- * rest at most.
+ * `endRests`. So it syncs its disk once for many writes. If a faster follower fails, a commit is delayed by
+ * at most one rest period.
  */
 import { isChanging } from './membership.ts';
 import type { RaftNode } from './node.ts';
@@ -14,7 +14,7 @@ export function isHeldBack(node: RaftNode, progress: FollowerProgress): boolean 
   return progress.resting && progress.next <= node.log.lastIndex && mayRest(node, progress);
 }
 
-/** A follower may rest if no client waits for it, and the leader has a quorum of faster followers. */
+/** A follower may rest if none of its clients is waiting, and the leader has a quorum of faster followers. */
 export function mayRest(node: RaftNode, progress: FollowerProgress): boolean {
   if (!node.paceFollowers || progress.hurriedTicks > 0 || node.transfer !== null || isChanging(node))
     return false;

@@ -1,5 +1,5 @@
 /**
- * The leader's additions to the log. This file also limits the size of uncommitted entries. When the
+ * Appends new entries to the leader's log. This file also limits the size of uncommitted entries. When the
  * configuration changes, it adds and removes the progress records of followers.
  */
 import { encodeConfiguration, members } from './configuration.ts';

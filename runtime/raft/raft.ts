@@ -115,8 +115,9 @@ export class Raft {
   /**
    * Changes the members to exactly these voters and learners. If at most one voter is added or removed, this
    * is one direct step. Else the leader goes through a joint configuration, which it leaves by itself.
-   * Returns 'busy' while another change is in progress, before the leader has committed in its term, and when
-   * a new voter is not yet a learner that has caught up. An invalid configuration also gets 'busy'.
+   * Returns 'busy' if another change is in progress, or if the leader has not yet committed an entry in its
+   * term. Each new voter must already be a learner that has caught up, or the result is 'busy' too. An
+   * invalid configuration also gets 'busy'.
    */
   proposeConfiguration(target: MembershipTarget): ProposalOutcome {
     return proposeConfiguration(this.#node, target);
@@ -192,7 +193,7 @@ export class Raft {
   }
 
   /**
-   * Reports that the state machine has applied all entries up to this index. Also call it one time after each
+   * Reports that the state machine has applied all entries up to this index. Also call it once after each
    * start, with the index that the state machine has reached: entries up to there are not handed out again.
    */
   applied(index: LogIndex): void {

@@ -1,8 +1,8 @@
 /**
  * Linearizable reads (section 6.4). The leader notes its commit index and proves with a round of heartbeats
  * that it still leads. The read can be served as soon as that index is applied. Reads that arrive during a
- * round share the next one. A follower forwards its reads to the leader, and gives them up when the leader
- * changes or does not respond. There are no lease reads, because they would have to trust clocks.
+ * round are all answered by the next round. A follower forwards its reads to the leader, and fails them if
+ * the leader changes or does not respond. There are no lease reads, because they would have to trust clocks.
  */
 import { votingMembers } from './configuration.ts';
 import { type RaftNode, type ReadState, send, type WaitingRead } from './node.ts';
@@ -41,9 +41,10 @@ export function onReadIndexRequest(node: RaftNode, message: ReadIndexRequest): v
 }
 
 /**
- * Whether a follower's read request can be answered without a round of heartbeats, because this follower and
- * the leader are a quorum. The request has the leader's term, so both nodes were still in that term after the
- * read began. Therefore no leader of a later term can have existed when the read began.
+ * Whether a follower's read request can be answered without a round of heartbeats. That is the case if this
+ * follower and the leader together form a quorum. The request has the leader's term, so both nodes were still
+ * in that term after the read began. Therefore no leader of a later term can have existed when the read
+ * began.
  */
 function isConfirmedBy(node: RaftNode, follower: NodeId): boolean {
   const confirms = (id: NodeId) => id === node.id || id === follower;
@@ -113,7 +114,7 @@ export function failReads(node: RaftNode): void {
   node.reads = { ...emptyReads(), round: reads.round };
 }
 
-/** Gives up forwarded reads that the leader has not answered within an election timeout. */
+/** Fails forwarded reads that the leader has not answered within an election timeout. */
 export function tickForwardedReads(node: RaftNode): void {
   for (const [context, ticks] of node.reads.forwarded) {
     if (ticks + 1 < node.electionTicks) {

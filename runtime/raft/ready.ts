@@ -36,7 +36,7 @@ export function takeReady(node: RaftNode, saved: SavedVote): Ready {
   const last = committed.at(-1);
   if (last !== undefined) node.log.handedOut = last.index;
   const entries = node.log.takeUnwritten();
-  // A new commit index alone is not worth a write, because the stored one is only a hint.
+  // A new commit index alone is not worth a write, because the stored commit index is only a hint.
   const worthSaving = isVoteUnsaved(node, saved) || entries.length > 0 || outbox.snapshot !== null;
   node.pending.push({ number, term: node.term, lastIndex: node.log.lastIndex });
   node.outbox = emptyOutbox();

@@ -15,7 +15,7 @@ import { becomeFollower } from './roles.ts';
 import type { AppendRequest, Heartbeat, InstallSnapshot, Message } from './types.ts';
 import { NO_INDEX, NO_TERM } from './units.ts';
 
-/** A node outside our configuration may announce a newer term, but at most this much higher than ours. */
+/** A node outside our configuration may announce a newer term, but only up to this far above our own. */
 const MOST_TERMS_A_STRANGER_ADDS = 1_000_000;
 
 type FromLeader = AppendRequest | Heartbeat | InstallSnapshot;
@@ -81,7 +81,7 @@ function follow(node: RaftNode, message: FromLeader): boolean {
 /**
  * Handles a message from an earlier term. Late responses and `timeoutNow` are dropped. Other late requests
  * get a response with the current term. Without this response, an old leader might never learn of the higher
- * term. A node without a leader sends only pre-vote requests, and a leader ignores those.
+ * term, because a node without a leader sends only pre-vote requests, which a leader ignores.
  */
 function answerLate(node: RaftNode, message: Message): void {
   const { from } = message;
@@ -129,8 +129,8 @@ function isStranger(node: RaftNode, message: Message): boolean {
 }
 
 /**
- * Whether to handle this message from a node outside our configuration. The sender may be a leader, because
- * our log may lack the entry that added the sender. The sender may also ask for votes and reads. Its
+ * Whether to handle this message from a node outside our configuration. Messages from a leader are accepted,
+ * because our log may lack the entry that added that leader. The sender may also ask for votes and reads. Its
  * responses are ignored, because we have sent it no requests. Its `timeoutNow` is ignored, too.
  */
 function mayStrangerSay(node: RaftNode, message: Message): boolean {

@@ -76,8 +76,8 @@ export function onHeartbeatResponse(node: RaftNode, message: HeartbeatResponse):
 }
 
 /**
- * Moves the commit index to the highest index that a quorum has. Only entries of the leader's own term are
- * counted; earlier entries are committed together with them (figure 3.7, section 3.6.2).
+ * Moves the commit index to the highest index that a quorum has. Copies are counted only for entries of the
+ * leader's own term; earlier entries are committed together with them (figure 3.7, section 3.6.2).
  */
 export function advanceCommit(node: RaftNode): void {
   const { log } = node;
@@ -170,8 +170,8 @@ function onRejected(node: RaftNode, progress: FollowerProgress, message: AppendR
   if (progress.state === 'snapshot' || message.hintIndex > message.index) return;
   const meeting = node.log.lastWithTermAtMost(message.hintIndex, message.hintTerm);
   if (message.index <= progress.match) {
-    // The follower rejects an entry that it had before, so its disk has lost entries. Find out again which
-    // ones it has.
+    // The follower no longer has an entry that it had acknowledged, so its disk has lost entries. Probe again
+    // to find out which entries it has.
     if (meeting < progress.match) progress.regress(++node.sessions, meeting);
     return;
   }

@@ -39,10 +39,10 @@ export function becomeCandidate(node: RaftNode, term: Term): void {
 
 /**
  * Called when a message shows who leads this term. The node then waits for a new election timeout before it
- * campaigns. If the node has not voted in this term, it stores the leader as its vote, so that it cannot vote
- * for another candidate. This matters if the node is later removed, loses its log and commit index, and is
- * added again. With an empty log, it would accept every candidate. The set of voters would have changed since
- * the leader's election, so the node's vote could elect a second leader in the same term.
+ * campaigns. If the node has not voted in this term, it records a vote for the leader, so that it cannot vote
+ * for another candidate. This prevents the following scenario. The node is removed, loses its log and commit
+ * index, and is added again. With an empty log, it accepts any candidate. Because the set of voters has
+ * changed since the election, its vote can then elect a second leader in the same term.
  */
 function acknowledgeLeader(node: RaftNode, leader: NodeId): void {
   if (node.vote === null) node.vote = leader;

@@ -1,7 +1,7 @@
 /**
- * Handles the passing of time. A follower stands for election when it has heard no leader for an election
- * timeout. A leader sends heartbeats. It steps down when it has not heard from a quorum for an election
- * timeout (section 6.2 of the Raft dissertation), so that its clients look for the next leader.
+ * Handles the passing of time. A follower stands for election when it has not heard from a leader for an
+ * election timeout. A leader sends heartbeats. It steps down when it has not heard from a quorum for an
+ * election timeout (section 6.2 of the Raft dissertation), so that its clients look for the next leader.
  */
 import { onElectionTimeout } from './election.ts';
 import type { RaftNode } from './node.ts';

@@ -206,9 +206,9 @@ export interface RaftStatus {
  * 2. Make `hardState`, `snapshot` and `entries` durable, in this order. The entries replace everything in the
  *    log from their first index on.
  * 3. Then send `messagesAfterPersist` and call `persisted(ready.number)`.
- * 4. Apply `committed` in order. This does not depend on 2 and 3: these entries are already durable on a
- *    majority.
- * The driver may take several `Ready`s before an earlier one is durable. They become durable in order.
+ * 4. Apply `committed` in order. This need not wait for steps 2 and 3: these entries are already durable on a
+ *    majority. The driver may take several `Ready`s before an earlier one is durable. They become durable in
+ *    order.
  */
 export interface Ready {
   /** Counts the Readys of this core, from 1. */

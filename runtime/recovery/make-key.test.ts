@@ -45,7 +45,7 @@ t.test(
       t.equal(
         readFileSync(places.mark, 'utf8'),
         readFileSync(places.operators, 'utf8'),
-        'the mark names the operators for whom the key was made',
+        'the mark file names the operators for whom the key was made',
       );
       writeFileSync(path.join(recovery, 'somebody-of-before.json'), '{}');
       await makeRecoveryKey(device, 'edge-1', places, async () => key);

@@ -1,7 +1,7 @@
 /**
  * Makes the recovery key of this machine's data partition, and writes an encrypted copy for each operator
- * that the image names. The key in clear text is never written to a file. An earlier key is replaced, because
- * a power cut may have left a key that no operator can read.
+ * that the image names. The unencrypted key is never written to a file. An earlier key is replaced, because a
+ * power cut may have left a key that no operator can read.
  */
 import { execFile } from 'node:child_process';
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
@@ -106,7 +106,7 @@ function readVolume(partition: string): string {
 async function enrolBySystemd(partition: string): Promise<string> {
   const words = ['--unlock-tpm2-device=auto', '--recovery-key', '--wipe-slot=recovery', partition];
   const { stdout } = await promisify(execFile)('systemd-cryptenroll', words).catch((cause) => {
-    // Standard output stays out of the message, because it may contain the key.
+    // Leave standard output out of the message, because it may contain the key.
     const reason = String((cause as { stderr?: string }).stderr ?? '').trim() || 'it cannot be started';
     throw new RecoveryError(`systemd-cryptenroll made no recovery key: ${reason}`);
   });

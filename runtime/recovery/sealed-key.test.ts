@@ -66,8 +66,8 @@ t.test('openSealedKey reports random and changed texts as damaged', async (t) =>
 });
 
 t.test('openSealedKey reads a file of format 1', async (t) => {
-  // `sealKey` made the file in `format-1.json` once. Later versions must open it, because boot partitions
-  // hold files of this format.
+  // `format-1.json` is a saved output of `sealKey`. Later versions must open it, because boot partitions hold
+  // files of this format.
   const text = readFileSync(new URL('testing/format-1.json', import.meta.url), 'utf8');
   const golden = JSON.parse(text) as { readonly privateKey: string; readonly file: object };
   t.same(openSealedKey(JSON.stringify(golden.file), golden.privateKey), { kind: 'opened', key, origin });

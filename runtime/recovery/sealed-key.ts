@@ -1,8 +1,8 @@
 /**
  * The recovery key of a data partition, encrypted for one operator: `recovery/NAME.json` on the boot
  * partition. A shared secret is computed from the operator's key and an ephemeral key of the machine (ECDH on
- * P-256). HKDF-SHA256 derives the AES-256-GCM key from that secret. The file's fields for the machine, the
- * volume and the operator are authenticated too.
+ * P-256). HKDF-SHA256 derives the AES-256-GCM key from that secret. The fields that name the machine, the
+ * volume and the operator are authenticated too, so that changes to them are detected.
  */
 import {
   createCipheriv,

@@ -1,5 +1,5 @@
 /**
- * Forwards questions about names outside of the cluster to the machine's name servers. Answers are cached
+ * Forwards DNS questions about names outside the cluster to the machine's name servers. Answers are cached
  * while they are valid. If several clients ask the same question at the same time, it is sent only once.
  */
 import type { Clock } from '../../controllers/machinery/clock.ts';

@@ -17,7 +17,7 @@ export interface Candidate extends Target {
   readonly zones: readonly string[];
 }
 
-/** Facts about this node and the cluster on which the choice of endpoints depends. */
+/** The properties of this node and of the cluster that affect the choice of endpoints. */
 export interface Viewpoint {
   readonly nodeName: string;
   /** '' if this node is in no zone. */
@@ -29,7 +29,8 @@ export interface Viewpoint {
 }
 
 /**
- * Returns the endpoints in the slices for one port of the Service. The slices must have one address family.
+ * Returns the endpoints in the slices for one port of the Service. All slices must have the same address
+ * family.
  */
 export function candidatesOf(
   slices: readonly EndpointSlice[],

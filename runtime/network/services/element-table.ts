@@ -1,8 +1,8 @@
 /**
  * Holds the elements that the kernel's nftables sets and maps must have. Several owners may want the same
- * element, for example two Services with the same external address. Then the owner whose name comes first
- * decides the value. `takeChanges` returns only the differences, so a changed endpoint costs only a few
- * elements. Pure.
+ * element, for example two Services with the same external address. In that case, the owner whose name sorts
+ * first decides the value. `takeChanges` returns only the differences, so a changed endpoint updates only a
+ * few elements. Pure.
  */
 import type { Elements } from './service-elements.ts';
 

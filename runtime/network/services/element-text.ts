@@ -7,8 +7,8 @@ import { rememberingChain, table } from './service-rules.ts';
 const rememberingPattern = /^goto remember-(\d+)$/;
 
 /**
- * @param chains the session affinity times (in seconds) that already have a `rememberingChain`. New times are
- * added.
+ * @param chains the session affinity times (in seconds) that already have a `rememberingChain`. This function
+ * adds new times to the set.
  */
 export function changesText(family: Family, { removed, added }: ElementChanges, chains: Set<number>): string {
   return [

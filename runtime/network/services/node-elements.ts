@@ -20,8 +20,8 @@ function rangeElements(set: string, family: Family, ranges: readonly string[]): 
 
 /**
  * Returns a source address for each link. Packets from pods get this address when they leave the cluster over
- * the link. Only IPv4 needs these elements: on a link that has only a link-local address, the kernel would
- * choose the address of another link.
+ * the link. Only IPv4 needs these elements. Without them, if a link has only a link-local address, the kernel
+ * would use the address of another link as the source.
  */
 export function linkElements(
   family: Family,

@@ -90,7 +90,7 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     t.same(
       await answers(get),
       [`a ${fromNode1}`, `b [::ffff:${a}]`],
-      'a pod that reaches itself sees its node as the client',
+      'a pod that connects to itself through the service sees its node as the client',
     );
     t.same(
       await answers(() => first.get(address)),

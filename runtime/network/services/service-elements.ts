@@ -32,7 +32,10 @@ export const sharedPlaces = 4096;
  * only endpoints on this node.
  */
 export const firstOutsidePlace = 65_536;
-/** The first place for session affinity. The kernel remembers such a place for each client. */
+/**
+ * The first place number for session affinity. For each client, the kernel remembers one place from this
+ * range.
+ */
 const firstRememberedPlace = 2 ** 31;
 
 const defaultAffinitySeconds = 10_800;

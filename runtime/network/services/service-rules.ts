@@ -1,6 +1,7 @@
 /**
  * The rules for Services, as text for `nft`. They never change while the node runs: Services and endpoints
- * are only elements of sets and maps. So a connection costs the same with any number of Services. Pure.
+ * are only elements of sets and maps. So the cost of a connection does not depend on the number of Services.
+ * Pure.
  *
  * A rule chooses a place (`service-elements.ts`) and stores its number in the packet's mark, where the next
  * rule reads it. The mark is 0 again before other rules see the packet.
@@ -10,7 +11,7 @@ import { firstOutsidePlace, mostSinglePlaces, sharedPlaces } from './service-ele
 
 export interface ServiceFacts {
   readonly family: Family;
-  /** The address under which pods see this node. */
+  /** This node's address as its pods see it. */
   readonly nodeAddress: string;
   /** How pods reach the DNS server of their own node. Null if this family has none. */
   readonly dns: DnsPlace | null;
@@ -70,7 +71,7 @@ export function deletion(family: Family): string {
   return `table ${family} ${table}\ndelete table ${family} ${table}\n`;
 }
 
-/** Returns a chain that remembers the endpoint of a client for this time. */
+/** Returns a chain that remembers each client's endpoint for the given number of seconds. */
 export function rememberingChain(family: Family, seconds: number): string {
   const client = `ct original ${family} saddr . ct original ${family} daddr`;
   return `table ${family} ${table} {

@@ -50,8 +50,8 @@ export class Machine {
   /** A directory that the machine sees under the same path. */
   readonly directory: string;
   /**
-   * The process ID of this machine's first program, as seen from outside. With it, other programs enter the
-   * machine's network.
+   * The ID of this machine's first process, as the host sees it. Other programs use it to enter the machine's
+   * network namespace.
    */
   readonly pid: number;
   readonly #host: PrivateHost;

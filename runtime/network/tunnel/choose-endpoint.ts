@@ -53,7 +53,10 @@ function isLinkLocal(address: string): boolean {
   return address.startsWith('fe80:') || address.startsWith('169.254.');
 }
 
-/** Adds the name of a link, because every link has the same link-local network. */
+/**
+ * Appends the interface name to a link-local address. The address alone is ambiguous, because every link has
+ * the same link-local network.
+ */
 function withLink(address: string, own: readonly OwnAddress[]): string {
   const link = own.find(({ range }) => range.startsWith('fe80:'))?.link ?? '';
   return `${address.split('%')[0]}%${link}`;

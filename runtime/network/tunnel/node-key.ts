@@ -11,7 +11,7 @@ export interface NodeKey {
 }
 
 const keyPattern = /^[A-Za-z0-9+/]{43}=$/;
-/** An X25519 key in PKCS #8 is this prefix with the 32 bytes of the key (RFC 8410). */
+/** An X25519 key in PKCS #8 is this prefix followed by the 32 bytes of the key (RFC 8410). */
 const privateKeyPrefix = Buffer.from('302e020100300506032b656e04220420', 'hex');
 
 export function isKey(text: string): boolean {

@@ -37,7 +37,7 @@ export interface TunnelPlan {
 }
 
 /**
- * Plans the tunnel for the present nodes. The route to a removed node stays, but leads to no peer any more,
+ * Plans the tunnel for the current nodes. The route to a removed node stays, but leads to no peer any more,
  * so connections fail at once. If a new node gets the same range, its route replaces the old route.
  */
 export function planTunnel(observed: ObservedTunnel): TunnelPlan {

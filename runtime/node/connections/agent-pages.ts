@@ -15,7 +15,7 @@ export interface AgentPagesOptions {
   readonly problem: () => string;
   /** The names of the machine's logs. */
   readonly logs: readonly string[];
-  /** Answers a request for an update that other machines copy from this one. */
+  /** Serves an update file to another machine that copies it from this one. */
   readonly sharedUpdate: (name: string, query: URLSearchParams) => HttpAnswer;
   /** Rejects with the reason if the log cannot be read, or if the number of lines is invalid. */
   readonly readLog: (name: string, lines: number | undefined) => Promise<string>;

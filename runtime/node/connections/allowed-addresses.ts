@@ -1,6 +1,6 @@
 /**
- * Decides to which addresses the API server may connect for a client. Without this check, a client could
- * reach servers that are meant only for this machine, such as the metadata service of its cloud.
+ * Decides which addresses the API server may connect to on behalf of a client. Without this check, a client
+ * could reach servers that are meant only for this machine, such as the metadata service of its cloud.
  * (k8s.io/apimachinery/pkg/util/proxy) Pure.
  */
 import { BlockList, isIP } from 'node:net';
@@ -33,8 +33,8 @@ loopback.addAddress('::1', 'ipv6');
 
 /**
  * Chooses one of this machine's addresses, for connections to servers in pods with `hostNetwork`. Returns
- * null if no address is suitable. Loopback addresses are left out, because many programs trust clients that
- * use them.
+ * null if no address is suitable. Loopback addresses are left out, because many programs trust any client
+ * that connects over loopback.
  */
 export function ownAddress(addresses: readonly string[]): string | null {
   const isUsable = (address: string): boolean =>

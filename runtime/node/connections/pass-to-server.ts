@@ -40,8 +40,8 @@ export interface ProxiedPath {
 }
 
 /**
- * The API server's other proxies remove these headers. In this proxy they are forwarded, because a website in
- * a pod may need its cookies.
+ * This proxy forwards these headers, unlike the API server's other proxies, because a website in a pod may
+ * need its cookies.
  */
 const forServers: ReadonlySet<string> = new Set(['cookie']);
 
@@ -143,8 +143,8 @@ const dialTcp: Dial = (host, port, signal) =>
   });
 
 /**
- * These headers are removed from the server's answers. Otherwise, a foreign website could read answers with
- * the credentials of its visitor's browser.
+ * These headers are removed from the server's answers. Otherwise, a third-party website could use the
+ * credentials in its visitor's browser to read these answers.
  */
 const crossOrigin = [
   'access-control-allow-credentials',

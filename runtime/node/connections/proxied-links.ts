@@ -44,7 +44,7 @@ const linkAttributes: ReadonlySet<string> = new Set([
 /** In these elements, browsers read everything as text, not as tags. */
 const textElements = /^<(script|style|textarea|title|xmp)\b/i;
 const comment = { begin: '<!--', end: /-->/ };
-/** Longer tags are forwarded unchanged, because buffering them could fill the memory. */
+/** A tag longer than this is forwarded unchanged, because buffering them could fill the memory. */
 const longestTag = 64 * 1024;
 
 /** Rewrites the links of an HTML page, piece by piece. Works for all ASCII-compatible encodings. */

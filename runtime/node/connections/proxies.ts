@@ -2,8 +2,8 @@
  * Answers `pods/proxy`, `services/proxy` and `nodes/proxy`: forwards requests to servers in pods and on
  * nodes. (pkg/registry/core: pod/rest/subresources.go, service/proxy.go, node/rest/proxy.go)
  *
- * Only the node that runs a pod connects to the servers in this pod, as for `kubectl port-forward`. That node
- * asks its container engine for the pod's address. So a forged address in an API object is never used.
+ * As with `kubectl port-forward`, only the node that runs a pod connects to the servers in that pod. That
+ * node asks its container engine for the pod's address. So a forged address in an API object is never used.
  */
 import {
   admitted,
@@ -160,8 +160,8 @@ async function chooseEndpoint(
     const pod = await findPod(asked, { namespace, name: endpoint.podName }).catch(() => null);
     if (pod === null || !hasAddress(pod, endpoint)) continue;
     const place = pod.spec?.nodeName ?? '';
-    // A pod that another node has chosen must run on this node. Otherwise, nodes could forward requests in
-    // circles.
+    // If another node has already chosen the pod, accept it only if it runs on this node. Otherwise, nodes
+    // could forward requests in circles.
     if (chosen === undefined ? isOnline(place) : place === nodeName()) return { pod, port: endpoint.port };
   }
   const why = 'none of its pods is ready: "kubectl get pods" shows their state';
@@ -185,7 +185,7 @@ function pathOf({ asked, request: { path } }: Passed): ProxiedPath {
   return { prefix: `/${parts.join('/')}`, rest };
 }
 
-/** Redirects `/proxy` to `/proxy/`, because relative links in the server's first page need the slash. */
+/** Redirects `/proxy` to `/proxy/`, because relative links in the server's root page need the slash. */
 function redirectionOf(request: HttpRequest, { prefix, rest }: ProxiedPath): HttpAnswer | null {
   const { method, query, rawQuery = query.toString(), upgrade } = request;
   if (rest !== '' || upgrade !== undefined || (method !== 'GET' && method !== 'HEAD')) return null;

@@ -26,8 +26,8 @@ export function readProxyName(kind: string, text: string): ProxyName {
 }
 
 /**
- * Returns the number of the requested port. Default: the first port that a container declares. If no
- * container declares one, the usual port of the scheme.
+ * Returns the number of the requested port. The default is the first port that a container declares or, if
+ * there is none, the standard port of the scheme.
  * @throws ApiError (400)
  */
 export function portOfPod({ metadata, spec }: Pod, { scheme, port }: ProxyName): number {

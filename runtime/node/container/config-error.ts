@@ -1,6 +1,6 @@
 /**
- * Says that a container cannot be created until a user changes an object. For example, a ConfigMap is
- * missing. The pod's status shows the message with the reason `CreateContainerConfigError`.
+ * The error for a container that cannot be created until a user fixes an object, for example a missing
+ * ConfigMap. The pod's status shows the message with the reason `CreateContainerConfigError`.
  */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';

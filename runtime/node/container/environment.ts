@@ -57,7 +57,10 @@ function isName(text: string): boolean {
   return /^[\x20-\x3c\x3e-\x7e]+$/.test(text);
 }
 
-/** Returns null if an optional object or key is missing. Then an earlier variable of this name stays. */
+/**
+ * Returns null if an optional object or key is missing. In that case, an earlier variable with this name
+ * keeps its value.
+ */
 function valueOfVariable(
   pod: Pod,
   container: Container,

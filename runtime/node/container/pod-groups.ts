@@ -1,5 +1,5 @@
 /**
- * The cgroup of a pod and the cgroups around it, with their limits. The outermost cgroup limits all pods
+ * The cgroup of a pod and its parent cgroups, with their limits. The outermost cgroup limits all pods
  * together, so that the resources that are reserved for the system stay free.
  * (pkg/kubelet/cm: ResourceConfigForPod, qos_container_manager) Pure.
  */

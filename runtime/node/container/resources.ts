@@ -41,7 +41,7 @@ export function resourcesOf(
     memoryLimitInBytes: bytesOf(limits.memory),
     oomScoreAdj: oomScoreOf(spec, bytesOf(requests.memory), memoryBytes),
     // Kill all processes of a container that reaches its memory limit. If the kernel killed only one of them,
-    // the container would often keep running, but not work.
+    // the container would often keep running in a broken state.
     unified: hasUnifiedGroups ? { 'memory.oom.group': '1' } : {},
   };
 }
@@ -56,8 +56,8 @@ export function sharesOf(milliCpus: number): number {
 }
 
 /**
- * Returns `oomScoreAdj`. Its values make the kernel first kill containers that use more memory than they
- * requested.
+ * Returns `oomScoreAdj`. The value is chosen so that the OOM killer prefers containers that use more memory
+ * than they requested.
  */
 function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number): number {
   if (spec.priority !== undefined && spec.priority >= systemPriority) return -997;

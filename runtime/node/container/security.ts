@@ -17,8 +17,8 @@ const modes = { pod: 0, container: 1, node: 2, target: 3 } as const;
 const profiles: Readonly<Record<string, number>> = { RuntimeDefault: 0, Unconfined: 1, Localhost: 2 };
 
 /**
- * A container could read or change the state of the whole machine through these paths. containerd hides them
- * only if CRI requests name them.
+ * A container could read or change the state of the whole machine through these paths. containerd hides these
+ * paths only if the CRI request lists them.
  */
 const maskedPaths = [
   '/proc/asound',

@@ -1,6 +1,6 @@
 /**
- * Follows containerd's events about containers. containerd keeps events in a queue, so events from before the
- * call arrive too.
+ * Follows containerd's events about containers. containerd queues its events, so the caller also receives
+ * events that happened before the call.
  */
 import { setTimeout } from 'node:timers/promises';
 import { type CriMessage, criCodec } from './cri-messages.ts';
@@ -11,11 +11,12 @@ export type ContainerEvent = CriMessage<'ContainerEventResponse'>;
 export type ContainerNews =
   | { readonly kind: 'event'; readonly event: ContainerEvent }
   /**
-   * Events may have been lost, so list all containers. `followContainers` also yields this value first.
+   * Events may have been lost, so the caller must list all containers. `followContainers` also yields this
+   * value first.
    *
-   * List all containers at regular intervals too. If the agent restarts while containerd keeps running,
-   * containerd sends the next event to the old agent's connection, and this event is lost (containerd issue
-   * 7318).
+   * The caller should also list all containers at regular intervals. If the agent restarts while containerd
+   * keeps running, containerd sends the next event to the old agent's connection, and this event is lost
+   * (containerd issue 7318).
    */
   | { readonly kind: 'interrupted' };
 

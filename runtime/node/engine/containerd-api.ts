@@ -50,7 +50,10 @@ export class ContainerdApi {
   readonly #connection: GrpcSocket;
   readonly #lease: string;
 
-  /** @param lease the ID of a lease. While it exists, containerd deletes nothing that these calls create. */
+  /**
+   * @param lease the ID of a lease, which protects the objects created by these calls from garbage
+   * collection.
+   */
   constructor(socket: string, lease: string) {
     this.#connection = new GrpcSocket(socket);
     this.#lease = lease;

@@ -2,7 +2,7 @@
  * A typed client of containerd's CRI: `client.runPodSandbox({ config })`. All calls throw `CriError`.
  *
  * Calls that stop or remove something can be repeated. `runPodSandbox` and `createContainer` cannot be
- * repeated, because containerd refuses a name that is already in use.
+ * repeated safely, because containerd refuses a name that is already in use.
  */
 import { type ContainerNews, followContainers } from './container-events.ts';
 import { type CriDraft, type CriMessage, criCodec } from './cri-messages.ts';

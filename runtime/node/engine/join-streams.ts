@@ -1,7 +1,7 @@
 /** Connects a client with a server. */
 import { type Duplex, PassThrough } from 'node:stream';
 
-/** The streams through which the data passes in each direction. */
+/** One stream for each direction. The data passes through these streams. */
 export interface Ways {
   readonly toServer: Duplex;
   readonly toClient: Duplex;

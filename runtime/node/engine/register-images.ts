@@ -101,7 +101,7 @@ function targetOf(link: string): string | null {
   }
 }
 
-/** @param place an empty directory or a link. The directory to which the old link leads stays unchanged. */
+/** @param place an empty directory or a link. The target of an old link is left untouched. */
 function replaceByLink(place: string, directory: string): void {
   rmSync(place, { recursive: true, force: true });
   symlinkSync(directory, place);
@@ -122,7 +122,10 @@ async function storeImage(api: ContainerdApi, { name, layer, config, manifest }:
   if (created === null) await api.call('updateImage', record);
 }
 
-/** The name of an image, and the ID that CRI should return for it. Null if the image should not exist. */
+/**
+ * The name of an image, and the ID that CRI should return for it. The ID is null if the image should not
+ * exist.
+ */
 type Expected = readonly [string, string | null];
 
 /** Waits until CRI knows the changed images. Until then, a new container would still get the old image. */

@@ -47,7 +47,7 @@ t.test('readRootImages reads valid images, and names the file and the field of e
       { ...other, configDigest: diffId },
       `${directory}/plain/config.json does not have the digest ${diffId}: build the image again`,
     ],
-    [pause, `"reference" is also that of ${directory}/pause: choose another`],
+    [pause, `"reference" is already used by ${directory}/pause: choose another`],
   ];
   const file = path.join(directory, 'plain/image.json');
   for (const [description, problem] of cases) {

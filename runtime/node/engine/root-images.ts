@@ -49,7 +49,7 @@ export function readRootImages(directory: string): RootImages {
       const image = readImage(place);
       const other = images.find(({ name }) => name === image.name);
       if (other)
-        throw new Error(`"reference" is also that of ${path.dirname(other.directory)}: choose another`);
+        throw new Error(`"reference" is already used by ${path.dirname(other.directory)}: choose another`);
       images.push(image);
     } catch (error) {
       problems.push(`${path.join(place, 'image.json')}: ${messageOf(error)}`);

@@ -23,7 +23,10 @@ export class Deadline {
     return Math.max(0, this.#atMs - this.#clock.now());
   }
 
-  /** Resolves at the deadline. If the deadline is moved afterwards, `passed` returns a new promise. */
+  /**
+   * Resolves at the deadline. After the deadline, this getter returns a new promise, which resolves only if
+   * `moveTo` sets another deadline.
+   */
   get passed(): Promise<void> {
     return this.#passing.promise;
   }

@@ -3,7 +3,7 @@
  * (`drains.ts`). Then sends SIGTERM, and kills the containers after the grace period. The hook and the wait
  * count as a part of the grace period. (pkg/kubelet/kuberuntime: killContainer)
  *
- * Containers end in the background, so that a long grace period keeps no worker busy. A later deletion can
+ * Containers end in the background, so that a long grace period does not block a worker. A later deletion can
  * still shorten the period.
  */
 import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
@@ -44,7 +44,10 @@ export interface EndRequest {
   readonly message: string;
 }
 
-/** The minimum time that a container gets to exit. It applies after the hook, and after a forced deletion. */
+/**
+ * The minimum time that a container gets to exit. A container gets this time even after a slow hook or a
+ * forced deletion.
+ */
 const minEndMilliseconds = 2_000;
 const retryMilliseconds = 1_000;
 

@@ -11,7 +11,7 @@ export interface HookParts {
   readonly clock: Clock;
 }
 
-/** The time limit of an HTTP request. Commands have no limit. */
+/** The time limit of an HTTP hook. Hooks that run a command have no limit. */
 const requestMilliseconds = 60_000;
 const longestOutput = 1_024;
 

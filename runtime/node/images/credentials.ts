@@ -18,7 +18,7 @@ interface Entry {
 const dockerHub = 'index.docker.io';
 
 /**
- * Returns the credentials for the image. Those for the longest matching path come first.
+ * Returns the credentials for the image. Credentials with a longer matching path come first.
  * @throws Error if the secret has no credentials in a known format. The message contains nothing secret.
  */
 export function credentialsIn(

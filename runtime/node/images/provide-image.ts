@@ -30,7 +30,7 @@ const pullsAtOnce = 3;
 export class Images {
   readonly #options: ImagesOptions;
   readonly #turns = new Turns(pullsAtOnce);
-  /** The controllers that cancel running pulls, by the UID of the pod that needs the image. */
+  /** The abort controllers of running pulls, by the UID of the pod that needs the image. */
   readonly #pulling = new Map<string, AbortController>();
 
   constructor(options: ImagesOptions) {

@@ -14,8 +14,8 @@ const newline = 0x0a;
  */
 export async function openAtTail(file: string, count: number): Promise<LogReader> {
   let missing = count;
-  // Go from the newest file to the oldest. `LogReader.open(file, after)` opens the file that follows number
-  // `after`.
+  // Go from the newest file to the oldest. `LogReader.open(file, after)` opens the first file whose number is
+  // above `after`.
   for (const after of [...fullFiles(file), 0].toSorted((a, b) => b - a)) {
     const reader = await LogReader.open(file, after);
     const { position, found } = await startOfTail(reader.handle, missing);
@@ -29,7 +29,7 @@ export async function openAtTail(file: string, count: number): Promise<LogReader
   return await LogReader.open(file);
 }
 
-/** Opens the log at the first file that can have lines since this time. */
+/** Opens the log at the first file that may contain lines written at or after `sinceMs`. */
 export async function openSince(file: string, sinceMs: number): Promise<LogReader> {
   const old = fullFiles(file).filter((number) => {
     const { mtimeMs = 0 } = statSync(`${file}.${number}`, { throwIfNoEntry: false }) ?? {};
@@ -41,7 +41,7 @@ export async function openSince(file: string, sinceMs: number): Promise<LogReade
 interface Tail {
   /** The position at which the last lines of the file begin. */
   readonly position: number;
-  /** The number of lines from there on. The parts of a divided line count as one line. */
+  /** The number of lines after `position`. The parts of a split line count as one line. */
   readonly found: number;
 }
 
@@ -50,7 +50,8 @@ async function startOfTail(handle: FileHandle, count: number): Promise<Tail> {
   let found = 0;
   let end = size;
   /**
-   * The file is read backwards. This is the end of a line that begins in a block that has not been read yet.
+   * The file is read backwards, so a block can start in the middle of a line. This variable keeps that
+   * partial line until the preceding block is read.
    */
   let rest: Buffer = Buffer.alloc(0);
   while (end > 0) {

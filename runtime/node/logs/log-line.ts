@@ -1,6 +1,6 @@
 /**
- * Reads the lines of a container's log, which have CRI's format: `TIME stdout F TEXT`. A long line is divided
- * into parts with the tag `P`. Its last part has the tag `F`. Pure.
+ * Reads the lines of a container's log, which have CRI's format: `TIME stdout F TEXT`. A long line is split
+ * into parts. The last part has the tag `F`, and the earlier parts have the tag `P`. Pure.
  */
 export interface LogLine {
   /** RFC 3339 with nanoseconds. */

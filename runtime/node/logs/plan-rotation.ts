@@ -30,8 +30,8 @@ export interface Rotation {
 const mebibyte = 1024 ** 2;
 
 /**
- * Returns the limits for a disk of this size. On disks of 10 GB or more, a log file has upstream's size
- * limit. All logs together may use 5 % of the disk.
+ * Returns the limits for a disk of this size. On disks of 10 GB or more, the size limit of a log file is the
+ * same as in upstream Kubernetes. All logs together may use 5 % of the disk.
  */
 export function limitsFor(diskBytes: number): LogLimits {
   const fileBytes = Math.min(Math.max(diskBytes / 1000, mebibyte), 10 * mebibyte);

@@ -45,7 +45,8 @@ export async function streamLog(
     const writer = new LogWriter(wishes, sink);
     const block = Buffer.alloc(blockBytes);
     let rest: Buffer = Buffer.alloc(0);
-    // Call `hasEnded` before reading. If the container has ended, the file then has all of its output.
+    // Call `hasEnded` before reading. If it returns true, the following read is sure to get the container's
+    // whole output.
     for (let isLast = !follow || (await hasEnded()); !signal.aborted && !writer.isFull; ) {
       const length = await reader.read(block);
       const text = Buffer.concat([rest, block.subarray(0, length)]);

@@ -11,7 +11,7 @@ import { firstAddress } from './ranges.ts';
 const mtu = 1420;
 
 /**
- * Rejects until the cluster's leader has assigned a range of addresses for pods to this node.
+ * Rejects if the cluster's leader has not yet assigned a pod address range to this node.
  * @returns the ranges, one for each IP family
  */
 export async function preparePodNetwork(

@@ -70,7 +70,7 @@ export interface PodEnd {
 export interface ObservedPod {
   readonly pod: Pod;
   readonly sandboxes: readonly ObservedSandbox[];
-  /** All containers of the pod, also from earlier runs and earlier sandboxes. */
+  /** All containers of the pod, including those from earlier runs and earlier sandboxes. */
   readonly containers: readonly ObservedContainer[];
   /** Whether the pod has a directory on this node. */
   readonly hasFiles: boolean;

@@ -20,7 +20,7 @@ export function phaseOf(seen: ObservedPod): Phase {
   // A final phase never changes.
   if (isFinal(pod.status?.phase)) return pod.status?.phase as Phase;
   // A controller replaces a failed pod at once, so report `Failed` only after the pod has stopped. If the
-  // node ends a pod, the pod counts as failed, even if its containers exited with code 0.
+  // node ends a pod, the pod counts as failed even if its containers exited with code 0.
   if (end !== null)
     return hasStopped(seen) ? 'Failed' : ((pod.status?.phase as Phase | undefined) ?? 'Pending');
   const spec = pod.spec ?? { containers: [] };

@@ -34,8 +34,8 @@ export function planEnd(seen: ObservedPod): readonly EndAction[] {
   if (!isFinal(seen.pod.status?.phase)) return [];
   if (seen.pod.metadata?.deletionTimestamp === undefined) return planRelief(seen);
   if (seen.sandboxes.length === 0 && !seen.hasFiles) return [{ kind: 'removeObject' }];
-  // Remove the sandbox last. If the agent restarts meanwhile, the sandbox tells it that this pod still has to
-  // be removed.
+  // Remove the sandbox last. If the agent restarts halfway, it finds the sandbox and so knows that this pod
+  // still has to be removed.
   return [
     { kind: 'removeFiles' },
     ...seen.sandboxes.map(({ id }) => ({ kind: 'removeSandbox', sandboxId: id }) as const),

@@ -111,7 +111,7 @@ t.test('the phase of a pod whose containers have ended depends on its restart po
 });
 
 t.test(
-  'a power failure fails a pod with restartPolicy Never, and does not rerun finished containers of other pods',
+  'after a power failure, a pod with restartPolicy Never fails, and finished containers of other pods do not run again',
   async (t) => {
     const never = makePod({ restartPolicy: 'Never' });
     never.settle();

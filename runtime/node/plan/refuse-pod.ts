@@ -3,7 +3,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { hostPortsOf, isSamePort } from '../../resources/core/pods/host-ports.ts';
 import { allContainersOf, type PodEnd } from './observed.ts';
 
-/** Kernel parameters that apply only to one pod, so that they cannot harm others. */
+/** Kernel parameters that affect only the pod that sets them, and so cannot harm other pods. */
 const safeSysctls = new Set([
   'kernel.shm_rmid_forced',
   'net.ipv4.ip_local_port_range',

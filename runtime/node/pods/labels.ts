@@ -12,8 +12,8 @@ const containerNameLabel = 'io.kubernetes.container.name';
 /** The number of consecutive short runs before this run of a container (`plan/restarts.ts`). */
 export const shortRunsAnnotation = 'trivet/short-runs';
 /**
- * The image that the pod's specification named when the container was created. If it later names another
- * image, the container is replaced.
+ * The image that the pod's specification named when the container was created. If the specification later
+ * names another image, the container is replaced.
  */
 export const wantedImageAnnotation = 'trivet/wanted-image';
 /** The pod's grace period, in case the pod disappears from the API. */
@@ -31,8 +31,8 @@ export function labelsOfContainer(pod: Pod, name: string): Texts {
 }
 
 /**
- * Creates a substitute for a pod that has disappeared from the API, for example after a forced deletion. With
- * this object, the node ends and removes the pod's containers like those of a deleted pod.
+ * Creates a substitute for a pod that has disappeared from the API, for example after a forced deletion. The
+ * substitute lets the node stop and remove the containers in the same way as for a normally deleted pod.
  */
 export function lostPod(labels: Texts, annotations: Texts): Pod {
   return {

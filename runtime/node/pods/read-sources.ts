@@ -8,10 +8,10 @@ import { isOutage } from '../status/status-writer.ts';
 import type { FileSources, TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
-/** A token is renewed after this share of its lifetime, but at the latest after `longestMilliseconds`. */
+/** A token is renewed after this fraction of its lifetime, but at the latest after `longestMilliseconds`. */
 const renewShare = 0.8;
 const longestMilliseconds = 24 * 60 * 60 * 1000;
-/** The default lifetime of a token, as upstream. */
+/** The default lifetime of a token, the same as in upstream Kubernetes. */
 const defaultSeconds = 3_607;
 /** If the service account is missing, the next request follows after this time. */
 const missingMilliseconds = 30_000;
@@ -92,8 +92,8 @@ export class PodTokens {
 }
 
 /**
- * Reads the objects that a container needs to start. If the API does not answer, the container starts with
- * the objects that were read when a container of this pod last started.
+ * Reads the objects that a container needs to start. If the API does not answer, the objects from the pod's
+ * previous container start are used instead.
  */
 export class StartSources {
   readonly #client: ApiClient;

@@ -81,8 +81,8 @@ export async function startContainer(
       parts.startHooks.start(pod, { containerId, container, host });
     } catch (error) {
       // If the engine cannot start the container, the container counts as ended, with the reason
-      // `StartError`, and its restart policy applies. So in this case, only write an event. All other errors
-      // are thrown.
+      // `StartError`, and its restart policy applies. In that case, only write an event. Rethrow all other
+      // errors.
       if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
       tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
     }

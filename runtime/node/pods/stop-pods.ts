@@ -26,7 +26,7 @@ export interface StopPodsOptions {
 
 /** Pods with at least this priority (`system-cluster-critical`) end last, because others may need them. */
 const criticalPriority = 2_000_000_000;
-/** The share of the time limit that pods below `criticalPriority` may use. */
+/** The fraction of the time limit that pods below `criticalPriority` may use. */
 const ordinaryShare = 0.7;
 const defaultGraceSeconds = 30;
 
@@ -35,7 +35,7 @@ export async function stopPods(options: StopPodsOptions): Promise<void> {
   const { pods, clock, limitMilliseconds, log } = options;
   const isCritical = ({ spec }: Pod): boolean => (spec?.priority ?? 0) >= criticalPriority;
   const endMs = clock.now() + limitMilliseconds;
-  log.info({ pods: pods.length }, 'the machine shuts down: its pods end');
+  log.info({ pods: pods.length }, 'the machine is shutting down: stopping its pods');
   await stopSome(
     options,
     pods.filter((pod) => !isCritical(pod)),
@@ -84,8 +84,8 @@ function markOf(directories: PodDirectories, pod: Pod): string {
 }
 
 /**
- * Marks a pod as interrupted by the shutdown. Its program may exit with code 0 after SIGTERM. Without the
- * mark, the pod would then count as successful, although its work is not finished.
+ * Marks a pod as interrupted by the shutdown. The pod's program may exit with code 0 after SIGTERM. Without
+ * the mark, the pod would then count as successful, although its work is not finished.
  */
 function rememberStop(directories: PodDirectories, pod: Pod): void {
   writeFileSync(markOf(directories, pod), '');

@@ -3,17 +3,17 @@ import { readFileSync, statfsSync } from 'node:fs';
 
 export interface MachineState {
   /**
-   * The available memory of the machine. If the parent cgroup of all pods is nearly full, its available
-   * memory.
+   * The available memory of the machine. If the parent cgroup of all pods is nearly full, this is the memory
+   * available in that cgroup instead.
    */
   readonly availableMemoryBytes: number;
   /** If `availableMemoryBytes` is lower than this, a pod is evicted. */
   readonly leastMemoryBytes: number;
-  /** The used share of the disk, from 0 to 1. */
+  /** The fraction of the disk that is in use, from 0 to 1. */
   readonly usedDisk: number;
   /**
-   * The free share of the disk's inodes, from 0 to 1. The value is 1 for file systems without a fixed number
-   * of inodes.
+   * The fraction of the disk's inodes that are free, from 0 to 1. The value is 1 for file systems without a
+   * fixed number of inodes.
    */
   readonly freeInodes: number;
   readonly diskBytes: number;
@@ -22,7 +22,7 @@ export interface MachineState {
 const mebibyte = 1024 ** 2;
 const leastMemoryBytes = 100 * mebibyte;
 /**
- * In the cgroup of all pods, `leastMemoryBytes` is at most this share of the cgroup's memory. On small
+ * In the cgroup of all pods, `leastMemoryBytes` is at most this fraction of the cgroup's memory. On small
  * machines, 100 MiB would be too much.
  */
 const leastMemoryShare = 0.05;

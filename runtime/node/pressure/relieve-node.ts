@@ -27,7 +27,7 @@ export interface RelieveNodeOptions {
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
   readonly readState: () => MachineState;
-  /** Removes unused images from the disk. Pods are evicted only if this was not enough. */
+  /** Removes unused images from the disk. Pods are evicted only if that does not free enough space. */
   readonly tidyDisk: () => Promise<void>;
   readonly podEnds: PodEnds;
   readonly tell: TellEvent;
@@ -39,7 +39,7 @@ export interface RelieveNodeOptions {
 }
 
 const usualMilliseconds = 10_000;
-/** Measuring directories keeps the disk busy, so it may take at most this share of the time. */
+/** Measuring directories keeps the disk busy, so it may take at most this fraction of the time. */
 const measuringShare = 0.02;
 const leastMeasuringMilliseconds = 30_000;
 const leastFreeDisk = 0.1;
@@ -113,7 +113,7 @@ async function endOne(
   );
   const pod = pods.find(({ metadata }) => metadata?.uid === victim?.uid);
   if (pod === undefined || victim === null) {
-    options.log.warn(`${why} No pod can be ended to change that.`);
+    options.log.warn(`${why} There is no pod whose eviction would help.`);
     return;
   }
   const use = `The pod was using ${mebibytes(victim.usedBytes)}, and requests ${mebibytes(victim.requestedBytes)}.`;

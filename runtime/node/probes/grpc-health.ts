@@ -50,7 +50,7 @@ function requestFor(service: string): Buffer {
   return Buffer.concat([frame, message]);
 }
 
-/** Encodes a number as protobuf does: seven bits in each byte, and a further bit if more bytes follow. */
+/** Encodes a number as protobuf does: seven bits in each byte, with the top bit set if more bytes follow. */
 function varint(value: number): readonly number[] {
   return value < 0x80 ? [value] : [(value % 0x80) + 0x80, ...varint(Math.floor(value / 0x80))];
 }

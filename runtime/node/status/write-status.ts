@@ -8,8 +8,8 @@ import type { ObservedPod } from '../plan/observed.ts';
 import { podStatus, type StatusSurroundings } from './pod-status.ts';
 
 /**
- * Writes the status that follows from the observed state. If the pod was changed or removed in the meantime,
- * does nothing: the node will soon see this change, and then write the status again.
+ * Derives the status from the observed state, and writes it. Does nothing if the pod was changed or removed
+ * in the meantime: the node will soon see this change, and then write the status again.
  * @throws ApiError for all other errors
  */
 export async function writeStatus(

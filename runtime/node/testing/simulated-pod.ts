@@ -75,7 +75,7 @@ export class SimulatedPod {
       if (actions.length === 0 || this.isGone) return againInMs;
       for (const action of actions) this.#act(action);
     }
-    throw new Error(`the pod never comes to rest: ${this.history.slice(-6).join(', ')}`);
+    throw new Error(`the pod never settles: ${this.history.slice(-6).join(', ')}`);
   }
 
   wait(milliseconds: number): void {

@@ -21,7 +21,7 @@ export function claimsDirectory(podsDirectory: string): string {
 }
 
 export interface PodWithClaims {
-  /** The pod, with other volumes in place of its claims. */
+  /** The pod, with each claim replaced by the volume that provides it. */
   readonly pod: Pod;
   readonly places: PodPlaces;
 }

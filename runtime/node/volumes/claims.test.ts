@@ -56,7 +56,7 @@ t.test('the data of a claim outlives its pods', { skip: whyNoContainers() }, asy
   await node.remove('second');
 
   const { api: client, directories } = node;
-  // Replaces the helper, because other tests cover how the helper removes directories.
+  // Use a fake helper, because other tests cover how the helper removes directories.
   const ask: AskHelper = async (request) => {
     if (request.operation === 'remove') rmSync(request.path, { recursive: true });
     return {};

@@ -54,7 +54,7 @@ export class VolumeSources {
     return isStale || !isDeepStrictEqual(texts, textsOf(pod));
   }
 
-  /** Call this before reading the objects. Then each later change marks the files as outdated again. */
+  /** Call this before reading the objects, so that each later change marks the files as outdated again. */
   follow(pod: Pod): void {
     const { uid = '', namespace = '' } = pod.metadata ?? {};
     const known = this.#pods.get(uid);

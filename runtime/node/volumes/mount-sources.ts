@@ -35,7 +35,7 @@ export async function mountSources(
   return sources;
 }
 
-/** Returns the path at which the node has the content of a `subPath`. */
+/** Returns the path on the node that holds the content of a `subPath`. */
 async function partOf(
   volume: Volume | undefined,
   whole: string,

@@ -101,7 +101,7 @@ async function provideEmptyDirectory(
   const group = spec?.securityContext?.fsGroup;
   if (medium === 'Memory') await mountMemory(ask, path, sizeBytes, forEverybody);
   else await ask({ operation: 'makeDirectory', path, mode: forEverybody });
-  // Change the group only once, because this takes long for a large volume.
+  // Change the group only once, because that is slow for a large volume.
   if (group !== undefined && statSync(path).gid !== Number(group))
     await ask({ operation: 'shareWithGroup', path, group: Number(group) });
 }

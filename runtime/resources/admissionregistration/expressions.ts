@@ -1,7 +1,6 @@
 /**
  * Checks that the CEL expressions of a policy or webhook compile and return the right type. The check runs
- * when a client writes the object. Otherwise an error would appear only when an expression is first
- * evaluated.
+ * when a client writes the object, so that errors are reported before an expression is first evaluated.
  * (pkg/apis/admissionregistration/validation, k8s.io/apiserver/pkg/admission/plugin/cel) Pure.
  */
 import {

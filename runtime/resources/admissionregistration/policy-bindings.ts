@@ -1,5 +1,6 @@
 /**
- * Bindings of policies: the objects to which a policy applies, and the actions if it refuses a request.
+ * Policy bindings. A binding says which objects a policy applies to, and what happens if a request violates
+ * the policy.
  * (pkg/apis/admissionregistration) Pure.
  */
 import { dnsSubdomain, pathSegment } from '../../apiserver/objects/name-rules.ts';

@@ -112,7 +112,8 @@ const intOrString: JsonValue = [{ type: 'integer' }, { type: 'string' }];
 
 /**
  * In plain OpenAPI, a schema can allow integers and strings in two ways: by `anyOf`, or by an `anyOf` in the
- * first item of `allOf`. Returns `anyOf` for the first way, `allOf` for the second, and null for neither.
+ * first item of `allOf`. Returns which of the two forms the schema uses (`anyOf` or `allOf`), or null if it
+ * uses neither.
  */
 function intOrStringPatternOf({ anyOf, allOf }: Schema): 'anyOf' | 'allOf' | null {
   if (isSameJson((anyOf ?? []) as unknown as JsonValue, intOrString)) return 'anyOf';

@@ -54,7 +54,7 @@ t.test('definitions in groups of the Kubernetes community need an approval', asy
   t.same(
     errorsOfUpdate(strategy, definition, { metadata: { labels: { a: 'b' } } }),
     [],
-    'an update may keep a missing approval',
+    'an update needs no approval if the old definition had none',
   );
   t.equal(errorsOfUpdate(strategy, approved, annotated(null)).length, 1);
 });

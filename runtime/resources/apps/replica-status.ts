@@ -1,6 +1,6 @@
 /**
- * Checks the counts in a status. None may be negative. Partial counts, such as `readyReplicas`, must not be
- * greater than `replicas`.
+ * Checks the replica counts in a status. No count may be negative. Partial counts, such as `readyReplicas`,
+ * must not be greater than `replicas`.
  * (pkg/apis/apps/validation/validation.go) Pure.
  */
 import type { FieldError } from '../../apiserver/status.ts';

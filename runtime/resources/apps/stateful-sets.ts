@@ -159,8 +159,8 @@ function checkStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy):
 }
 
 /**
- * Checks only the metadata of the template. The kube-apiserver checks the spec only when pods are created,
- * because the containers may mount volumes that only the claim templates define.
+ * Checks only the metadata of the template. The kube-apiserver checks the template's spec only when pods are
+ * created, because the containers may mount volumes that only the claim templates define.
  */
 function checkTemplateOfSet(
   selector: StatefulSetSpec['selector'] | undefined,

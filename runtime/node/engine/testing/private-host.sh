@@ -5,8 +5,8 @@
 #   private-host.sh start ROOT DIRECTORY
 #
 # Prints the process ID of the host's first process as soon as the host is ready. Runs until its standard input ends.
-# This also happens if the program that started the script is killed. Then removes the processes, the cgroups and
-# DIRECTORY.
+# The input also ends if the program that started the script is killed. The script then removes the processes, the
+# cgroups and DIRECTORY.
 #
 #   private-host.sh run FIRST PROGRAM [ARGUMENT...]
 #

@@ -21,7 +21,7 @@ export function writeImage(directory: string, busybox: string, image: TestImage)
   const rootfs = path.join(directory, 'rootfs');
   if (!existsSync(rootfs)) writeFiles(rootfs, busybox);
   writeFileSync(path.join(rootfs, 'version'), version);
-  // This digest only has to change when the files change, because nobody compares it with the layer.
+  // This digest only has to change when the files change, because nothing verifies it against the layer.
   const diffId = digestOf(version);
   const architecture = process.arch === 'x64' ? 'amd64' : process.arch;
   const rootfsField = { type: 'layers', diff_ids: [diffId] };
