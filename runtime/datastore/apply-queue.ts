@@ -146,7 +146,7 @@ export class ApplyQueue {
     this.#cancelCommit?.();
   }
 
-  /** Schedules a commit. Commits are rare in order to spare the disk: the log already has every entry. */
+  /** Schedules a commit. Commits are rare, to reduce disk writes: the log already has every entry. */
   #commitSoon(): void {
     this.#cancelCommit ??= this.#options.clock.after(commitMilliseconds, () => {
       this.#cancelCommit = null;

@@ -1,7 +1,8 @@
 /**
- * Commands that have no result yet. `Commands` gives this node's own commands a session and a sequence
- * number, so that each is applied only once however often it is proposed. `Proposals` keeps the results of
- * commands that this leader has proposed, so that a repeated request waits for the first proposal.
+ * Commands that have no result yet. `Commands` gives each of this node's commands a session and a sequence
+ * number. A command is therefore applied only once, even if it is proposed several times. `Proposals` keeps
+ * the results of commands that this leader has proposed, so that a repeated request waits for the first
+ * proposal.
  */
 import { ByteReader } from '../encoding/bytes.ts';
 import type { Term } from '../raft/types.ts';
@@ -43,8 +44,8 @@ export class Commands {
    * Adds a session and a sequence number to an encoded body. Propose `data` until there is a result. Then
    * call `end` with the result, or with null if nobody waits for it any more. The command also acknowledges
    * all commands before the oldest one without a result, so that the replicas can forget their results.
-   * Nothing is acknowledged before the first result of a session. Until then the replicas may not know the
-   * session, and they refuse a command of an unknown session if it acknowledges other commands.
+   * Nothing is acknowledged before the first result of a session. The reason is that the replicas may not
+   * know the session yet, and they refuse a command that carries acknowledgements for an unknown session.
    */
   begin(body: Uint8Array): {
     readonly data: Uint8Array;

@@ -1,4 +1,6 @@
-/** A copy of the state that the leader makes and keeps for a node without a state of its own (a spare). */
+/**
+ * Gets a copy of the state for a spare (a node that stores no state). The leader makes the copy and keeps it.
+ */
 
 import { messageOf } from '../message-of.ts';
 import type { LeaderClient, LeaderNetwork } from './leader-client.ts';

@@ -20,7 +20,7 @@ export interface DiskProblem {
 
 /**
  * A disk that has not completed a write for this long counts as not answering. No write on a working disk
- * takes so long, even on a memory card that is collecting garbage.
+ * takes that long, not even on a memory card during its internal garbage collection.
  */
 const silentMilliseconds = 6_000;
 const slowMilliseconds = 1_500;

@@ -1,7 +1,7 @@
 /**
  * Calculates the election timeout: how long a node waits for its leader before it stands for election. The
- * timeout depends on the speed of the disk, the machine and the network. If an election took longer than this
- * timeout, the next election would always interrupt it. Pure.
+ * timeout depends on the speed of the disk, the machine and the network. The timeout must be longer than an
+ * election, or each election would be interrupted by the next. Pure.
  */
 
 export interface TimingMeasurements {
@@ -20,15 +20,15 @@ export interface TimingMeasurements {
 
 const longestMilliseconds = 10_000;
 /**
- * One decision lowers the timeout by this fraction of the difference between the current and the needed
- * timeout. The timeout falls slowly, because a machine that was slow once may soon be slow again.
+ * If the timeout is longer than needed, each recalculation removes this fraction of the excess. The timeout
+ * falls slowly, because a machine that was slow once may soon be slow again.
  */
 const fallPerDecision = 0.1;
 
 /**
  * Returns the new timeout in ticks. An election needs one sync on the candidate's disk and one on the
  * voter's; a third sync is added as a margin. Request and response take one round trip, which is counted
- * twice. The ticks of both nodes may be late. The timeout rises at once and falls slowly.
+ * twice. The timeout also allows for late ticks on both nodes. The timeout rises at once and falls slowly.
  */
 export function decideElectionTicks(measured: TimingMeasurements): number {
   const { presentTicks, tickMilliseconds, configuredMilliseconds } = measured;

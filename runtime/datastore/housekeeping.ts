@@ -27,7 +27,7 @@ export interface HousekeepingSurroundings {
 }
 
 const leaseCheckMilliseconds = 250;
-/** The number of lease checks for each check of the history and the disk space. */
+/** The history and the disk space are checked once per this number of lease checks. */
 const leaseChecksPerSpaceCheck = 4;
 const sweepPauseMilliseconds = 5;
 const changesInASweep = 100;
@@ -45,7 +45,7 @@ export class Housekeeping {
   #checks = 0;
   #busy = false;
   #closed = false;
-  /** The newest revision at several times since this node became leader. */
+  /** Samples of the store's revision, with their times, taken since this node became leader. */
   #marks: readonly RevisionMark[] = [];
   #compactedMilliseconds = 0;
 

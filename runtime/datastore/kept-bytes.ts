@@ -1,7 +1,6 @@
 /**
- * Memory for byte arrays that live long and are released in the order in which they were added, such as the
- * entries of the log. Node's own pool would mix them with short-lived arrays, so that one small entry could
- * keep 8 KiB alive.
+ * An allocator for long-lived byte arrays that are released oldest first, such as log entries. Node's own
+ * pool would mix them with short-lived arrays, so that one small entry could keep 8 KiB alive.
  */
 const slabBytes = 64 * 1024;
 

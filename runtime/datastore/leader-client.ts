@@ -1,6 +1,6 @@
 /**
- * Sends requests to the current leader. A request is retried until a time limit if an election is in
- * progress, a connection is lost, or a machine fails.
+ * Sends requests to the current leader. If an election is in progress, a connection is lost, or a machine
+ * fails, the request is retried until its time limit expires.
  */
 import type { NodeId } from '../raft/types.ts';
 import { type Cancel, type Clock, pause } from './clock.ts';
@@ -51,7 +51,7 @@ const limitMilliseconds = 10_000;
  * limit.
  */
 const writeLimitMilliseconds = 60_000;
-/** With these errors the other node has done nothing, or was not reached. */
+/** These errors mean that the other node did nothing, or was not reached. */
 const notTakenCodes: readonly string[] = ['notLeader', 'unreachable', 'otherAuthority', 'unknownMethod'];
 const pauseMilliseconds = 20;
 /** Errors that would be the same after a retry. */
@@ -136,8 +136,8 @@ export class LeaderClient {
 
   /**
    * Sends a request to the leader once. Throws `StoreError` for the errors in `finalCodes`. Returns null
-   * after any other error, if the leader is replaced before it answers, if no leader is known, or if this
-   * node is the leader.
+   * after any other error. Also returns null if the leader is replaced before it answers, if no leader is
+   * known, or if this node is the leader.
    */
   async ask<Result>(
     method: string,
@@ -148,8 +148,8 @@ export class LeaderClient {
   }
 
   /**
-   * Like `ask`, but also returns which node answered. Calls `onTaken` before returning null if the leader may
-   * have carried out the request.
+   * Like `ask`, but also returns which node answered. If the result is null but the leader may have carried
+   * out the request, calls `onTaken` first.
    */
   async askWhom<Result>(
     method: string,

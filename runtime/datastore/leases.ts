@@ -1,7 +1,7 @@
 /**
  * Decides when leases expire. Only the leader measures their time, with its own monotonic clock. A lease ends
- * only when the leader proposes its end, so all replicas agree. A new leader restarts the TTL of every lease,
- * so a lease may live longer than granted, but never shorter.
+ * only through a log entry that the leader proposes, so all replicas agree on when it ends. A new leader
+ * restarts the TTL of every lease, so a lease may live longer than granted, but never shorter.
  */
 import type { Clock } from './clock.ts';
 import type { StoredLease } from './state-machine/reading.ts';
@@ -19,7 +19,7 @@ export interface LeaseSurroundings {
 
 interface Counted {
   readonly lease: StoredLease;
-  /** Time of expiry in milliseconds of the clock. */
+  /** The expiry time, in milliseconds on the monotonic clock. */
   ends: number;
   ending: boolean;
 }

@@ -27,8 +27,8 @@ const revisionsAtOnce = 500;
 /** Pause between two requests to the leader. */
 const remotePauseMilliseconds = 50;
 /**
- * Pause between two checks whether the local state is being replicated from the leader. Changes do not wait
- * for this check: `applied` passes them on at once.
+ * How often to check whether the local state is being replicated from the leader. Changes do not wait for
+ * this check: `applied` passes them on at once.
  */
 const localPauseMilliseconds = 500;
 const noChanges: readonly Change[] = [];

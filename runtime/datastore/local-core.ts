@@ -89,7 +89,7 @@ export class LocalCore {
     return this.#replica.machine.view.leases().map(({ id }) => id);
   }
 
-  /** The changes since a revision, as far as they are applied on this node. */
+  /** The changes since a revision that this node has applied so far. */
   changes(from: number, previous: boolean): ChangesPage | null {
     return this.followsLog ? this.#replica.machine.view.changes(from, revisionsAtOnce, previous) : null;
   }

@@ -5,8 +5,8 @@ import type { LogStorage } from './log/log-storage.ts';
 import { type CompactionBounds, LogCompaction } from './log-compaction.ts';
 
 /**
- * A single leader that offers its applied entries for compaction. `checkpoints` returns whether a checkpoint
- * succeeds.
+ * A single-node leader that calls `LogCompaction` after it applies entries. `checkpoints` returns whether a
+ * checkpoint succeeds.
  */
 function makeLeader(bounds: CompactionBounds, checkpoints: () => boolean = () => true) {
   const network = new Network('a');

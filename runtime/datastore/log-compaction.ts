@@ -35,8 +35,8 @@ export class LogCompaction {
   readonly #parts: CompactionParts;
   #working: Promise<void> | null = null;
   /**
-   * The applied index and the size of the log at the last attempt, if that attempt removed nothing. Otherwise
-   * both are 0. A checkpoint costs a sync, so the next attempt waits until the log has grown.
+   * If the last compaction attempt removed nothing, this records the applied index and the log size at that
+   * time. Otherwise both are 0. A checkpoint costs a sync, so the next attempt waits until the log has grown.
    */
   #inVain = { applied: 0, bytes: 0 };
 

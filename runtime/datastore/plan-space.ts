@@ -18,7 +18,7 @@ export interface SpaceObservation {
   /** Whether the disk is nearly full. Other files can be the cause too. */
   readonly isDiskLow: boolean;
   readonly isAlarmed: boolean;
-  /** The newest revision at several earlier times, oldest first. */
+  /** Earlier samples of the store's revision, with their times, oldest first. */
   readonly marks: readonly RevisionMark[];
   /** When history was last compacted. */
   readonly compactedMilliseconds: number;
@@ -40,7 +40,10 @@ export type SpaceAction =
   | { readonly kind: 'raiseAlarm' }
   | { readonly kind: 'disarm' };
 
-/** Above this share of the limit, only the history of the last `tightMilliseconds` is kept. */
+/**
+ * When the data exceeds this fraction of the space limit, only the history of the last `tightMilliseconds` is
+ * kept.
+ */
 const tightShare = 0.8;
 const tightMilliseconds = 10_000;
 /**
@@ -48,7 +51,7 @@ const tightMilliseconds = 10_000;
  * of the limit, writes are refused at once.
  */
 const farOverShare = 1.5;
-/** The alarm ends when less than this share of the limit is in use, and the disk is not nearly full. */
+/** The alarm ends when less than this fraction of the limit is in use, and the disk is not nearly full. */
 const enoughShare = 0.9;
 
 /** Returns the most urgent action, or null if there is nothing to do. */

@@ -9,7 +9,7 @@ import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 const recordTypes = ['execution', 'page', 'live'] as const;
 export type RecordType = (typeof recordTypes)[number];
 
-/** A message without objects is only the buffer, which is the fastest to send. */
+/** If a message has no objects, only the buffer is sent, because that is fastest. */
 type Batch<Message> = ArrayBuffer | readonly [objects: readonly Message[], records: ArrayBuffer];
 
 /** The writer's buffer is reused for the next message, unless the last message was larger than this limit. */

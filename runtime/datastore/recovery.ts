@@ -23,8 +23,8 @@ export interface RecoveredStorage {
   readonly log: LogStorage;
   readonly machine: StateMachine;
   /**
-   * The position after which `entries` begin. Usually this is the base of the log. If the state's last
-   * applied entry is missing from the log, the position of that entry is used instead.
+   * The log position just before `entries`. Usually this is the base of the log. If the state's last applied
+   * entry is missing from the log, the position of that entry is used instead.
    */
   readonly base: SnapshotMeta;
   readonly entries: LogStorage['recovered']['entries'];
@@ -59,8 +59,8 @@ export async function recoverStorage(
     return { log, machine, base: recovered.base, entries: recovered.entries };
   }
   // In all other cases, a snapshot was installed, but the power failed before the log recorded it. The state
-  // has everything that the log lacks. If the log has an entry with the snapshot's index, that entry has
-  // another term. That entry and the entries after it were never committed, so they can be dropped.
+  // has everything that the log lacks. Any log entry at the snapshot's index has a different term than the
+  // snapshot. So that entry and all later ones were never committed, and can be dropped.
   const configuration = machine.configuration() ?? recovered.base.configuration;
   const base = { ...applied, configuration };
   await log.reset(base);

@@ -175,9 +175,9 @@ export class Replica {
   }
 
   /**
-   * Why a command from another node cannot be accepted now; null if it can. If the disk is only nearly full,
-   * commands that do not make the data larger are still accepted. If a space alarm is active too, all
-   * commands are accepted, because the state machine refuses growing ones itself.
+   * Why a command from another node cannot be accepted now; null if it can. If the disk is nearly but not
+   * completely full, commands that do not make the data larger are still accepted. If a space alarm is active
+   * too, all commands are accepted, because the state machine refuses growing ones itself.
    */
   refusalOf(command: Uint8Array): string | null {
     const { isSpaceAlarmed, view } = this.machine;
@@ -458,8 +458,8 @@ export class Replica {
     while (!this.#closed && !this.#paused && this.#raft.hasReady()) {
       const ready = this.#raft.takeReady();
       this.#send(ready.messages);
-      // Move the received file aside at once, because another transfer may begin before this snapshot is
-      // installed.
+      // Move the received file out of the way at once, because another transfer may begin before this
+      // snapshot is installed.
       if (ready.snapshot) this.#options.state.beginReplacing();
       this.#applying.push(ready.committed);
       this.#persisting.push(ready);

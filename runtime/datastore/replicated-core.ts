@@ -32,7 +32,10 @@ import {
 import type { CorePage, CorePageQuery, LiveChanges, OpenedSnapshot, StoreCore } from './store-core.ts';
 import { StoreService } from './store-service.ts';
 
-/** How the store reaches the other nodes, and the facts that come from outside the store. */
+/**
+ * What the store needs from the rest of the node: a way to reach other nodes, and information about the
+ * cluster.
+ */
 export interface StoreNetwork extends LeaderNetwork {
   /** Returns a sentence that says why there is no leader and what to do. */
   explainUnavailable(): string;

@@ -117,7 +117,7 @@ t.test('SnapshotReceiver refuses damaged chunks, gaps, a wrong index and invalid
   };
   await t.rejects(shipSnapshot(made, deliverTo(receiver, skip)), /does not follow/);
   const lie = { ...made, meta: { ...made.meta, index: 10 as LogIndex } };
-  await t.rejects(shipSnapshot(lie, deliverTo(receiver)), /another index than announced/);
+  await t.rejects(shipSnapshot(lie, deliverTo(receiver)), /differs from the announced index/);
   t.equal(receiver.take(9 as LogIndex), false);
   await t.rejects(receiver.begin({ digest: 'x', sizeBytes: -1 }));
 });

@@ -205,7 +205,7 @@ export class SnapshotReceiver {
       throw new SnapshotError('the snapshot was damaged after it arrived');
     }
     if (found.appliedIndex !== index)
-      throw new SnapshotError('the snapshot has another index than announced');
+      throw new SnapshotError('the index of the snapshot differs from the announced index');
     this.#readyIndex = index;
   }
 

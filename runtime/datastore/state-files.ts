@@ -44,8 +44,8 @@ export function storagePaths(dataDirectory: string): StoragePaths {
 }
 
 /**
- * Interval between measurements of the free space. The interval is so short that a node can use up only a
- * small part of the reserved space in it.
+ * Interval between measurements of the free space. It is short, so that a node can use up only a small part
+ * of the reserved space between two measurements.
  */
 const lookEveryMilliseconds = 20;
 /**
@@ -136,8 +136,8 @@ export class StateFiles implements StateStorage {
   }
 
   /**
-   * The directory for a copy. A backup must work on a full disk too. So the system's temporary directory,
-   * which is in memory, is used if the copy fits only there.
+   * The directory for a copy. A backup must work on a full disk too. So if the copy fits only in the system's
+   * temporary directory, which is in memory, that directory is used.
    */
   #placeForCopy(): string {
     const { state, snapshots } = this.#paths;
@@ -155,8 +155,8 @@ export class StateFiles implements StateStorage {
 
   /**
    * Replaces the state with the received snapshot. This takes several steps, because SQLite must not apply
-   * the old file's write-ahead log to the new file. As long as the ready file exists, the steps are repeated
-   * after a crash.
+   * the old file's write-ahead log to the new file. After a crash, the steps are repeated if `#readyFile`
+   * still exists.
    */
   finishReplacing(): void {
     if (!existsSync(this.#readyFile)) return;

@@ -17,7 +17,7 @@ export interface SnapshotFacts {
   readonly revision: number;
 }
 
-/** The facts about a copy that its reader needs. */
+/** The metadata that the reader of a copy needs. */
 export type CopyFacts = Pick<SnapshotFacts, 'sizeBytes' | 'digest' | 'index' | 'revision'>;
 
 /** A copy of the state at one index. Closing it deletes it. */

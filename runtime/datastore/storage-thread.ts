@@ -31,7 +31,8 @@ export class StorageThread {
 
   /**
    * Moves committed pages into the state's file and syncs it. Resolves with true if everything that was
-   * committed before the call is durable there. False if a reader prevented that: try again later.
+   * committed before the call is durable there. Resolves with false if an open reader blocked the checkpoint:
+   * try again later.
    */
   checkpoint(stateFile: string): Promise<boolean> {
     return this.#thread.run('checkpoint', stateFile);

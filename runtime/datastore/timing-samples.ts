@@ -9,7 +9,7 @@ export class TimingSamples {
   readonly #tickMilliseconds: number;
   readonly #late: number[] = [];
   readonly #roundTrips: number[] = [];
-  /** For each node, the time of the heartbeat whose response is awaited. */
+  /** For each node, the time at which the unanswered heartbeat was sent. */
   readonly #asked = new Map<NodeId, number>();
   #lastTick: number;
 

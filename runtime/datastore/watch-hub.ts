@@ -171,7 +171,10 @@ function keysOf(changes: readonly Change[]): readonly string[] {
   return changes.map(({ key }) => textOf(key));
 }
 
-/** Strings with one character for each byte sort like the bytes, and are compared much faster. */
+/**
+ * Converts a key to a string with one character per byte. Such strings sort like the bytes, and compare much
+ * faster.
+ */
 function textOf(key: Uint8Array): string {
   return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
 }

@@ -1,7 +1,7 @@
 /**
  * Keeps the write-ahead log of the state's file short. SQLite restarts the log only when all its pages are in
- * the database and no transaction is open. Under steady writes this condition is never met by itself, so the
- * log would grow until the disk is full.
+ * the database and no transaction is open. Under steady writes that never happens without help, so the log
+ * would grow until the disk is full.
  */
 import { existsSync } from 'node:fs';
 import { openForReading } from './state-machine/tables.ts';

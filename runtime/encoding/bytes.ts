@@ -5,8 +5,8 @@
  */
 
 /**
- * `ByteReader` throws this error for invalid bytes, whose sender is hostile, broken or of another version.
- * `ByteWriter` throws it for a value that it cannot write.
+ * `ByteReader` throws this error for invalid bytes, which come from a sender that is hostile, is broken, or
+ * runs another version. `ByteWriter` throws it for a value that it cannot write.
  */
 export class BytesError extends Error {
   override readonly name = 'BytesError';
@@ -166,7 +166,7 @@ export class ByteReader {
   list<Item>(read: () => Item): Item[] {
     const count = this.whole();
     // Every item has at least one byte, so a list cannot have more items than there are unread bytes. Without
-    // this check, a wrong count would allocate much memory.
+    // this check, a wrong count could allocate a huge amount of memory.
     if (count > this.#buffer.length - this.#offset) throw new BytesError('a list reaches past the end');
     const items: Item[] = [];
     while (items.length < count) items.push(read());

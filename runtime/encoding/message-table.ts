@@ -97,7 +97,8 @@ const lengthDelimited = 2;
 const frameHeaderBytes = 5;
 
 /**
- * Messages whose decoded 64-bit numbers are exact: protobufjs represents them by two halves.
+ * Returns codecs that decode 64-bit numbers exactly. protobufjs represents such a number as two 32-bit
+ * halves.
  * @typeParam Int64 the type of these numbers
  */
 export function exactMessages<T extends MessageTable, Int64>(table: T): Messages<T, Int64> {
@@ -105,8 +106,8 @@ export function exactMessages<T extends MessageTable, Int64>(table: T): Messages
 }
 
 /**
- * Messages that are decoded to plain objects, which can be copied to another thread. Their 64-bit numbers are
- * ordinary numbers, so those above 2^53 are rounded.
+ * Returns codecs that decode to plain objects, which can be copied to another thread. 64-bit numbers become
+ * ordinary JavaScript numbers, so values above 2^53 are rounded.
  */
 export function plainMessages<T extends MessageTable>(table: T): Messages<T, number> {
   return messagesOf(table, (type, message) => type.toObject(message, { defaults: true, longs: Number }));

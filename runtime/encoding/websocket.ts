@@ -1,4 +1,4 @@
-/** The server's side of WebSocket's frames (RFC 6455). Pure. */
+/** Reads and writes WebSocket frames on the server side (RFC 6455). Pure. */
 import { createHash } from 'node:crypto';
 
 /** The kinds of frames. A message is one text or binary frame, which continuation frames may follow. */
@@ -9,7 +9,10 @@ export type WebSocketMessage =
   | { readonly kind: 'ping'; readonly bytes: Buffer }
   | { readonly kind: 'close' };
 
-/** Larger messages are refused. Clients send less: terminal input, or files in pieces of 32 KiB. */
+/**
+ * Larger messages are refused. Real clients stay far below this limit: they send terminal input, or files in
+ * pieces of 32 KiB.
+ */
 const maxMessageBytes = 4 * 1024 * 1024;
 const normalClosure = 1000;
 const keySuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';

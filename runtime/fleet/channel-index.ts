@@ -35,7 +35,7 @@ const versionSchema = z.object({
   target: word,
   version: word,
   file: fileSchema,
-  /** The share of all clusters that may install this version, from 0 to 1. */
+  /** The fraction of all clusters that may install this version, from 0 to 1. It allows staged rollouts. */
   share: z.number().min(0).max(1).default(1),
   /** Patches, which are smaller than `file`. Each is for machines that run the version `fromVersion`. */
   patches: z
@@ -50,7 +50,10 @@ const indexSchema = z.object({
   channel: channelSchema,
   /** The index's serial number. It grows with every change. */
   number: z.int().min(1),
-  /** When the index was signed. Only for people: machines ignore it, because their clocks can be wrong. */
+  /**
+   * When the index was signed. This is informational only: machines ignore it, because their clocks can be
+   * wrong.
+   */
   date: z.iso.datetime(),
   /** No cluster begins an update while this is true. */
   paused: z.boolean().default(false),

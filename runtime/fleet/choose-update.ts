@@ -16,7 +16,10 @@ export interface Wishes {
   readonly pin: string | null;
   /** Versions that have failed in this cluster. */
   readonly failed: readonly string[];
-  /** The ID of the cluster. It decides whether the cluster is in the share that may install a version. */
+  /**
+   * The ID of the cluster. It decides whether the cluster is among those that may already install a version
+   * (see `isInShare`).
+   */
   readonly clusterId: string;
 }
 

@@ -1,7 +1,8 @@
 /**
- * The root document of an update source names the keys that may sign indexes and images. Only a document with
- * the next number can replace the current document. The new document must be signed with both the old and the
- * new root keys. So a lost or stolen key can be replaced without a visit to the machines. Pure.
+ * The root document of an update source names the keys that may sign indexes and images. Root documents are
+ * numbered, and document N can be replaced only by document N + 1. The new document must be signed with both
+ * the old and the new root keys. So a lost or stolen key can be replaced without a visit to the machines.
+ * Pure.
  */
 import * as z from 'zod';
 import { FleetError } from './fleet-error.ts';
@@ -56,9 +57,9 @@ export function readNextRoot(trusted: RootContent, next: SignedDocument): RootCo
 }
 
 /**
- * Verifies the chain of stored root documents, beginning with `first`, which comes from the image. A new
- * image can have a later document of the same chain: the stored documents up to its number are then skipped.
- * A new image can also begin another chain with other root keys: all stored documents are then dropped.
+ * Verifies the chain of stored root documents, beginning with `first`, which comes from the image. If a new
+ * image contains a later document of the same chain, the stored documents up to that number are skipped. If a
+ * new image starts another chain with different root keys, all stored documents are dropped.
  * @throws `FleetError` if the first document has an unknown form
  */
 export function followRoots(

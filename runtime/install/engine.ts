@@ -46,7 +46,8 @@ export function unpackEngine(machine: Machine, archive: string): void {
     ];
     const { status, output } = machine.run('tar', words);
     if (status !== 0) throw new InstallError(`${archive} cannot be unpacked: ${output.trim()}`);
-    // Programs that still run can use their deleted files until they end.
+    // Deleting is safe, because programs that are still running keep access to their deleted files until they
+    // exit.
     rmSync(target, { recursive: true, force: true });
     renameSync(unfinished, target);
   } finally {

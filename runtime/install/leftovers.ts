@@ -140,7 +140,7 @@ function removeNetwork(machine: Machine): void {
 interface Range {
   /** The addresses of this node's pods. */
   readonly pods: string;
-  /** The address under which pods see the node. */
+  /** The node's address as its pods see it. */
   readonly node: string;
 }
 

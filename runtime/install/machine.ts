@@ -1,4 +1,7 @@
-/** The machine as `trivet install` uses it. Tests use a directory as root, and imitate the programs. */
+/**
+ * The machine as `trivet install` uses it. Tests use a directory as the root, and replace the programs with
+ * fakes.
+ */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { places } from './places.ts';

@@ -12,8 +12,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 export type PackedFiles = ReadonlyMap<string, Uint8Array>;
 
 /**
- * The units that an installation on an ordinary Linux system needs. The image's other units are for its disk,
- * its updates and its consoles.
+ * The units that an installation on an ordinary Linux system needs. The image's other units manage an
+ * appliance's disk, updates and consoles.
  */
 export const unitNames = [
   'trivet.service',
@@ -52,7 +52,7 @@ export function readPackedFiles(): PackedFiles | null {
   return existsSync(beside) ? decodePackedFiles(readFileSync(beside)) : null;
 }
 
-/** @throws Error if the file is missing, which is a fault of the build */
+/** @throws Error if the file is missing, which indicates a bug in the build */
 export function packedFile(files: PackedFiles, name: string): Uint8Array {
   const bytes = files.get(name);
   if (bytes === undefined) throw new Error(`The executable has no file ${name} for the installation.`);

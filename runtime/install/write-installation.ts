@@ -1,4 +1,4 @@
-/** Writes the files of an installation, and starts its units. Repeating it upgrades the installation. */
+/** Writes the files of an installation, and starts its units. A repeated run upgrades the installation. */
 import {
   chmodSync,
   copyFileSync,
@@ -73,7 +73,7 @@ function allowPrograms(machine: Machine): void {
 }
 
 /**
- * Returns null if there is no record or it is damaged. The installation then writes a new one, with the same
+ * Returns null if the record is missing or damaged. The installation then writes a new record, with the same
  * paths.
  */
 function readRecordOrNull(machine: Machine): InstallationRecord | null {
@@ -84,7 +84,7 @@ function readRecordOrNull(machine: Machine): InstallationRecord | null {
   }
 }
 
-/** Enables and starts the units. The agent starts again if something has changed. Throws `InstallError`. */
+/** Enables and starts the units. Restarts the agent if something has changed. Throws `InstallError`. */
 export function startUnits(machine: Machine, { units }: InstallationPlan, hasChanged: boolean): void {
   const own = units.filter((unit) => unit.wantedBy !== null).map((unit) => unit.name);
   control(machine, ['daemon-reload']);

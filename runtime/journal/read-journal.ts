@@ -5,7 +5,7 @@ import { once } from 'node:events';
 /** The logs that `trivet logs` can show, each with the `journalctl` options that select its messages. */
 export const logUnits = {
   agent: ['--unit=trivet.service'],
-  // The first unit is that of an appliance, the second one that of `trivet install`.
+  // An appliance uses the first unit name, and `trivet install` uses the second.
   containerd: ['--unit=containerd.service', '--unit=trivet-containerd.service'],
   system: [],
 } as const satisfies Readonly<Record<string, readonly string[]>>;

@@ -2,8 +2,8 @@
  * Decides when the log is saved: every ten minutes, and soon after a warning.
  *
  * Frequent saves would wear out a flash card: each writes up to 16 KB of text and about 30 KB of overhead.
- * So warnings cause at most one save in ten minutes on average, but up to ten saves may follow each other
- * quickly. The worst case is 300 saves and 14 MB a day.
+ * So saves caused by warnings are limited to one per ten minutes on average, with bursts of up to ten. The
+ * worst case is 300 saves and 14 MB a day.
  */
 
 export interface Saving {

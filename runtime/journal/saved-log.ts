@@ -35,7 +35,7 @@ export class SavedLog {
     const [current, earlier] = this.#files();
     const saved = readIfPresent(current);
     const last = [...saved.matchAll(cursorLines)].at(-1)?.[1] ?? '';
-    // The journal begins anew at each boot, so it does not know the cursors of earlier boots.
+    // The journal starts empty at each boot, so it does not know the cursors of earlier boots.
     const after = bootOf(last) === boot && cursorPattern.test(last) ? last : null;
     const { text, cursor } = await read({ choice: importantMessages, after, mostBytes: saveBytes });
     if (text === '' || cursor === null) return;

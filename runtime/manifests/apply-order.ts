@@ -8,8 +8,8 @@ const first: readonly (readonly string[])[] = [
   ['ClusterRoleBinding', 'RoleBinding', 'Secret', 'ConfigMap', 'PersistentVolumeClaim', 'Service'],
 ];
 /**
- * These kinds come last, because they make the API server call pods or refuse requests. The pods that it
- * calls must be running first.
+ * These kinds come last, because they can make the API server refuse requests or call pods, such as webhooks.
+ * Those pods must be running first.
  */
 const last = [
   'APIService',

@@ -17,7 +17,7 @@ function replaces(other: SystemFacts, one: SystemFacts): boolean {
   // A machine without manifests overrides `one` only if it runs a newer version of the same image.
   if (other.name !== one.name && other.manifests === undefined) return false;
   const order = compareVersions(other.version, one.version);
-  // If two images have the same version but different manifests, the higher hash wins. Any fixed rule would
-  // do. Without a fixed rule, each new leader would delete the objects of the other image.
+  // If two images have the same version but different manifests, the higher hash wins. The rule is arbitrary,
+  // but it must be deterministic. Otherwise each new leader would delete the objects of the other image.
   return order > 0 || (order === 0 && (other.manifests ?? '') > (one.manifests ?? ''));
 }

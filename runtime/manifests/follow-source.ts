@@ -103,10 +103,7 @@ class SourceFollower {
     await this.keep(await this.#store.read());
   }
 
-  /**
-   * Keeps these manifests applied from now on, instead of the previous ones. With null, nothing is applied
-   * any more.
-   */
+  /** Switches to these manifests, and keeps them applied. Pass null to stop applying manifests. */
   async keep(stored: Stored<About> | null): Promise<void> {
     if (stored === (this.#kept?.stored ?? null)) return;
     await this.#kept?.task.stop();

@@ -1,6 +1,6 @@
 /**
- * Lets every node read the manifests and the configured sources of the newest image. A machine with that
- * image stores a copy in the cluster, because a machine with another image may run the controllers.
+ * Lets every node read the manifests and the configured sources of the newest image. The controllers may run
+ * on a machine that has a different image. So a machine with the newest image stores a copy in the cluster.
  */
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
@@ -42,8 +42,9 @@ const firstPauseMilliseconds = 2_000;
 const longestPauseMilliseconds = 120_000;
 
 /**
- * Returns a function that takes the cluster's Nodes, and finds the manifests that must be applied. If these
- * are in another machine's image, the function resolves with null until that machine has stored a copy.
+ * Returns a function that takes the cluster's Nodes, and finds the manifests that must be applied. If those
+ * manifests are in another machine's image, the function resolves with null until that machine has stored a
+ * copy.
  */
 export function imageManifestsReader(
   client: ApiClient,

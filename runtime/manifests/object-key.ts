@@ -37,7 +37,10 @@ export function resourceOf(
   return served.find((one) => one.kind === kind && one.group === group && one.version === version) ?? null;
 }
 
-/** Returns the object's place. Without a namespace, an object of a namespaced kind is in `default`. */
+/**
+ * Returns the object's location in the API. If the kind is namespaced and the manifest names no namespace,
+ * `default` is used.
+ */
 export function placeOf(
   { group, version, resource, namespaced }: DiscoveredResource,
   { namespace = '', name = '' }: { readonly namespace?: string; readonly name?: string },

@@ -23,7 +23,7 @@ export interface WantedObject {
   readonly appliedVersion: string | null;
 }
 
-/** An object that the inventory records, but that the manifests no longer contain. */
+/** An object that was removed from the manifests, but is still recorded in the inventory. */
 export interface LeftObject {
   readonly key: string;
   /** Null if the API does not serve this kind. */
@@ -96,7 +96,7 @@ function applyOf(
 ): Apply[] {
   const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
   if (place === null || isUnchanged || isTerminating(live)) return [];
-  // Somebody else's object does not get the label, so it is never deleted.
+  // An object that somebody else created does not get the label, so the controller never deletes it.
   const isOwn = live === null || isPartOf(live, setId);
   // Two sources that both force different values would overwrite each other forever.
   const force = isOwn || !shared.has(key);

@@ -1,7 +1,7 @@
 /**
- * Applies the objects of one list of manifests, and restores them if they change. This controller runs on one
- * node, beside the scheduler. `plan-manifests.ts` decides what to apply and delete. An object is applied only
- * if it has changed since the last apply, so nothing is written to an idle cluster.
+ * Applies the objects of one list of manifests, and reverts changes that others make to them. This controller
+ * runs only on the node that runs the scheduler. `plan-manifests.ts` decides what to apply and delete. An
+ * object is applied only if it has changed since the last apply, so nothing is written to an idle cluster.
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
@@ -42,9 +42,11 @@ export interface ManifestsOptions {
 /** The pause between two checks if everything is applied. It is also the longest pause after an error. */
 const restMilliseconds = 120_000;
 const firstRetryMilliseconds = 1_000;
-/** Longer reasons are cut, because an answer can quote the whole object. */
+/** A reason longer than this is truncated, because an API error can quote the whole object. */
 const maxReasonLength = 300;
-/** The inventory shows an error of the API only after this many attempts, because most errors pass soon. */
+/**
+ * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
+ */
 const maxSilentFaults = 3;
 const contested = 'Another source has this object with other values: keep it in only one source. ';
 

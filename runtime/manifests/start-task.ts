@@ -2,7 +2,10 @@
 import type { ControllerContext } from '../controllers/controller-context.ts';
 
 export interface Task {
-  /** Resolves when the loop has ended, so that its successor never writes at the same time. */
+  /**
+   * Stops the loop, and resolves when it has ended. Await this before starting a replacement, so that two
+   * loops never write at the same time.
+   */
   readonly stop: () => Promise<void>;
 }
 

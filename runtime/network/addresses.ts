@@ -35,10 +35,7 @@ export function normalRange(text: string): Range | null {
   return { ...write({ ...range, bits: (range.bits >> rest) << rest }), length: range.length };
 }
 
-/**
- * Returns the address at this distance from the first address of the range. Null if the range is invalid or
- * too small.
- */
+/** Returns the first address of the range plus `distance`. Null if the range is invalid or too small. */
 export function addressInRange(text: string, distance: number): string | null {
   const range = readRange(text);
   if (range === null) return null;

@@ -28,8 +28,8 @@ export function planClaimOwners({ set, pods, surplus, claims }: ObservedClaims):
     const podName = podNameOf(set, claim);
     if (podName === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
     const pod = byName.get(podName);
-    // A claim without a pod gets no new owner. The only possible change is that the StatefulSet stops owning
-    // the claim, if the policy retains claims.
+    // A claim without a pod gets no new owner. But if the policy retains claims, the StatefulSet must still
+    // be removed from the claim's owners.
     if (pod === undefined && whenDeleted === 'Delete') return [];
     const isScaledAway = pod !== undefined && whenScaled === 'Delete' && surplus.includes(pod);
     const owner = isScaledAway ? pod : whenDeleted === 'Delete' ? set : null;

@@ -42,7 +42,7 @@ interface Facts extends ObservedStatefulSet {
   readonly start: number;
   /** The pod of each wanted ordinal; null if it does not exist. */
   readonly wanted: readonly (ApiObject | null)[];
-  /** Pods with other ordinals, the highest one first. */
+  /** Pods whose ordinals are not wanted, the highest ordinal first. */
   readonly surplus: readonly ApiObject[];
   /** Whether each pod waits for the pod with the next lower ordinal. */
   readonly isOrdered: boolean;

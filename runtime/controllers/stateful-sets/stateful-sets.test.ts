@@ -1,4 +1,4 @@
-/** Tests StatefulSets with a real API server. The test plays the nodes: it makes pods ready. */
+/** Tests StatefulSets with a real API server. The test stands in for the nodes: it makes pods ready. */
 import t, { type Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';

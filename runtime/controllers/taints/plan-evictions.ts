@@ -26,8 +26,8 @@ export interface ObservedPods {
    */
   readonly limitedMs: ReadonlyMap<string, number>;
   /**
-   * UIDs of pods that were not ready at some time since the node stopped responding. Each pod is marked as
-   * not ready only once. If the pod becomes ready again, its node evidently still writes statuses, and would
+   * UIDs of pods that have been seen as not ready since the node stopped responding. Each pod is marked as
+   * not ready only once. If the pod becomes ready again, its node must still be writing statuses, and would
    * overwrite a second mark too.
    */
   readonly marked: ReadonlySet<string>;
@@ -81,7 +81,7 @@ export function isSilent(node: ApiObject): boolean {
   return conditions.some(({ type, status }) => type === 'Ready' && status === 'Unknown');
 }
 
-/** Whether taints affect the pod. They do not if it has ended or is being deleted. */
+/** Whether taints affect the pod. Returns false for a pod that has ended or is being deleted. */
 function isAffected(pod: ApiObject): boolean {
   return !isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod);
 }

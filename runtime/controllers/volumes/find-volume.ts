@@ -1,6 +1,6 @@
 /**
- * Finds the volumes that a claim can get. The controller that binds claims and the scheduler must agree on
- * them. (k8s.io/component-helpers/storage/volume) Pure.
+ * Finds the volumes that a claim can get. The binding controller and the scheduler must agree on these
+ * volumes. (k8s.io/component-helpers/storage/volume) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';

@@ -1,6 +1,6 @@
 /**
- * Binds claims to volumes: to an existing volume that fits, or to a new local one. Asks other provisioners
- * for the volumes of their classes.
+ * Binds claims to volumes: to an existing volume that fits, or to a new local one. If a claim's class has an
+ * external provisioner, asks that provisioner to create the volume.
  * (pkg/controller/volume/persistentvolume) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -106,8 +106,8 @@ function referenceOf({ metadata }: ApiObject): ClaimReference {
 }
 
 /**
- * Writes the name of the claim into the volume. The claim refers to the volume only after this write, so that
- * no volume gets two claims.
+ * Writes the name of the claim into the volume. This write comes before the claim is updated to refer to the
+ * volume, so that no volume gets two claims.
  */
 function reserve(volume: ApiObject, claim: ApiObject): Write {
   const object = { ...volume, spec: { ...(volume.spec as object), claimRef: referenceOf(claim) } };

@@ -1,7 +1,7 @@
 /**
  * Delays the deletion of claims and volumes that are in use: a claim waits for its pods, a volume for its
- * claim. An admission plugin adds a finalizer to each of them at its creation. This controller adds a missing
- * finalizer. It removes the finalizer from a deleted object that is no longer in use.
+ * claim. An admission plugin adds a finalizer to every new claim and volume. This controller adds the
+ * finalizer if it is missing. It removes the finalizer from a deleted object that is no longer in use.
  * (pkg/controller/volume/pvcprotection, pvprotection) Pure.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
@@ -63,7 +63,8 @@ function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected):
   const isProtected = finalizers.includes(finalizer);
   const isDeleted = isSet(object.metadata, 'deletionTimestamp');
   if (isDeleted !== isProtected || (isDeleted && isUsed())) return [];
-  // Remove the finalizer if the object is being deleted. Otherwise the object lacks it, so add it.
+  // Remove the finalizer if the object is being deleted. In the only other case, the finalizer is missing, so
+  // add it.
   const others = finalizers.filter((one) => one !== finalizer);
   const next = isDeleted ? others : [...others, finalizer];
   const metadata = { ...object.metadata, finalizers: next };

@@ -24,7 +24,7 @@ const authChanges = [
 ];
 
 /**
- * The URLs under which clients reach a member.
+ * The URLs at which clients reach a member.
  * @param isSelf true for the member that answers the request
  */
 export type ClientUrls = (member: StoreMember, isSelf: boolean) => readonly string[];

@@ -22,7 +22,7 @@ async function openEtcd(t: Test): Promise<EtcdStore> {
 const key = Buffer.from('/registry/a');
 
 t.test(
-  'compactHistory keeps the history of the last round, and lets only one server compact per round',
+  'compactHistory keeps the history of the most recent round, and lets only one server compact per round',
   async (t) => {
     const store = await openEtcd(t as Test);
     const compacted: number[] = [];

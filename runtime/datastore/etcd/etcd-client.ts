@@ -1,7 +1,7 @@
 /**
  * Calls to an etcd cluster. There is one connection for each endpoint, and one endpoint is in use at a time;
- * if it fails, the next one is used. A call is repeated only if its caller permits that, or if etcd has
- * certainly not carried it out.
+ * if it fails, the next one is used. A call is retried only if the caller marks it as repeatable, or if it is
+ * certain that etcd did not carry it out.
  */
 import { readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
@@ -231,7 +231,7 @@ function unary<Q extends MessageName, R extends MessageName>(
   });
 }
 
-/** The error for a request that must not be sent twice and whose response was lost. */
+/** The error for a lost response to a request that must not be sent twice. */
 function lostAnswerError({ message }: StoreError): StoreError {
   return new OutcomeUnknownError(
     `the response from etcd was lost (${message}): before you repeat the request, check whether etcd has carried it out`,

@@ -44,8 +44,8 @@ export async function writeEtcdSnapshot(
   const buckets = await smallBuckets(store, raftTerm);
   const keys = [...found.map(({ valueBytes }) => ({ keyBytes: revisionBytes, valueBytes })), endMark];
   const leaves = planLeaves(keys);
-  // Page order after the file's head: the root with the names of the buckets, the small buckets, the leaves
-  // with the keys, then their branches.
+  // After the file's head, the pages are in this order: the root page (with the bucket names), the small
+  // buckets, the leaf pages of the keys, and the branch pages of the keys.
   const rootId = 3;
   let nextId = rootId + 1;
   const small = buckets.map(({ name, entries }) => {
@@ -110,8 +110,8 @@ function encodeValue(item: KeyValue): Uint8Array {
 }
 
 /**
- * Sizes of an additional last entry: the deletion of a key that never existed. This entry has the newest
- * revision, so that the restored store continues from that revision.
+ * The sizes of a dummy entry at the end of the file, which deletes a key that never existed. This entry has
+ * the newest revision, so that the restored store continues from that revision.
  */
 const endMark = { keyBytes: revisionBytes + 1, valueBytes: 0 };
 

@@ -1,6 +1,6 @@
 /**
- * A `Store` on an external etcd cluster, for users who already run one or outgrow the embedded store. Unlike
- * the embedded store, this store never repeats a write whose response was lost. The write rejects with
+ * A `Store` on an external etcd cluster, for users who already run etcd or have outgrown the embedded store.
+ * Unlike the embedded store, this store never repeats a write whose response was lost. The write rejects with
  * `OutcomeUnknownError` instead.
  */
 import type { Surroundings } from '../clock.ts';

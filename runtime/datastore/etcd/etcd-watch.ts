@@ -19,7 +19,7 @@ interface Position {
   /** The next revision to deliver; 0 for new changes only. */
   next: number;
   started: boolean;
-  /** Changes of a revision that has not arrived completely. Its other fragments will follow. */
+  /** The changes received so far for a revision whose remaining fragments have not arrived yet. */
   held: Change[];
 }
 

@@ -20,7 +20,8 @@ const patienceMilliseconds = 250;
 
 /**
  * Resolves when the connection can be passed on. Never resolves if the client disconnects first. The bytes
- * that were read are put back, with a valid `:authority` and without the acknowledgement of our SETTINGS.
+ * that were read are pushed back onto the socket with two changes: `:authority` is made valid, and the
+ * acknowledgement of our SETTINGS is removed.
  */
 export function readFirstFrames(socket: Socket): Promise<void> {
   let seen: Buffer = Buffer.alloc(0);

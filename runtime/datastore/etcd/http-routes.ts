@@ -27,7 +27,9 @@ export interface PlainAnswer {
 
 export type AnswerPlainly = (request: PlainRequest) => Promise<PlainAnswer>;
 
-/** Paths of etcd's HTTP gateway that are not just the names of service and method in lower case. */
+/**
+ * The irregular paths of etcd's HTTP gateway. All other paths are the service and method names in lower case.
+ */
 const gatewayPaths: Readonly<Record<string, string>> = {
   '/v3/kv/compaction': 'KV/Compact',
   '/v3/lease/grant': 'Lease/LeaseGrant',

@@ -14,7 +14,7 @@ import { GrpcError, grpcCode } from './status.ts';
 const snapshotResponses = codec('SnapshotResponse');
 /**
  * The version of the etcd API, not of Trivet. Clients use it to decide which features they may use:
- * kube-apiserver, for example, requests progress notifications from 3.5.13 on.
+ * kube-apiserver, for example, requests progress notifications only from etcd 3.5.13 or later.
  */
 export const apiVersion = '3.5.16';
 const nobody: Long = { low: 0, high: 0, unsigned: true };

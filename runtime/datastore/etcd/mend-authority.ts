@@ -3,7 +3,7 @@
  * other characters there. `mendAuthority` replaces these characters in the headers of a connection's first
  * call. The length of the headers must not change. So each forbidden character is replaced by one or more
  * allowed characters whose Huffman codes (HPACK) have the same total length. Later calls refer to this header
- * by its index, so they need no change. (RFC 7541, appendix B; RFC 9113) Pure.
+ * by its index in HPACK's dynamic table, so they need no change. (RFC 7541, appendix B; RFC 9113) Pure.
  */
 
 /** The number of symbols whose Huffman code has this length in bits. */
@@ -102,7 +102,10 @@ function mendCoded(bytes: Buffer): boolean {
   return true;
 }
 
-/** Fills the place of a symbol with the codes of `-` (6 bits), `0` (5 bits) and `B` (7 bits). */
+/**
+ * Overwrites the bits of a symbol with a combination of the codes of `-` (6 bits), `0` (5 bits) and `B` (7
+ * bits).
+ */
 function fill(bytes: Buffer, at: number, bits: number): void {
   if (bits === 0) return;
   const zeros = (6 - (bits % 6)) % 6;

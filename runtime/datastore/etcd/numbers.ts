@@ -59,8 +59,8 @@ export function fromHexId(id: string): Long {
 const nothing = new Uint8Array(0);
 
 /**
- * For absent bytes, the decoder returns an empty `Array`, in spite of its type. This function replaces it by
- * an empty `Uint8Array`.
+ * If a bytes field is absent, the decoder returns an empty `Array`, although the declared type is
+ * `Uint8Array`. This function replaces that array with an empty `Uint8Array`.
  */
 export function toBytes(value: Uint8Array): Uint8Array {
   return value.length === 0 ? nothing : value;

@@ -34,7 +34,8 @@ export class Outbox {
   #waitingBytes = 0;
   #drained: PromiseWithResolvers<void> | null = null;
   /**
-   * Set while more than `roomBytes` are being written piece by piece. Later messages wait for this promise.
+   * Set while data larger than `roomBytes` is being written piece by piece. Later messages wait for this
+   * promise.
    */
   #long: Promise<void> | null = null;
 

@@ -1,8 +1,8 @@
 /**
  * The server side of gRPC on Node's HTTP/2: it finds the method for a path, reads and writes frames, and ends
- * calls with a status. It replaces grpc-js, because all reads and writes of etcd clients pass through here,
- * and grpc-js takes twice the time. All unary requests together may use at most `mostHeldBytes` of memory. An
- * error on one connection does not affect the others.
+ * calls with a status. It is used instead of grpc-js, which takes twice as long. Speed matters here, because
+ * this server handles every read and write of etcd clients. All unary requests together may use at most
+ * `mostHeldBytes` of memory. An error on one connection does not affect the others.
  */
 import type {
   Http2SecureServer,

@@ -57,8 +57,8 @@ export interface EtcdServer {
 
 const serverOptions = {
   settings: { maxConcurrentStreams: 4_096, initialWindowSize: 256 * 1024 },
-  // Memory limit of one connection in megabytes. Node refuses new calls above it, so it must be higher than
-  // the memory that flow-control windows and unsent responses can take.
+  // Memory limit of one connection in megabytes. Node refuses new calls above this limit, so the limit must
+  // exceed the memory that flow-control windows and unsent responses can use.
   maxSessionMemory: 2_000,
   // Cancelled gRPC calls reset their streams. Node's default limits would disconnect clients that cancel many
   // watches.

@@ -21,7 +21,7 @@ import type { Message } from './messages.ts';
 import { toBytes, toLeaseId, toNumber } from './numbers.ts';
 import { etcdText, GrpcError, grpcCode } from './status.ts';
 
-/** Stands for the lease of a key if our model cannot represent the id of that lease (see `toLeaseId`). */
+/** The placeholder for a lease id that our model cannot represent (see `toLeaseId`). */
 const foreignLease = -1;
 
 export function keyValueTo(message: Message<'KeyValue'>): KeyValue {

@@ -9,7 +9,10 @@ import { codec } from './messages.ts';
 const events = codec('Event');
 const filterPut = 0;
 const filterDelete = 1;
-/** Maximum size of the keys and values in one fragment. A single larger change gets a fragment of its own. */
+/**
+ * Maximum size of the keys and values in one fragment. A change that exceeds this size is sent alone in one
+ * fragment.
+ */
 const fragmentBytes = 1536 * 1024;
 
 /** Whether the client's filters exclude this change. */

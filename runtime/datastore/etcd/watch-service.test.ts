@@ -129,8 +129,8 @@ t.test('a progress response has the revision that every watch of the stream has 
   await put('p');
   const revision = await put('another');
   const progress = (): number => Math.max(0, ...of(-1).map((item) => toNumber(item.header!.revision)));
-  // This must also work if the newest change is outside the watch's range, because a client's cache learns
-  // from the progress that it is up to date.
+  // This must also work if the newest change is outside the watch's range, because progress responses tell a
+  // client that its cache is up to date.
   await until('the progress reaches the newest revision', async () => {
     talk.say({ progressRequest: {} });
     await new Promise((resolve) => setTimeout(resolve, 20));

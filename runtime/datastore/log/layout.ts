@@ -21,7 +21,7 @@ export const segmentHeader = {
   sequence: { offset: 16, size: 8 },
   /**
    * A random number that is included in the checksum of every frame, so that bytes of another segment are
-   * never taken for a frame.
+   * never mistaken for a frame.
    */
   nonce: { offset: 24, size: 8 },
   reserved: { offset: 32, size: 8 },
@@ -84,7 +84,9 @@ export function alignUp(offset: number): number {
   return Math.ceil(offset / FRAME_ALIGNMENT) * FRAME_ALIGNMENT;
 }
 
-/** Like `Buffer.alloc`, but small buffers come from Node's pool, which spares the garbage collector. */
+/**
+ * Like `Buffer.alloc`, but small buffers come from Node's pool, which saves work for the garbage collector.
+ */
 export function zeroBytes(length: number): Buffer {
   return Buffer.allocUnsafe(length).fill(0);
 }

@@ -99,7 +99,10 @@ interface Request {
   reject(error: unknown): void;
 }
 
-/** The end of the log, and the state that a new segment has to repeat. Entries are not kept in memory. */
+/**
+ * The end of the log, and the state that must be written again at the start of each new segment. Entries are
+ * not kept in memory.
+ */
 interface InForce {
   hardState: HardState | null;
   base: SnapshotMeta;

@@ -20,15 +20,15 @@ export interface FoundSegment {
   readonly bytes: number;
   readonly nonce: bigint;
   /**
-   * `SegmentWriter.open` writes the last valid frame again, from this offset on. This is the frame's own
-   * offset, or 0 for the first frame of a segment, so that the header is written again too.
+   * The offset at which `SegmentWriter.open` starts to rewrite the last valid frame. Usually this is the
+   * frame's own offset. For the first frame of a segment it is 0, so that the header is rewritten too.
    */
   readonly lastFrameStart: number;
   /** Offset for the next frame. */
   readonly end: number;
   /**
-   * The highest index of the segment's entries; 0 if there are none. Entries that a snapshot has replaced do
-   * not count. They are replaced if a later `base` record has `replacesLog`.
+   * The highest index of the segment's entries; 0 if there are none. Entries do not count if a snapshot has
+   * replaced them, that is, if a later `base` record has `replacesLog`.
    */
   highestIndex: number;
 }
@@ -116,7 +116,7 @@ class LogReader {
   #readHeader(path: string, sequence: number, segment: Buffer): SegmentHeader | null {
     const result = decodeSegmentHeader(segment);
     if (result.kind === 'otherVersion') {
-      const advice = 'start the version that wrote it, or let the node join anew with an empty directory';
+      const advice = 'start the version that wrote it, or let the node rejoin with an empty directory';
       throw new LogStorageError(
         'version',
         `${path}: log format ${result.version}, this program knows 1; ${advice}`,

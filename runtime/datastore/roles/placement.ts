@@ -23,7 +23,7 @@ export interface Placed {
   readonly cost: number | null;
 }
 
-/** A difference in cost moves an existing role only if it exceeds both of these limits. */
+/** A role moves to a cheaper node only if the difference in cost exceeds both of these limits. */
 const muchCheaperTimes = 4;
 const muchCheaperMilliseconds = 20;
 
@@ -38,8 +38,8 @@ export function crowding(nodes: readonly Placed[]): number {
 }
 
 /**
- * Chooses up to `count` candidates, one after the other, that best complement the nodes in `seated`. Those
- * nodes have a role already. Each choice takes the earlier choices into account.
+ * Chooses up to `count` candidates, one after the other. They are chosen to best complement `seated`, the
+ * nodes that already have a role. Each choice takes the earlier choices into account.
  */
 export function chooseBest<Node extends Placed>(
   seated: readonly Placed[],
@@ -76,8 +76,8 @@ export interface Swap {
 
 /**
  * Returns the most useful exchange, or null. In an exchange, a candidate gets the role of a node in `seated`.
- * The nodes in `beside` have roles too and keep them. An exchange must be an improvement. Crowding is
- * compared first, then weight, then cost. So exchanges cannot go on forever.
+ * The nodes in `beside` have roles too and keep them. Each exchange must be a strict improvement, so
+ * exchanges cannot go on forever. The comparison looks first at `crowding`, then at weight, then at cost.
  */
 export function bestSwap(
   beside: readonly Placed[],
@@ -112,7 +112,7 @@ export function loadCost(load: {
   readonly syncMilliseconds: number;
   /** Runnable tasks per processor; 1 means fully busy. */
   readonly processorLoad: number;
-  /** Share of the memory that is free, from 0 to 1. */
+  /** Fraction of the memory that is free, from 0 to 1. */
   readonly freeMemory: number;
 }): number {
   const disk = Math.max(1, load.syncMilliseconds);
@@ -128,7 +128,7 @@ function compareAlone(a: Placed, b: Placed): number {
   return a.weight - b.weight || costClass(a) - costClass(b) || Number(a.id > b.id) - Number(a.id < b.id);
 }
 
-/** Treats costs of the same magnitude as equal, because measurements vary from one second to the next. */
+/** Treats costs of similar magnitude as equal, because measurements vary from one second to the next. */
 function costClass({ cost }: Placed): number {
   return cost === null ? 0 : Math.floor(Math.log2(Math.max(1, cost)) / 2);
 }

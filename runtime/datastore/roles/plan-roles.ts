@@ -3,8 +3,8 @@
  * as a voter or a standby. Spares have no seat. Standbys are learners in Raft's configuration. Each plan is
  * one step towards the best roles. The number of voters stays odd, because an even number tolerates no more
  * failures than the odd number below it. Empty seats and the seats of lost nodes are filled at once. A
- * healthy node loses its seat only while all nodes with seats are healthy. The new holder must improve the
- * spread over failure domains, have a lower weight, or be much faster (`placement.ts`).
+ * healthy node loses its seat only while all nodes with seats are healthy. The node that takes over the seat
+ * must improve the spread over failure domains, have a lower weight, or be much faster (`placement.ts`).
  */
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { bestSwap, chooseBest, dropWorst, type Placed, type Swap } from './placement.ts';
@@ -80,9 +80,9 @@ class View {
   }
 
   /**
-   * Whether a node without a vote can take the seat of a removed voter as soon as it has the data. Until then
-   * the removed voter must stay. Otherwise three voters would shrink to one, because their number must be
-   * odd. Losing that last voter would stop the cluster.
+   * Whether some non-voter will be able to replace a removed voter once it has caught up. Until then, the
+   * removed voter must stay. Otherwise three voters would shrink to one, because the number of voters must be
+   * odd, and losing that one voter would stop the cluster.
    */
   get isReplacementComing(): boolean {
     const { configuration, nodes, roles } = this.observation;
@@ -93,7 +93,7 @@ class View {
     );
   }
 
-  /** A leader that is not in `nodes` yet has just created the cluster, and keeps its seat. */
+  /** If the leader is not in `nodes` yet, it has just created the cluster. Such a leader keeps its seat. */
   #find(ids: readonly NodeId[]): ObservedNode[] {
     return [...ids]
       .sort()

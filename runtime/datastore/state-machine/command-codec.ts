@@ -17,7 +17,7 @@ import type {
 
 export const commandFormat = 1;
 
-// The position in these lists is the code in the log: only append to them.
+// A name's position in its list is its numeric code in the log, so only append to these lists.
 const bodyKinds = ['transaction', 'compact', 'grantLease', 'revokeLease', 'raiseAlarm', 'disarm'] as const;
 const operationKinds = ['put', 'delete', 'range', 'transaction'] as const;
 const targets: readonly ComparisonTarget[] = [

@@ -9,7 +9,10 @@ import type { KeyValue } from './model.ts';
  * periodic tasks make about thirty different reads.
  */
 const maxReads = 200;
-/** Longer lists, such as the enrolment vouchers of a large batch of machines, are not cached. */
+/**
+ * A list with more items than this is not cached, for example the enrolment vouchers of a large batch of
+ * machines.
+ */
 const maxItems = 100;
 
 export class OwnKeyCache {

@@ -70,8 +70,8 @@ type Row = readonly [
 
 export class StateView {
   /**
-   * The newest revision. `Versions` updates it after each command, because the database gets it only at a
-   * commit. If it is null, `number` reads the revision from the database.
+   * The newest revision. `Versions` updates this field after each command, because the revision is written to
+   * the database only at a commit. If the field is null, `number` reads the revision from the database.
    */
   newest: number | null = null;
   /**
@@ -79,7 +79,7 @@ export class StateView {
    * changes.
    */
   readonly ownKeys = new OwnKeyCache();
-  /** The newest changes, in memory. The class `Versions` adds each change to them. */
+  /** The newest changes, in memory. The class `Versions` adds each new change. */
   readonly recent = new RecentChanges();
   readonly #connection: Database.Database;
   readonly #meta;

@@ -4,7 +4,7 @@
  */
 import type { Change } from './model.ts';
 
-/** Above one of these limits, all changes are forgotten. Watches then read them from the database. */
+/** If either limit is exceeded, all cached changes are dropped. Watches then read them from the database. */
 const [maxChanges, maxBytes] = [256, 256 * 1024];
 
 export class RecentChanges {

@@ -6,7 +6,7 @@ import { ByteReader, BytesError, ByteWriter } from '../../encoding/bytes.ts';
 import type { CommandResult, RefusalCode } from './commands.ts';
 import type { KeyValue, OperationResult } from './model.ts';
 
-// The position in these lists is the code in stored results: only append to them.
+// A name's position in its list is its numeric code in stored results, so only append to these lists.
 const resultKinds = ['transaction', 'done', 'refused'] as const;
 const operationKinds = ['put', 'delete', 'range', 'transaction'] as const;
 const codes: readonly RefusalCode[] = [

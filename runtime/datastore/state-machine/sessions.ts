@@ -10,8 +10,8 @@ import { decodeResult, encodeResult } from './result-codec.ts';
 import type { Writer } from './tables.ts';
 
 /**
- * A session expires after this many log entries without a command of this session. No request waits that
- * long.
+ * A session expires if none of its commands appears in this many consecutive log entries. No request waits
+ * that long.
  */
 const sessionEntries = 1_000_000;
 /** Expired sessions are removed at every entry whose index is a multiple of this. */

@@ -2,7 +2,7 @@
  * The replicated state: applies committed entries to `state.db`. It is deterministic and uses neither a clock
  * nor random numbers. Entries that were already applied are skipped, so the log may be replayed from any
  * entry before the applied index. Reads through `view` see applied entries at once. `commit` writes the
- * entries to the file. Rare commits are enough, because the log has the entries too.
+ * entries to the file. Commits need not be frequent, because the log has the entries too.
  */
 import type { Configuration, Entry, LogIndex, Term } from '../../raft/types.ts';
 import { type Applied, Applier } from './applying.ts';
@@ -20,7 +20,7 @@ type DecodeConfiguration = (data: Uint8Array) => Configuration | null;
 const mostUncommittedEntries = 2_000;
 const mostUncommittedBytes = 4 * 1024 * 1024;
 /**
- * Applied entries are also committed when their size reaches this share of the write-ahead log's maximum
+ * Applied entries are also committed when their size reaches this fraction of the write-ahead log's maximum
  * size.
  */
 const uncommittedShare = 0.25;
@@ -75,8 +75,8 @@ export class StateMachine {
   /**
    * Applies entries in order, all or none. `decodeConfiguration` decodes the data of a configuration entry.
    * Returns the result of each command by its entry's index. Throws `StateError`; after 'full' the same call
-   * may be repeated. The repeated call also returns the results of entries that were applied before the
-   * commit failed, because their callers are still waiting.
+   * may be repeated. Some entries may have been applied before the commit failed. The repeated call returns
+   * their results too, because their callers are still waiting.
    */
   apply(entries: readonly Entry[], decodeConfiguration: DecodeConfiguration): Map<LogIndex, CommandResult> {
     const first = entries[0]?.index ?? Number.POSITIVE_INFINITY;

@@ -13,7 +13,7 @@ export class Sweeper {
   readonly #removeOlder;
   readonly #remove;
   readonly #setMeta;
-  /** The id of the last change that was processed. Null: start at `sweptRevision`. */
+  /** The id of the last change that was swept. Null: start at `sweptRevision`. */
   #at: number | null = null;
 
   constructor(writer: Writer, view: StateView) {

@@ -67,9 +67,9 @@ export class StateError extends Error {
 }
 
 /**
- * Opens or creates the file for writing. A Buffer is opened as a database in memory. Commits do not sync: the
- * log is synced, and entries that a power failure removes from this file are applied again from the log. The
- * storage thread makes the checkpoints.
+ * Opens or creates the file for writing. A Buffer is opened as a database in memory. Commits are not synced
+ * to disk, because the log already is. If a power failure removes entries from this file, they are applied
+ * again from the log. The storage thread makes the checkpoints.
  */
 export function openForWriting(file: string | Buffer): Writer {
   const database = openDatabase(file, {});

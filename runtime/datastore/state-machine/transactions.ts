@@ -24,8 +24,8 @@ export interface TransactionOutcome {
 type Branches = Pick<TransactionBody, 'compare' | 'success' | 'failure'>;
 
 /**
- * The branch of a transaction that was chosen by its comparisons, and the chosen branches of the transactions
- * in it.
+ * The branch that a transaction's comparisons have selected, with the selected branches of its nested
+ * transactions.
  */
 interface ChosenBranch {
   readonly succeeded: boolean;

@@ -1,7 +1,7 @@
 /**
  * Writes versions of keys. The changes of one command share one revision, and each change has a position in
- * that revision. The only exception is the revocation of a lease with very many keys, which takes several
- * revisions.
+ * that revision. The only exception is revoking a lease that has very many keys: the deletions are then
+ * spread over several revisions.
  */
 import { type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';

@@ -1,6 +1,6 @@
 /**
- * Our etcd v3 API in front of a real etcd, for tests of the API. Any difference from etcd is then a fault of
- * the API.
+ * Our etcd v3 API in front of a real etcd, for tests of the API. Any behaviour that differs from etcd must
+ * then be a bug in our API.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -94,7 +94,7 @@ function makeMember(
       if (child === started) child = null;
     });
     await untilItListens(port, () => {
-      if (child === null) throw new Error(`etcd ended at its start: ${said}`);
+      if (child === null) throw new Error(`etcd exited during startup: ${said}`);
     });
   };
   const stop = async (signal: NodeJS.Signals): Promise<void> => {

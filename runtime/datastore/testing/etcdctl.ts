@@ -41,8 +41,8 @@ export function etcdctl(endpoint: string, words: readonly string[], input = ''):
 }
 
 /**
- * Runs `etcdctl watch …` and `act`, which makes the changes to watch. Resolves with the output as soon as its
- * last characters are `ending`. `act` receives a function that returns the output so far.
+ * Runs `etcdctl watch …` and `act`, which makes the changes to watch. Resolves with the output as soon as it
+ * ends with `ending`. `act` receives a function that returns the output so far.
  */
 export async function watchWhile(
   endpoint: string,

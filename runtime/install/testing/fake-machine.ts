@@ -1,4 +1,4 @@
-/** A Debian machine for the tests of the installation: a directory as root, and an imitated systemctl. */
+/** A Debian machine for the tests of the installation: a directory as root, and a fake systemctl. */
 import {
   mkdirSync,
   mkdtempSync,

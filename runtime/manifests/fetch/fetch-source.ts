@@ -1,6 +1,6 @@
 /**
  * Fetches a source, checks it, and parses its manifests. The agent runs this on a thread that ends
- * afterwards, because parsing takes seconds and much memory. Nothing is written to the disk.
+ * afterwards, because parsing takes seconds and needs a lot of memory. Nothing is written to the disk.
  */
 import { gzipSync } from 'node:zlib';
 import { requireText } from '../../config/checked-yaml.ts';

@@ -47,7 +47,7 @@ export function signatureOfTag(tag: Buffer): Signature | null {
   return at === 0 ? null : { signature: tag.toString('latin1', at), data: tag.subarray(0, at) };
 }
 
-/** Whether `since` is `commit` or one of its ancestors, as far as the commits in `objects` show. */
+/** Whether `since` is `commit` or one of its ancestors. Only the commits in `objects` are searched. */
 export function descends(
   objects: GitObjects,
   { commit, since }: { readonly commit: string; readonly since: string },

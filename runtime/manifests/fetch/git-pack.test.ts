@@ -8,7 +8,7 @@ import { SourceError } from './source-error.ts';
 import { openSourceServer } from './testing/source-server.ts';
 
 const { commit, git, directory } = (await openSourceServer(t)).makeRepository('packs');
-// Similar files become deltas. They are long enough for copies of 64 KiB.
+// Git stores similar files as deltas. These files are long enough that a delta can copy a range of 64 KiB.
 const lines = Array.from({ length: 3_000 }, (_, at) => createHash('sha256').update(`${at}`).digest('hex'));
 const small = commit({
   'a.txt': lines.slice(0, 9).join('\n'),

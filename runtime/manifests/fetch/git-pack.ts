@@ -91,7 +91,7 @@ function resolve(entries: readonly (Entry & Head)[], reserve: Reserve): GitObjec
 
 function applyDelta(base: Buffer, delta: Buffer, reserve: Reserve): Buffer {
   const cursor = new Cursor(delta, 0);
-  if (cursor.size() !== base.length) throw new RangeError('a delta is for another base');
+  if (cursor.size() !== base.length) throw new RangeError('a delta does not match the size of its base');
   const sizeBytes = cursor.size();
   reserve(sizeBytes);
   const result = Buffer.alloc(sizeBytes);
@@ -160,7 +160,8 @@ class Cursor {
     // Without `chunkSize`, each small object would keep 16 KiB allocated.
     const options = { info: true, maxOutputLength: sizeBytes + 1, chunkSize: Math.max(64, sizeBytes + 1) };
     const { buffer, engine } = inflateSync(this.#bytes.subarray(this.at), options) as unknown as Inflated;
-    if (buffer.length !== sizeBytes) throw new RangeError('an entry has another size than it says');
+    if (buffer.length !== sizeBytes)
+      throw new RangeError('the size of an entry differs from its declared size');
     this.at += engine.bytesWritten;
     return buffer;
   }

@@ -84,7 +84,7 @@ function* packetsIn(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length; ) {
     const head = bytes.toString('latin1', at, at + 4);
     if (head === 'PACK') return yield bytes.subarray(at);
-    // The length includes its own four digits. Lower values separate sections.
+    // The length includes its own four digits. A length below 4 marks a separator between sections.
     const end = at + Math.max(4, Number.parseInt(head, 16));
     if (!/^[0-9a-f]{4}$/i.test(head) || end > bytes.length)
       throw new SourceError('The answer of the Git server is damaged: check the server and the proxy.');

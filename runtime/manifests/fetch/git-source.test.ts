@@ -8,7 +8,7 @@ const { origin, state, serve, makeKey, makeRepository } = await openSourceServer
 const [key, stranger] = [makeKey('ada'), makeKey('eve')];
 const signers = [key.line];
 
-t.test('a pinned commit gives the manifests in its folder, also if it is not the newest', async (t) => {
+t.test('a pinned commit gives the manifests in its folder, even if it is not the newest', async (t) => {
   const { url: git, commit, directory } = makeRepository('pinned');
   const first = commit({ 'sites/a/a.yaml': mapOf('a'), 'sites/a/b/b.yaml': mapOf('b'), '.ci/c.yaml': '[' });
   symlinkSync('sites/a/a.yaml', path.join(directory, 'link.yaml'));

@@ -62,7 +62,10 @@ function targetOf(tag: Buffer): string {
   return id;
 }
 
-/** Old commits keep their valid signatures, so only the history shows that a commit is newer. */
+/**
+ * Prevents a rollback to an older commit. Old commits still have valid signatures, so only the history can
+ * show that a commit is newer.
+ */
 async function requireDescent(
   remote: GitRemote,
   range: { readonly commit: string; readonly since: string },

@@ -6,7 +6,7 @@ export interface SignedData {
   /** Names the signed data in error messages, such as "The commit 1234". */
   readonly title: string;
   readonly data: Uint8Array;
-  /** The text from "-----BEGIN SSH SIGNATURE-----" on. */
+  /** The armored signature, which starts with "-----BEGIN SSH SIGNATURE-----". */
   readonly signature: string;
   /** The purpose for which the signature was made. A signature for another purpose is refused. */
   readonly namespace: string;

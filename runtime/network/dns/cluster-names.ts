@@ -84,7 +84,7 @@ function findPort(
     (port) => `_${(port.protocol ?? 'TCP').toLowerCase()}` === protocol,
   );
   if (ports.length === 0) return missing;
-  // `_PROTOCOL.SERVICE` without a port exists, but has no records.
+  // The name `_PROTOCOL.SERVICE` (without a port label) exists, but has no records.
   if (portLabel === undefined) return ofType(type, []);
   const port = ports.find(({ name }) => name !== undefined && `_${name}` === portLabel);
   if (port === undefined) return missing;
@@ -107,7 +107,7 @@ function findPort(
 interface NamedEndpoint {
   readonly address: string;
   readonly hostname: string;
-  /** The numbers of its ports by their names. */
+  /** The port numbers, by port name. */
   readonly ports: ReadonlyMap<string, number>;
 }
 

@@ -30,7 +30,7 @@ const headerBytes = 12;
 const internetClass = 1;
 const extensionType = 41;
 /**
- * The limits of a UDP answer: every client accepts the first size. Packets above the second size may be
+ * The size limits of a UDP answer. Every client accepts `minUdpBytes`. Packets above `maxUdpBytes` may be
  * fragmented, and fragmented packets get lost more often.
  */
 const [minUdpBytes, maxUdpBytes] = [512, 1232];
@@ -39,14 +39,14 @@ const questionPointer = Buffer.from([0xc0, headerBytes]);
 
 /** @returns the question, or an error code for the answer. Null if the message must not be answered. */
 export function readQuestion(message: Buffer): Question | number | null {
-  // Do not answer an answer, because this could start an endless exchange.
+  // Ignore messages that are themselves answers, because replying to them could start an endless exchange.
   if (message.length < headerBytes || (message.readUInt8(2) & 0x80) !== 0) return null;
   if ((message.readUInt8(2) & 0x78) !== 0) return codes.unsupported;
   const labels: string[] = [];
   let at = headerBytes;
   for (let length = message[at]; length !== 0; length = message[at]) {
-    // A length above 63 would be a pointer. The name comes first in a question, so it cannot point to another
-    // name.
+    // A length above 63 would be a compression pointer. That is invalid here, because the question's name is
+    // the first in the message and has no earlier name to point to.
     if (length === undefined || length > 63 || message.length < at + 1 + length) return codes.malformed;
     labels.push(message.toString('latin1', at + 1, at + 1 + length).toLowerCase());
     at += 1 + length;

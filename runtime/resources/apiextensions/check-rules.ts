@@ -73,8 +73,8 @@ function costMessage(what: string, cost: number, limit: number): string {
 interface Place {
   readonly isRoot: boolean;
   /**
-   * The path of an enclosing field, such as a list without map keys, in which new values cannot be paired
-   * with their old values. Rules below that field cannot use `oldSelf`. Null if there is no such field.
+   * The path of an enclosing field in which new values cannot be paired with their old values. Rules below
+   * that field cannot use `oldSelf`. Null if there is no such field.
    */
   readonly uncorrelatable: string | null;
   /** How often a value of this schema can occur in one object; null if there is no limit. */

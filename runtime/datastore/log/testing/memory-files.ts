@@ -66,7 +66,7 @@ export class MemoryFiles implements FileLayer {
   crash(survives: Survival): void {
     for (const inode of new Set([...this.#names.values(), ...this.#durableNames.values()]))
       inode.crash(survives);
-    // Directory changes are kept or lost all together.
+    // Either all directory changes are kept, or all are lost.
     if (survives()) this.#durableNames = new Map(this.#names);
     this.#names = new Map(this.#durableNames);
     this.cutAt = Number.POSITIVE_INFINITY;
