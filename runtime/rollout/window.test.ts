@@ -28,10 +28,7 @@ t.test('a window follows the time zone, including daylight saving time', async (
   t.equal(isOpen(['02:00-03:00'], '2027-07-01T01:30:00Z', 'Europe/Berlin'), false);
 });
 
-t.test(
-  'any time is allowed if there are no windows, and no window is open if the clock is not set',
-  async (t) => {
-    t.equal(isOpen([], '1970-01-01T00:00:00Z'), true);
-    t.match(explainClosed({ windows: ['00:00-24:00'], timeZone: 'UTC' }, 0), /clocks .* are not set/);
-  },
-);
+t.test('no windows means any time is allowed, and an unset clock closes all windows', async (t) => {
+  t.equal(isOpen([], '1970-01-01T00:00:00Z'), true);
+  t.match(explainClosed({ windows: ['00:00-24:00'], timeZone: 'UTC' }, 0), /clocks .* are not set/);
+});

@@ -33,19 +33,13 @@ function ask(variables: Parameters<typeof writeVariables>[1]): string {
   return askSecureBoot(efivars, program);
 }
 
-t.test(
-  "askSecureBoot accepts a program only if db lists its digest, its signer or the signer's issuer",
-  async (t) => {
-    t.equal(ask({ db: certificates(stranger, signer) }), 'accepted');
-    t.equal(ask({ db: certificates(Buffer.from('unreadable'), authority) }), 'accepted');
-    t.equal(ask({ db: digests(otherDigest, digest) }), 'accepted');
-    t.equal(
-      ask({ db: Buffer.concat([certificates(stranger, namesake), digests(otherDigest)]) }),
-      'untrusted',
-    );
-    t.equal(ask({}), 'untrusted');
-  },
-);
+t.test('askSecureBoot accepts a program only if db lists its digest, signer or issuer', async (t) => {
+  t.equal(ask({ db: certificates(stranger, signer) }), 'accepted');
+  t.equal(ask({ db: certificates(Buffer.from('unreadable'), authority) }), 'accepted');
+  t.equal(ask({ db: digests(otherDigest, digest) }), 'accepted');
+  t.equal(ask({ db: Buffer.concat([certificates(stranger, namesake), digests(otherDigest)]) }), 'untrusted');
+  t.equal(ask({}), 'untrusted');
+});
 
 t.test('askSecureBoot refuses a program that dbx names in any way', async (t) => {
   const db = certificates(authority);

@@ -106,25 +106,22 @@ export function testWatches(t: Test, { store, key, name, all, put, remove }: Sub
     await watcher.stop();
   });
 
-  t.test(
-    'a watch gets previous versions only if it requested them, whatever other watches requested',
-    async (t) => {
-      const [asks, other] = [
-        watch({ previous: true, key: key('q'), end: undefined }),
-        watch({ key: key('q'), end: undefined }),
-      ];
-      await Promise.all([asks.startedAt, other.startedAt]);
-      await put('q', '1');
-      await put('q', '2');
-      await until(
-        'each watch has delivered two changes',
-        () => asks.changes().length === 2 && other.changes().length === 2,
-      );
-      t.equal(text(asks.changes()[1]!.previous!.value), '1');
-      t.equal(other.changes()[1]!.previous, undefined);
-      await Promise.all([asks.stop(), other.stop()]);
-    },
-  );
+  t.test('one watch requesting previous versions does not add them to another watch', async (t) => {
+    const [asks, other] = [
+      watch({ previous: true, key: key('q'), end: undefined }),
+      watch({ key: key('q'), end: undefined }),
+    ];
+    await Promise.all([asks.startedAt, other.startedAt]);
+    await put('q', '1');
+    await put('q', '2');
+    await until(
+      'each watch has delivered two changes',
+      () => asks.changes().length === 2 && other.changes().length === 2,
+    );
+    t.equal(text(asks.changes()[1]!.previous!.value), '1');
+    t.equal(other.changes()[1]!.previous, undefined);
+    await Promise.all([asks.stop(), other.stop()]);
+  });
 
   t.test('the changes of a transaction are delivered in one batch, in order', async (t) => {
     const watcher = watch({});
