@@ -108,7 +108,7 @@ t.test('readClaim accepts only an unchanged claim with a voucher of the kind `cl
   t.match(readClaim(claim), { manifest: { cluster: 'edge', devices: [{ id }] }, voucher: { kind: 'claim' } });
   t.match(readSignedManifest(text.replace('pos-0001', 'pos-0002'), signature), { fault: /it was changed/ });
   t.match(readClaim(claim.replace('pos-0001', 'pos-0002')), { fault: /it was changed/ });
-  t.match(readClaim(encodeClaim(text, signature, device.secretText)), { fault: /of another batch/ });
+  t.match(readClaim(encodeClaim(text, signature, device.secretText)), { fault: /belongs to another batch/ });
   t.match(readClaim('{}'), { fault: /not the claim of a batch/ });
   fc.assert(
     fc.property(fc.nat(claim.length - 2), fc.constantFrom(...'aZ09{":\\-'), (at, character) => {
