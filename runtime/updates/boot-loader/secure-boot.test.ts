@@ -33,7 +33,7 @@ function ask(variables: Parameters<typeof writeVariables>[1]): string {
   return askSecureBoot(efivars, program);
 }
 
-t.test('askSecureBoot accepts a program only if db has its signer, the issuer or its digest', async (t) => {
+t.test('askSecureBoot accepts a program only if db lists its digest, signer or issuer', async (t) => {
   t.equal(ask({ db: certificates(stranger, signer) }), 'accepted');
   t.equal(ask({ db: certificates(Buffer.from('unreadable'), authority) }), 'accepted');
   t.equal(ask({ db: digests(otherDigest, digest) }), 'accepted');
