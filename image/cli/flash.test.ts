@@ -370,7 +370,7 @@ t.test('trivet flash refuses settings with faults before it writes', async (t) =
   );
   const token = `t1-00000000-${'0'.repeat(32)}-${'0'.repeat(32)}`;
   for (const [words, status, message] of [
-    [['--address', '192.0.2.11'], 2, /^trivet: --address: must be an address with the length of its network/],
+    [['--address', '192.0.2.11'], 2, /^trivet: --address: must be an address with a prefix length/],
     [['--gateway', '192.0.2.1'], 2, /--gateway: is only for a machine with a fixed address/],
     [['--machine', path.join(directory, 'old.yaml')], 1, /old\.yaml, line 1: hostname: must be lower-case/],
     [['--wifi', 'shop'], 2, /--wifi needs --wifi-password/],

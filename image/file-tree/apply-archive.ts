@@ -18,8 +18,8 @@ import {
 
 export interface ApplyOptions {
   /**
-   * What to do if the archive has a directory where the tree has a symbolic link to a directory. True keeps
-   * the link. dpkg does this, so that /lib stays a link to /usr/lib. Container tools replace the link.
+   * True keeps a symbolic link to a directory, even if the archive has a directory with the same path.
+   * dpkg does this, so that /lib stays a link to /usr/lib. Container tools replace the link.
    */
   readonly keepsDirectoryLinks: boolean;
 }

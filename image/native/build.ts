@@ -14,7 +14,7 @@ export interface NativeOptions {
 /** The paths of the programs. Both are static. */
 export interface NativePrograms {
   /**
-   * What this program does depends on the name it is invoked under. So the image needs links to the program,
+   * This program chooses its job by the name under which it is started. So the image needs links to it,
    * named `trivet`, `loopback` and `helper`.
    */
   readonly native: string;

@@ -4,7 +4,7 @@ import { messageOf } from '../../runtime/message-of.ts';
 export interface CheckResult {
   readonly name: string;
   readonly ok: boolean;
-  /** What the check found. */
+  /** The finding of the check. */
   readonly detail: string;
   /** Advice to the user. Empty when the check has passed. */
   readonly advice: string;

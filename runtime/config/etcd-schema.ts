@@ -50,7 +50,7 @@ export const etcdApiSchema = z
       .max(65535)
       .optional()
       .describe('A TLS port for clients with a certificate from `tls.ca`. Without it, there is no port.'),
-    address: z.string().optional().describe('The address to listen on. Without it, all addresses.'),
+    address: z.string().optional().describe('The address to listen on. By default, all addresses are used.'),
     tls: tlsSchema.optional().describe('The certificates for the port.'),
   })
   .refine(

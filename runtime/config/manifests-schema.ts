@@ -57,7 +57,9 @@ const sourceFields = z.strictObject({
     .max(500)
     .refine((text) => !text.split('/').includes('..'), 'must be a path without "..", such as sites/kitchen')
     .optional()
-    .describe('The folder with the manifests, in the archive or repository. Without it, all folders.'),
+    .describe(
+      'The folder with the manifests, in the archive or repository. By default, all folders are read.',
+    ),
   login: z
     .string()
     .regex(/^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/, 'must be the name of a Secret in kube-system')

@@ -33,8 +33,8 @@ import type { CorePage, CorePageQuery, LiveChanges, OpenedSnapshot, StoreCore } 
 import { StoreService } from './store-service.ts';
 
 /**
- * What the store needs from the rest of the node: a way to reach other nodes, and information about the
- * cluster.
+ * The services that the store needs from the rest of the node: a way to reach other nodes, and information
+ * about the cluster.
  */
 export interface StoreNetwork extends LeaderNetwork {
   /** Returns a sentence that says why there is no leader and what to do. */

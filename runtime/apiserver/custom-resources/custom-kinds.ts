@@ -1,6 +1,6 @@
 /**
  * All resources that are served at the moment: the built-in resources and the custom resources. Every node
- * watches the stored definitions. When the spec of a definition changes, its kinds are created anew, and the
+ * watches the stored definitions. When the spec of a definition changes, its kinds are created again, and the
  * watches of the old kinds end.
  */
 import type { Store } from '../../datastore/store.ts';
@@ -57,7 +57,7 @@ interface Served {
   readonly definition: CustomResourceDefinition;
   /**
    * The definition's fields that affect the kinds, as JSON. If this text changes, the kinds are
-   * created anew.
+   * created again.
    */
   readonly fingerprint: string;
   readonly resources: readonly Resource[];

@@ -14,7 +14,7 @@ const addressWithLength = z.string().refine(
     const [host = '', length = ''] = text.split('/');
     return isIP(host) !== 0 && /^\d{1,3}$/.test(length) && Number(length) <= (isIPv4(host) ? 32 : 128);
   },
-  { message: 'must be an address with the length of its network, such as 192.0.2.11/24' },
+  { message: 'must be an address with a prefix length, such as 192.0.2.11/24' },
 );
 const hostName = z
   .string()

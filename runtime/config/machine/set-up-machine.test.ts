@@ -103,7 +103,7 @@ t.test('setUpMachine uses the last valid version of a file with a fault, and nam
   t.equal(loaded.config.node.name, 'kitchen-1');
   t.match(
     warningsOf(loaded),
-    /^The file with the settings of this machine cannot be used, so its last valid version stays in force: .*machine\.yaml, line 3: network\.interfaces\[0\]\.addresses\[0\]: must be an address with the length of its network, such as 192\.0\.2\.11\/24$/,
+    /^The file with the settings of this machine cannot be used, so its last valid version stays in force: .*machine\.yaml, line 3: network\.interfaces\[0\]\.addresses\[0\]: must be an address with a prefix length, such as 192\.0\.2\.11\/24$/,
   );
   t.equal(machine.read('data/machine.yaml'), good, 'the saved version stays');
 });

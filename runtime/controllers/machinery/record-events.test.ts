@@ -24,7 +24,7 @@ t.test('eventRecorder counts repeated events, and limits the events of an object
   t.match(counted, { involvedObject: { uid: 'u' }, source: { component: 'test' }, message: 'once' });
   await client.removeAll({ ...resources.events, namespace: 'd' });
   record(about, event);
-  await until('a deleted event is written anew', async () => (await events()).length === 1);
+  await until('a deleted event is written again', async () => (await events()).length === 1);
   for (let count = 0; count < 100; count += 1) record(about, { ...event, message: String(count) });
   await until('further events were written', async () => (await events()).length === 23);
   await clock.advance(300_000);
