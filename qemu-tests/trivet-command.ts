@@ -1,6 +1,6 @@
 /** Runs the command `trivet` of this or another checkout, as a user would. */
 import { spawn } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 
 const ownCheckout = path.resolve(import.meta.dirname, '..');
@@ -26,7 +26,7 @@ interface BuildReport {
 export interface BuildOptions {
   /** Default: out/NAME-OF-THE-RECIPE in the checkout. */
   readonly outputDirectory?: string;
-  /** The architecture to build if the recipe has several. The image goes into a directory with this name. */
+  /** The architecture to build. If the recipe has several, the image goes into a directory with this name. */
   readonly architecture?: string;
   /** Use the recipe and the builder of another checkout. */
   readonly checkout?: string;
@@ -43,7 +43,8 @@ export async function buildRecipe(recipe: string, options: BuildOptions = {}): P
   ];
   await run(['build', recipe, ...more], quiet ? 'pipe' : 'inherit', checkout);
   const out = outputDirectory ?? path.join('out', path.basename(recipe).replace(/\.ya?ml$/, ''));
-  const directory = path.resolve(checkout, out, architecture ?? '');
+  const ofArchitecture = path.resolve(checkout, out, architecture ?? '');
+  const directory = existsSync(ofArchitecture) ? ofArchitecture : path.resolve(checkout, out);
   return path.join(directory, readBuildReport(directory).files.raw);
 }
 

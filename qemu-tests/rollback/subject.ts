@@ -62,9 +62,8 @@ export async function addSecondVersion(first: RecipeImage, directory: string): P
     secondRecipe,
     `extends: ${below}\nversion: "${secondVersion}"\nupdate: { healthSeconds: ${healthSeconds} }\n`,
   );
-  const isOneOfSeveral = first.name !== path.basename(first.recipe, '.yaml');
   const second = await buildRecipe(secondRecipe, {
-    ...(isOneOfSeveral ? { architecture: first.architecture } : {}),
+    architecture: first.architecture,
     outputDirectory: path.join(own, 'second'),
     quiet: true,
   });
