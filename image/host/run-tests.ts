@@ -67,7 +67,6 @@ const longFiles = '**/*.long.test.ts';
  * Files whose slowest tests run only with `--long` (`longStory` in `qemu-tests/scenarios/testing/stage.ts`).
  */
 const partlyLongFiles = [
-  'image/rebuild.test.ts',
   'runtime/agent/stories/certificates.test.ts',
   'runtime/agent/stories/kubectl.test.ts',
   'runtime/process-faults/moves.test.ts',

@@ -409,7 +409,7 @@ export const mutations: readonly Mutation[] = [
   },
   {
     fault: 0,
-    name: 'a node that discarded its log as a spare votes before its new log has reached the old commit index',
+    name: 'a former spare, which has discarded its log, votes before its new log has reached the old commit index',
     patches: [
       {
         file: 'runtime/raft/node.ts',

@@ -58,17 +58,13 @@ t.test(
       const { status, stdout } = spawnSync(process.execPath, [program, ...words], { encoding: 'utf8' });
       return { status, checks: JSON.parse(stdout).checks };
     };
-    // Only `npm run test:long` rebuilds from the unchanged recipe, because each rebuild takes a while. The
-    // rebuild from the changed recipe below also shows that all other files of the image are the same.
-    if (process.env.TRIVET_LONG_STORIES === '1') {
-      const good = verify();
-      t.equal(good.status, 0);
-      t.match(good.checks.at(-1), { name: 'rebuild', ok: true, detail: built.sha256.raw });
-      t.strictSame(
-        good.checks.filter(({ ok }) => !ok),
-        [],
-      );
-    }
+    const good = verify();
+    t.equal(good.status, 0);
+    t.match(good.checks.at(-1), { name: 'rebuild', ok: true, detail: built.sha256.raw });
+    t.strictSame(
+      good.checks.filter(({ ok }) => !ok),
+      [],
+    );
     // Change the secret in the recipe beside the image. The recipe's digest in SHA256SUMS is then wrong, so
     // nothing is rebuilt.
     const recipeFile = path.join(at('elsewhere'), built.files.recipe);
