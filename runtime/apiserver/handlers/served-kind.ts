@@ -7,10 +7,10 @@ import { shapeOf } from '../managed-fields/shape.ts';
 import type { NameRule } from '../objects/name-rules.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import type { Resource } from '../resources/resource.ts';
-import { decodeObject, encodeObject } from '../schemas/protobuf/codec.ts';
 import { CodecError } from '../schemas/protobuf/codec-error.ts';
 import { Decoder } from '../schemas/protobuf/decode.ts';
 import type { JsonObject } from '../schemas/protobuf/json-value.ts';
+import { roundTrip } from '../schemas/protobuf/round-trip.ts';
 import type { ApiType, GroupVersionKind, Registry } from '../schemas/registry.ts';
 import { unknownFields } from '../schemas/unknown-fields.ts';
 import { ApiError, type FieldError } from '../status.ts';
@@ -240,7 +240,7 @@ function conversionOf(
  */
 export function normalizeObject(registry: Registry, object: ApiObject): ApiObject {
   try {
-    return decodeObject(registry, encodeObject(registry, object as JsonObject)) as ApiObject;
+    return roundTrip(registry, object as JsonObject) as ApiObject;
   } catch (error) {
     if (!(error instanceof CodecError)) throw error;
     const { kind, apiVersion } = object;

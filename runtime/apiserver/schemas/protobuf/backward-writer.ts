@@ -19,6 +19,11 @@ export class BackwardWriter {
     return this.#buffer.subarray(this.#at);
   }
 
+  /** Returns the bytes that were written after `sizeBytes` had this value. */
+  since(sizeBytes: number): Buffer {
+    return this.#buffer.subarray(this.#at, this.#buffer.length - sizeBytes);
+  }
+
   tag(number: number, wireType: number): void {
     this.varint(number * 8 + wireType);
   }

@@ -20,7 +20,7 @@ export interface DecodeLimits {
 export const requestLimits: DecodeLimits = { deepest: 200, mostValues: 1_000_000 };
 
 /** The value of a field while its message is being read. */
-type Found = JsonValue | Map<string, JsonValue> | Buffer | undefined;
+export type Found = JsonValue | Map<string, JsonValue> | Buffer | undefined;
 
 const nothing = Buffer.alloc(0);
 
@@ -42,7 +42,7 @@ export class Decoder implements Decoding {
     if (this.#depth > this.#limits.deepest) {
       throw new CodecError('tooLarge', `The object is nested more than ${this.#limits.deepest} levels deep.`);
     }
-    const object = this.#toJson(type, this.#readFields(type, bytes));
+    const object = this.toJson(type, this.#readFields(type, bytes));
     this.#depth -= 1;
     return object;
   }
@@ -161,7 +161,8 @@ export class Decoder implements Decoding {
     }
   }
 
-  #toJson(type: ApiType, found: readonly Found[]): JsonObject {
+  /** Builds the object from the values of its fields, with the empty values that Go would write. */
+  toJson(type: ApiType, found: readonly Found[]): JsonObject {
     const object: JsonObject = {};
     for (const field of type.fields) {
       const value = found[field.index];

@@ -155,7 +155,7 @@ export class Encoder implements Encoding {
 const base64Text = /^[A-Za-z0-9+/\r\n]*(?:=[\r\n]*){0,2}$/;
 
 /** Whether the text is complete base64, with its padding. */
-function isBase64Text(text: string): boolean {
+export function isBase64Text(text: string): boolean {
   return base64Text.test(text) && text.replaceAll(/[\r\n]+/g, '').length % 4 === 0;
 }
 
@@ -167,12 +167,12 @@ const integerRanges = {
 } as const;
 
 /** Reads only own properties, because a field can have the name of an inherited one. */
-function ownValue(object: JsonObject, name: string): JsonValue | undefined {
+export function ownValue(object: JsonObject, name: string): JsonValue | undefined {
   return Object.hasOwn(object, name) ? object[name] : undefined;
 }
 
 /** Whether Go would leave out the field, as it does for nil pointers and nil slices. */
-function isAbsent(field: ApiField, value: JsonValue | undefined): boolean {
+export function isAbsent(field: ApiField, value: JsonValue | undefined): boolean {
   if (value !== null && value !== undefined) return false;
   const isSlice =
     (field.of.kind === 'scalar' && field.of.scalar === 'bytes') ||

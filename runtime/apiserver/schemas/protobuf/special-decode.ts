@@ -39,7 +39,7 @@ export function decodeSpecial(decoder: Decoding, special: SpecialType, bytes: Bu
 
 function decodeQuantity(text: string): string {
   const quantity = canonicalQuantity(text);
-  if (quantity === null) throw new CodecError('malformed', `"${text.slice(0, 40)}" is no quantity.`);
+  if (quantity === null) throw new CodecError('malformed', `"${text.slice(0, 40)}" is not a quantity.`);
   return quantity;
 }
 
