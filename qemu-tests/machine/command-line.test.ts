@@ -31,6 +31,11 @@ t.test(
   },
 );
 
+t.test('qemuArguments switches off random addresses only for emulated machines', async (t) => {
+  t.ok(qemuArguments(options).includes('type=11,value=io.systemd.stub.kernel-cmdline-extra=norandmaps'));
+  t.notMatch(qemuArguments({ ...options, accelerator: 'kvm' }).join(' '), 'norandmaps');
+});
+
 t.test('qemuArguments lets only the firmware write its variables if Secure Boot requires this', async (t) => {
   const boot = { ...options.boot, protectsVariables: true } as QemuOptions['boot'];
   const line = qemuArguments({ ...options, boot }).join(' ');
@@ -53,7 +58,7 @@ t.test('qemuArguments sets the clock and the firmware’s strings', async (t) =>
 t.test('qemuArguments boots a kernel directly', async (t) => {
   const boot = { kind: 'direct', kernelFile: '/k', initrdFile: '/i', commandLine: 'quiet a=b' } as const;
   const line = qemuArguments({ ...options, boot });
-  t.equal(line[line.indexOf('-append') + 1], 'quiet a=b');
+  t.equal(line[line.indexOf('-append') + 1], 'quiet a=b norandmaps');
   t.notOk(line.some((word) => word.includes('pflash')));
 });
 

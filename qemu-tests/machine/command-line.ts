@@ -81,6 +81,23 @@ function translationCacheMebibytes(hostMemoryBytes = 0): number {
   return Math.min(1024, Math.max(128, Math.floor(hostMemoryBytes / 2 ** 20 / 16)));
 }
 
+/**
+ * Returns the options that the kernel of an emulated machine gets in addition to the image's own. QEMU 7
+ * translates a program again for each address at which it is loaded, and gets slower with each copy. So
+ * programs are not loaded at random addresses.
+ */
+function kernelOptionsOf({ accelerator }: QemuOptions): readonly string[] {
+  return accelerator === 'kvm' ? [] : ['norandmaps'];
+}
+
+function firmwareStringsOf(options: QemuOptions): readonly string[] {
+  const kernelOptions = options.boot.kind === 'firmware' ? kernelOptionsOf(options) : [];
+  return [
+    ...(options.firmwareStrings ?? []),
+    ...kernelOptions.map((option) => `io.systemd.stub.kernel-cmdline-extra=${option}`),
+  ];
+}
+
 export function qemuArguments(options: QemuOptions): string[] {
   const cache = translationCacheMebibytes(options.hostMemoryBytes);
   const accelerator = options.accelerator === 'kvm' ? 'kvm' : `tcg,thread=multi,tb-size=${cache}`;
@@ -99,7 +116,7 @@ export function qemuArguments(options: QemuOptions): string[] {
     String(options.memoryMebibytes),
     '-rtc',
     `base=${options.clock ?? 'utc'}`,
-    ...(options.firmwareStrings ?? []).flatMap((text) => ['-smbios', `type=11,value=${escapeValue(text)}`]),
+    ...firmwareStringsOf(options).flatMap((text) => ['-smbios', `type=11,value=${escapeValue(text)}`]),
     '-nodefaults',
     '-no-user-config',
     '-display',
@@ -113,7 +130,7 @@ export function qemuArguments(options: QemuOptions): string[] {
     '-action',
     'watchdog=reset',
     ...(options.endsAtRestart ? ['-action', 'reboot=shutdown'] : []),
-    ...bootArguments(options.boot),
+    ...bootArguments(options.boot, kernelOptionsOf(options)),
     ...tpmArguments(options),
     ...diskArguments(options),
     ...diskDevice(options),
@@ -136,9 +153,10 @@ export function qemuArguments(options: QemuOptions): string[] {
   ];
 }
 
-function bootArguments(boot: BootWay): string[] {
+function bootArguments(boot: BootWay, kernelOptions: readonly string[]): string[] {
   if (boot.kind === 'direct') {
-    return ['-kernel', boot.kernelFile, '-initrd', boot.initrdFile, '-append', boot.commandLine];
+    const commandLine = [boot.commandLine, ...kernelOptions].join(' ');
+    return ['-kernel', boot.kernelFile, '-initrd', boot.initrdFile, '-append', commandLine];
   }
   if (boot.kind === 'u-boot') return ['-bios', boot.file];
   const flash = (unit: number, file: string, more: string): string =>
