@@ -295,7 +295,7 @@ t.test(
         [/Password of the Wi-Fi network: $/, 'geheim'],
         [/This must be 8 to 63 .*\s+Password of the Wi-Fi network: $/, 'geheim-und-lang'],
         [/Fixed address, .*: $/, '192.0.2.11'],
-        [/This must be an address with the length.*\s+Fixed address, .*: $/, '192.0.2.11/24'],
+        [/This must be an address with a prefix length.*\s+Fixed address, .*: $/, '192.0.2.11/24'],
         [/Gateway: $/, '192.0.2.1'],
         [/Name servers: $/, ''],
         [/Time servers: $/, ''],

@@ -26,7 +26,7 @@ t.test('readMachines refuses tables with faults, and names line and column', asy
     ['name,adress\nshop-1,192.0.2.11/24\n', /line 1: there is no column "adress"; did you mean "address"\?/],
     ['name\nshop-1\nKasse 2\n', /line 3: name: must be lower-case/],
     ['name\nshop-{id}\n', /line 2: name: must be 1 to 63/],
-    ['address\n192.0.2.11\n', /line 2: address: must be an address with the length/],
+    ['address\n192.0.2.11\n', /line 2: address: must be an address with a prefix length/],
     [
       'address\n192.0.2.11/24\n192.0.2.12/24\n192.0.2.11/24\n',
       /line 4: 192\.0\.2\.11\/24 is already in line 2/,
