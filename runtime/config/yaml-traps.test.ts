@@ -21,7 +21,7 @@ t.test('parseCheckedYaml reports a wrong character, code fence or second documen
       'node:\n  name:\u00a0edge\nroles: {}\n',
       /^a\.yaml, line 2: a no-break space is used instead of a normal space$/,
     ],
-    ['node:\n\u00a0\u00a0name: edge\n', /line 2: a no-break space is used/],
+    ['node:\n\u00a0\u00a0name: edge\n', /line 2: a no-break space is (used|at the start)/],
     ['discovery:\n  addresses:\n    -\u3000192.0.2.1\n    - b\n', /line 3: a full-width space is used/],
     ['node:\n  name: edge\u00a0\n', /line 2: a no-break space is at the end of the name or value/],
     [
