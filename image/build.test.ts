@@ -16,6 +16,7 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
+import { isLongRun } from '../runtime/testing/long-run.ts';
 import { openCache } from './cache/cache.ts';
 import { checkout } from './checkout.ts';
 import type { BuildReport } from './report.ts';
@@ -114,7 +115,7 @@ function readWithForeignTools({ files }: BuildReport, directory: string): void {
     ['vpc', files.vhd],
   ] as const;
   for (const [format, name] of formats) {
-    execFileSync('qemu-img', ['compare', '-f', 'raw', '-F', format, at(files.raw), at(name!)]);
+    if (isLongRun) execFileSync('qemu-img', ['compare', '-f', 'raw', '-F', format, at(files.raw), at(name!)]);
   }
   execFileSync('sha256sum', ['--check', '--strict', '--quiet', 'SHA256SUMS'], { cwd: directory });
   execFileSync('bmaptool', ['--quiet', 'copy', at(files.zst), at('copy')]);
@@ -125,7 +126,8 @@ t.test(
   'buildImage makes the same bytes again from a lock file, offline, in another checkout, with a nearly empty cache',
   { timeout: 1_200_000 },
   async (t) => {
-    const formats = ['--format', 'qcow2,vmdk,vhd'];
+    // These formats are slow to write, and disk/formats.test.ts tests them with small disks.
+    const formats = isLongRun ? ['--format', 'qcow2,vmdk,vhd'] : [];
     // The second build keeps its cache, lock file and image here. prepareOther makes that build's user the
     // owner of the directory.
     const directory = mkdtempSync(path.join(tmpdir(), 'trivet-build-'));

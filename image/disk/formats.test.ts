@@ -6,6 +6,7 @@ import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import fc from 'fast-check';
 import t from 'tap';
+import { longOnly } from '../../runtime/testing/long-run.ts';
 import { decodeBmap } from '../formats/bmap/bmap.ts';
 import { extraFormats } from '../formats/names.ts';
 import { writeFormat } from './formats.ts';
@@ -111,6 +112,7 @@ t.test('writeFormat rounds the size of a vhd up to a whole mebibyte, as Azure re
 
 t.test(
   'writeFormat writes a disk of whole gibibytes into an archive, as Google Cloud requires',
+  longOnly,
   async (t) => {
     const directory = t.testdir();
     const raw = path.join(directory, 'disk.raw');

@@ -1,7 +1,7 @@
 /**
  * `npm test`: runs the unit tests, builds the images, and runs the scenarios on virtual machines. The last
  * line has the totals: `N passed, N failed`.
- * - Three files of unit tests run at a time (see `lanesOf`).
+ * - Four files of unit tests run at a time (see `lanesOf`).
  * - Scenarios with one machine run two at a time, because an emulated machine keeps one processor busy.
  *   Scenarios with several machines run one at a time.
  * - `--unit` runs only the unit tests, and `--vm` only the scenarios.
@@ -9,7 +9,7 @@
  *   `partlyLongFiles`.
  */
 import { spawn } from 'node:child_process';
-import { globSync, mkdtempSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { messageOf } from '../../runtime/message-of.ts';
@@ -33,7 +33,7 @@ async function runFiles(
   environment: Record<string, string>,
 ): Promise<void> {
   const progress = new TapProgress((line) => process.stdout.write(`${line}\n`));
-  await runTestFiles(lanes, { directory: checkout, environment, progress });
+  await runTestFiles(lanes, { directory: checkout, environment, progress, hasLowPriority: onlyComputes });
   const result = progress.end();
   sums.passed += result.passed;
   sums.failed += result.failed;
@@ -61,22 +61,18 @@ function start(...words: readonly string[]): Promise<number> {
   });
 }
 
+const allFiles = '{runtime,image,qemu-tests}/**/*.test.ts';
 const longFiles = '**/*.long.test.ts';
-
-/**
- * Files whose slowest tests run only with `--long` (`longStory` in `qemu-tests/scenarios/testing/stage.ts`).
- */
-const partlyLongFiles = [
-  'runtime/agent/stories/certificates.test.ts',
-  'runtime/agent/stories/kubectl.test.ts',
-  'runtime/process-faults/moves.test.ts',
-  'qemu-tests/scenarios/zero-touch.test.ts',
-  'qemu-tests/scenarios/one-machine/data-partition.test.ts',
-  'qemu-tests/scenarios/one-machine/update.test.ts',
-];
 
 function testFiles(pattern: string, exclude: readonly string[] = [longFiles]): string[] {
   return globSync(pattern, { cwd: checkout, exclude: ['node_modules/**', ...exclude] }).sort();
+}
+
+/** Lists the files that have tests for `npm test`, and more of them for `--long`. */
+function partlyLongFiles(): string[] {
+  return testFiles(allFiles).filter((file) =>
+    /from '.*\/long-run\.ts'/.test(readFileSync(path.join(checkout, file), 'utf8')),
+  );
 }
 
 /** Prints how long this part of a run has taken. */
@@ -87,7 +83,7 @@ async function timed(what: string, work: () => Promise<void>): Promise<void> {
 }
 
 async function unitTests(): Promise<void> {
-  const files = testFiles('{runtime,image,qemu-tests}/**/*.test.ts');
+  const files = testFiles(allFiles);
   const units = files.filter((file) => !file.startsWith('qemu-tests/scenarios/'));
   const program = path.join(checkout, 'out/test-agent');
   const maker = path.join(import.meta.dirname, 'test-agent.ts');
@@ -98,18 +94,23 @@ async function unitTests(): Promise<void> {
 }
 
 /**
- * Tests with agents mostly wait, so two of them run beside one other test. Together they keep two processors
- * busy. The longest of the other tests come first, so that none of them runs alone at the end.
+ * Tests with agents mostly wait, so two of them run beside two other tests. The builder's tests and the
+ * simulations only compute. They get the processor time that the others leave (see `onlyComputes`).
  */
 function lanesOf(units: readonly string[]): readonly (readonly string[])[] {
   const hasAgents = (file: string): boolean => /\/(stories|process-faults)\//.test(file);
-  const isLong = (file: string): boolean => /^image\/\w+\.test|\/simulation\//.test(file);
   const [agents, others] = [units.filter(hasAgents), units.filter((file) => !hasAgents(file))];
   return [
     agents.filter((_, index) => index % 2 === 0),
     agents.filter((_, index) => index % 2 === 1),
-    [...others.filter(isLong), ...others.filter((file) => !isLong(file))],
+    others.filter(onlyComputes),
+    others.filter((file) => !onlyComputes(file)),
   ];
+}
+
+/** Whether a test file can run with a low priority, because none of its tests races against a timer. */
+function onlyComputes(file: string): boolean {
+  return /^image\/(?!cli\/|flash\/)|^runtime\/(simulation|raft|resources)\//.test(file);
 }
 
 /**
@@ -168,7 +169,7 @@ async function scenarios(): Promise<void> {
 }
 
 async function longTests(): Promise<void> {
-  const files = [...testFiles(longFiles, []), ...partlyLongFiles];
+  const files = [...testFiles(longFiles, []), ...partlyLongFiles()];
   console.log(`long tests: ${files.length} files`);
   await withImages((environment) => runFiles([files], { ...environment, TRIVET_LONG_STORIES: '1' }));
 }

@@ -4,13 +4,16 @@
  * agents and commands.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { getPriority, setPriority } from 'node:os';
 import type { TapProgress } from './tap-progress.ts';
 
 /**
  * The time limit of a test file. The tests have their own, shorter limits, so only a file that hangs reaches
- * this one.
+ * this one. Some long tests take more than an hour.
  */
-const limitMilliseconds = 3_000_000;
+const limitMilliseconds = { usual: 3_000_000, long: 14_400_000 };
+/** The nice value of a file with a low priority. It gets about a third of the share of other processes. */
+const lowPriority = Math.min(19, getPriority() + 5);
 /**
  * tap's default time limit of a test, in seconds. It is long, because builds and clusters of processes share
  * two cores.
@@ -21,6 +24,7 @@ export interface TestRun {
   readonly directory: string;
   readonly environment: Readonly<Record<string, string>>;
   readonly progress: TapProgress;
+  readonly hasLowPriority: (file: string) => boolean;
 }
 
 interface FileResult {
@@ -59,7 +63,7 @@ export async function runTestFiles(lanes: readonly (readonly string[])[], run: T
 
 function runFile(
   file: string,
-  { directory, environment }: TestRun,
+  { directory, environment, hasLowPriority }: TestRun,
   children: Set<ChildProcess>,
 ): Promise<FileResult> {
   const startedAt = performance.now();
@@ -67,8 +71,9 @@ function runFile(
     cwd: directory,
     env: { ...process.env, TAP_TIMEOUT: String(testLimitSeconds), ...environment },
     stdio: ['ignore', 'pipe', 'inherit'],
-    timeout: limitMilliseconds,
+    timeout: file.endsWith('.long.test.ts') ? limitMilliseconds.long : limitMilliseconds.usual,
   });
+  if (child.pid !== undefined && hasLowPriority(file)) setPriority(child.pid, lowPriority);
   children.add(child);
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (text: string) => {

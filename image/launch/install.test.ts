@@ -8,6 +8,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
+import { longOnly } from '../../runtime/testing/long-run.ts';
 import { commitOf } from '../../runtime/version.ts';
 import { buildExecutable } from '../binary/binary.ts';
 import { openCache } from '../cache/cache.ts';
@@ -19,7 +20,7 @@ import { installPackage } from './testing/installation.ts';
 
 t.setTimeout(600_000);
 const title = 'an installed trivet and a checkout build images that contain the same executable';
-t.test(title, async (t) => {
+t.test(title, longOnly, async (t) => {
   const { directory, package: installed, run } = installPackage(t);
   t.match(run('trivet', ['--version']), /^trivet \S+\n +commit +files-[0-9a-f]{12}\n/);
   // A released package records its commit, and the commit ID ends up in the executable.

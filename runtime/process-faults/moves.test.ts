@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
+import { longOnly } from '../testing/long-run.ts';
 import { sandboxWords } from './sandbox.ts';
 
 t.setTimeout(900_000);
@@ -41,10 +42,9 @@ const stories = {
  * `npm test` skips these stories, because discovery handles the addresses from all sources in the same way.
  */
 const longStories = ['names', 'services'];
-const isLongRun = process.env.TRIVET_LONG_STORIES === '1';
 
 for (const [story, what] of Object.entries(stories)) {
-  const isTooLong = !isLongRun && longStories.includes(story) && 'only npm run test:long runs this test';
+  const isTooLong = longStories.includes(story) && longOnly.skip;
   t.test(what, { skip: cannot || isTooLong, buffered: true }, async (t) => {
     const { status, output } = await run(story);
     t.comment(output);

@@ -5,11 +5,12 @@
  * stop, and the cluster must commit again. The message of a failure contains its seed.
  */
 import t from 'tap';
+import { isLongRun } from '../testing/long-run.ts';
 import { Network, nodeIds } from './testing/network.ts';
 import type { TestNode } from './testing/node.ts';
 import { pick, type Random, seededRandom } from './testing/seeded-random.ts';
 
-const SEEDS = Number(process.env.RAFT_SEEDS ?? 600);
+const SEEDS = Number(process.env.RAFT_SEEDS ?? (isLongRun ? 600 : 200));
 const FIRST_SEED = Number(process.env.RAFT_SEED ?? 1);
 const STEPS = 8000;
 

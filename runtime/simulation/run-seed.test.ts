@@ -1,4 +1,5 @@
 import t from 'tap';
+import { isLongRun } from '../testing/long-run.ts';
 import { regressions } from './regressions.ts';
 import { runSeed } from './run-seed.ts';
 
@@ -6,7 +7,7 @@ t.setTimeout(300_000);
 
 t.test('runSeed finds no broken rule for a few seeds', async (t) => {
   t.setTimeout(120_000);
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= (isLongRun ? 20 : 8); seed++) {
     const { failure, acknowledged, faults } = await runSeed(seed, 16_000);
     t.equal(failure, null, `seed ${seed}: ${failure?.message}`);
     t.ok(acknowledged > 0, `the clients of seed ${seed} have had successful operations`);

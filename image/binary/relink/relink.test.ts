@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { architectureOf } from '../../architecture.ts';
 import { openCache } from '../../cache/cache.ts';
 import { checkout, version } from '../../checkout.ts';
@@ -18,7 +19,7 @@ const env = { PATH: '/usr/bin:/bin' };
 
 t.test(
   'relink.sh in the archive links the executable again, even with another C library',
-  { timeout: 600_000 },
+  { ...longOnly, timeout: 600_000 },
   async (t) => {
     const cache = openCache();
     const executable = await buildExecutable({ checkout, version, architecture, cache });

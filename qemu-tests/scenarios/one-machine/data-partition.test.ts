@@ -2,6 +2,7 @@
 import t from 'tap';
 import { sectorSize } from '../../../image/formats/gpt/layout.ts';
 import type { ResetAnswer } from '../../../runtime/admin/protocol.ts';
+import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { findPartition, growDisk, offsetOf, readDisk, wipeDisk } from '../../lab/disk-surgery.ts';
 import { askInfo, getKey, putKey, waitForCluster } from '../../lab/observe.ts';
 import { startCluster } from '../../lab/saved-machines.ts';
@@ -10,7 +11,6 @@ import type { Machine } from '../../machine/machine.ts';
 import {
   aloneRecipe,
   formingLimitSeconds,
-  longStory,
   readKey,
   returnLimitSeconds,
   stageImage,
@@ -105,7 +105,7 @@ await t.test('the machine repairs a file system without a super block, and uses 
 
 await t.test(
   'the machine makes a new file system if nothing is left on the data partition',
-  longStory,
+  longOnly,
   async (t) => {
     // Wipe the super block, its first copy, and everything between them.
     wipeDisk(machine.diskFile, offsetOf(findPartition(machine.diskFile, 'data')), 256 * 1024 ** 2);

@@ -8,19 +8,13 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
+import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { askInfo, putKey, readStatus, waitForCluster } from '../../lab/observe.ts';
 import { startCluster } from '../../lab/saved-machines.ts';
 import type { Machine } from '../../machine/machine.ts';
 import { copyDisk, runCell, waitForSystem } from '../../rollback/cell.ts';
 import { buildSubject, imageOf, installUpdate, makeMachine } from '../../rollback/subject.ts';
-import {
-  aloneRecipe,
-  formingLimitSeconds,
-  longStory,
-  readKey,
-  stageImage,
-  stageLab,
-} from '../testing/stage.ts';
+import { aloneRecipe, formingLimitSeconds, readKey, stageImage, stageLab } from '../testing/stage.ts';
 
 t.setTimeout(2_400_000);
 
@@ -85,7 +79,7 @@ await t.test('the new version runs from slot b and is marked good', async (t) =>
   await machine.powerOff();
 });
 
-await t.test('the new version stays after a restart', longStory, async (t) => {
+await t.test('the new version stays after a restart', longOnly, async (t) => {
   const machine = updated as Machine;
   await machine.powerOn();
   const again = await waitForSystem(
@@ -106,7 +100,7 @@ await t.test(
   },
 );
 
-await t.test('the old version returns after three tries of a kernel that panics', longStory, async (t) => {
+await t.test('the old version returns after three tries of a kernel that panics', longOnly, async (t) => {
   const { starts } = await runCell(subject, 'panic', installed);
   t.equal(starts, 4);
 });

@@ -28,12 +28,6 @@ export const returnLimitSeconds = 300;
 export const repairLimitSeconds = 120;
 
 /**
- * Options for a test that `npm test` skips, because a faster test or a separate command covers the same case.
- */
-export const longStory =
-  process.env.TRIVET_LONG_STORIES === '1' ? {} : { skip: 'only npm run test:long runs this test' };
-
-/**
  * Opens the image of `recipe` or `aloneRecipe`. The image is built first, unless `npm test` has done this
  * already.
  */

@@ -22,7 +22,7 @@ const powerParams = z.object({
 });
 
 const developmentKeys =
-  'This image has development keys, which were created automatically: create your own keys (trivet keys create), build the image again with them, and write it to the machine again.';
+  'This image has development keys, which everybody has: create your own keys (trivet keys create), build the image again with them, and write it to the machine again.';
 
 export class SystemMethods {
   readonly #askStatus: () => Promise<ClusterStatus>;

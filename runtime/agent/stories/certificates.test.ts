@@ -4,6 +4,7 @@
  */
 import t from 'tap';
 import type { AuthorityAnswer } from '../../admin/protocol.ts';
+import { isLongRun } from '../../testing/long-run.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
@@ -11,7 +12,7 @@ t.setTimeout(600_000);
 
 const cluster = { name: 'test', secret: 'a secret for tests, long enough', expect: 3 };
 /** `npm run test:long` waits for more renewals. */
-const renewals = process.env.TRIVET_LONG_STORIES === '1' ? 20 : 8;
+const renewals = isLongRun ? 20 : 8;
 
 function renewalsOf(node: TestNode): number {
   return node.output.split('the certificate was renewed').length - 1;

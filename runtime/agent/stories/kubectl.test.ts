@@ -3,6 +3,7 @@
  * `npm run test:long` plays every transcript against both nodes, because that takes twice as many processes.
  */
 import t, { type Test } from 'tap';
+import { isLongRun } from '../../testing/long-run.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
@@ -10,8 +11,6 @@ import { type Person, play } from './testing/transcript.ts';
 import { transcripts } from './transcripts/all.ts';
 
 t.setTimeout(600_000);
-
-const isLongRun = process.env.TRIVET_LONG_STORIES === '1';
 
 t.test('kubectl gives the expected output, with the leader or a follower', async (t) => {
   const operator = makeOperator(t, t.testdir());
