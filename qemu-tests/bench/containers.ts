@@ -18,15 +18,15 @@ const image = 'trivet.local/web:1';
 const limitSeconds = 900;
 /** Time for the work that follows a start: statuses, events, and the writes that the kernel has delayed. */
 const settleMilliseconds = 180_000;
-/** The datastore saves its state every five minutes. The first save has all objects of a new cluster. */
-const firstSaveMilliseconds = 330_000;
+/** The datastore saves its state every 15 minutes. The first save has all objects of a new cluster. */
+const firstSaveMilliseconds = 930_000;
 const bytesPerSector = 512;
 const ticksPerSecond = 100;
 
 const help = `npm run bench:containers -- [options]
 
   --pods N      how many pods to start after the first one (default: 5)
-  --minutes N   how long to measure the idle machine (default: 10)
+  --minutes N   how long to measure the idle machine (default: 15)
 `;
 
 /** Counters of the whole machine since its start. */
@@ -80,7 +80,7 @@ async function startPod(kubeconfig: string, directory: string, name: string, pod
 async function main(): Promise<void> {
   const values = readWords(process.argv.slice(2), {
     pods: { type: 'string', default: '5' },
-    minutes: { type: 'string', default: '10' },
+    minutes: { type: 'string', default: '15' },
     help: { type: 'boolean', default: false },
   });
   if (values.help) return void process.stdout.write(help);

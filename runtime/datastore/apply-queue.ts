@@ -34,7 +34,7 @@ const retryMilliseconds = 1_000;
  * How often the state's file is updated with the applied entries. The log has these entries too, so the
  * interval only limits how many entries must be applied again after a restart.
  */
-const commitMilliseconds = 300_000;
+const commitMilliseconds = 15 * 60_000;
 
 export class ApplyQueue {
   readonly #options: ApplyQueueOptions;
@@ -80,7 +80,7 @@ export class ApplyQueue {
   }
 
   /**
-   * Commits the applied entries to the state's file now. Without this call they are committed within five
+   * Commits the applied entries to the state's file now. Without this call they are committed within 15
    * minutes.
    */
   commit(): void {

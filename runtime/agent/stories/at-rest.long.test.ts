@@ -5,18 +5,25 @@ import { mountSmallDisk, type SmallDisk } from '../../datastore/testing/small-di
 import { until } from '../../testing/until.ts';
 import { makeNodes, untilHighlyAvailable } from './testing/test-cluster.ts';
 
-t.setTimeout(900_000);
+t.setTimeout(2_400_000);
 
 const maxMegabytesPerDay = 100;
-const settleSeconds = 90;
-const measuredSeconds = 300;
+/**
+ * The datastore saves its state every 15 minutes. The first save has all objects of a new cluster, so the
+ * test measures the second period.
+ */
+const settleSeconds = 960;
+const measuredSeconds = 900;
+/** A file system of this size has blocks of 4 KiB, as on a device. Smaller ones have blocks of 1 KiB. */
+const diskMebibytes = 1024;
 
 const sleep = (seconds: number) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 
 t.test('an idle cluster writes less than 100 MB a day to the disk of each node', async (t) => {
+  t.setTimeout(2_400_000);
   const disks: SmallDisk[] = [];
   for (let index = 0; index < 3; index += 1) {
-    const disk = mountSmallDisk(t, 128);
+    const disk = mountSmallDisk(t, diskMebibytes);
     if (!('directory' in disk)) {
       t.pass(disk.reason, { skip: disk.reason });
       return;
