@@ -1,6 +1,6 @@
 /**
  * Requests a page from several machines again and again, as visitors would. Each request uses a new
- * connection, and fails after one second.
+ * connection, and has a time limit.
  */
 import http from 'node:http';
 
@@ -15,6 +15,7 @@ export interface PageRequest {
   readonly source: string;
   /** The start of the request, as a time of `performance.now()`. */
   readonly startedAtMs: number;
+  readonly milliseconds: number;
   /** The page, or null if the request failed. */
   readonly page: string | null;
 }
@@ -26,7 +27,7 @@ export interface LoadSummary {
   readonly outageSeconds: number;
 }
 
-const limitMilliseconds = 1_000;
+const defaultLimitMilliseconds = 1_000;
 
 export class PageLoad {
   readonly #requests: PageRequest[] = [];
@@ -34,8 +35,14 @@ export class PageLoad {
   readonly #timers: readonly NodeJS.Timeout[];
 
   /** Sends requests from now on, until `stop` is called. */
-  constructor(sources: readonly PageSource[], perSecond: number) {
-    this.#timers = sources.map((source) => setInterval(() => this.#send(source), 1_000 / perSecond));
+  constructor(
+    sources: readonly PageSource[],
+    perSecond: number,
+    limitMilliseconds = defaultLimitMilliseconds,
+  ) {
+    this.#timers = sources.map((source) =>
+      setInterval(() => this.#send(source, limitMilliseconds), 1_000 / perSecond),
+    );
   }
 
   /** Resolves when the last answer has arrived. */
@@ -51,10 +58,11 @@ export class PageLoad {
     );
   }
 
-  #send(source: PageSource): void {
+  #send(source: PageSource, limitMilliseconds: number): void {
     const startedAtMs = performance.now();
-    const request = requestPage(source.port).then((page) => {
-      this.#requests.push({ source: source.name, startedAtMs, page });
+    const request = requestPage(source.port, limitMilliseconds).then((page) => {
+      const milliseconds = performance.now() - startedAtMs;
+      this.#requests.push({ source: source.name, startedAtMs, milliseconds, page });
       this.#running.delete(request);
     });
     this.#running.add(request);
@@ -76,7 +84,10 @@ export function longestOutageSeconds(requests: readonly PageRequest[]): number {
 }
 
 /** @returns null if the page does not arrive in time. */
-export function requestPage(port: number): Promise<string | null> {
+export function requestPage(
+  port: number,
+  limitMilliseconds = defaultLimitMilliseconds,
+): Promise<string | null> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(limitMilliseconds);
     const request = http.get({ host: '127.0.0.1', port, path: '/', agent: false, signal }, (response) => {

@@ -49,31 +49,38 @@ function sizes(): { readonly partition: number; readonly fileSystem: number } {
 
 let firstId = '';
 
-await t.test('a factory reset needs a confirmation, and then gives the machine a new identity', async (t) => {
-  const { id, name } = await askInfo(machine);
-  await putKey(machine, 'story/data', 'kept');
-  const asked = (await machine.request('system.reset')) as ResetAnswer;
-  t.match(asked, { done: false, plan: { name, quorum: /only voter/ } });
-  await t.rejects(machine.request('system.reset', { confirm: 'another' }), /is not the name of this machine/);
-  t.equal(await readKey(machine, 'story/data'), 'kept');
-  const linesBefore = machine.console.lines.length;
-  t.match(await machine.request('system.reset', { confirm: name }), { done: true });
-  await waitUntil(
-    {
-      what: 'the machine has a new identity',
-      limitSeconds: returnLimitSeconds,
-      report: () => machine.report(),
-    },
-    async () => ((await askInfo(machine)).id === id ? null : true),
-  );
-  await waitForCluster([machine], formingLimitSeconds);
-  t.not((await askInfo(machine)).name, name);
-  t.equal(await getKey(machine, 'story/data'), null);
-  t.notOk(
-    hasPrinted(/trivet data check/, linesBefore),
-    'nothing is reported about a file system without errors',
-  );
-});
+await t.test(
+  'a factory reset needs a confirmation, and then gives the machine a new identity',
+  longOnly,
+  async (t) => {
+    const { id, name } = await askInfo(machine);
+    await putKey(machine, 'story/data', 'kept');
+    const asked = (await machine.request('system.reset')) as ResetAnswer;
+    t.match(asked, { done: false, plan: { name, quorum: /only voter/ } });
+    await t.rejects(
+      machine.request('system.reset', { confirm: 'another' }),
+      /is not the name of this machine/,
+    );
+    t.equal(await readKey(machine, 'story/data'), 'kept');
+    const linesBefore = machine.console.lines.length;
+    t.match(await machine.request('system.reset', { confirm: name }), { done: true });
+    await waitUntil(
+      {
+        what: 'the machine has a new identity',
+        limitSeconds: returnLimitSeconds,
+        report: () => machine.report(),
+      },
+      async () => ((await askInfo(machine)).id === id ? null : true),
+    );
+    await waitForCluster([machine], formingLimitSeconds);
+    t.not((await askInfo(machine)).name, name);
+    t.equal(await getKey(machine, 'story/data'), null);
+    t.notOk(
+      hasPrinted(/trivet data check/, linesBefore),
+      'nothing is reported about a file system without errors',
+    );
+  },
+);
 
 await t.test('the machine repairs a file system without a super block, and uses a larger disk', async (t) => {
   await putKey(machine, 'story/data', 'kept');
