@@ -130,7 +130,7 @@ export class LeaderDuties {
       term: status.term,
       role: roleIn(status.configuration, id),
       settled: !status.changing,
-      mayLeave: leading && this.mayLeave(id),
+      mayLeave: leading && report.leaving && this.mayLeave(id),
       members: leading ? this.#roster().map((member) => ({ id: member.id, address: member.address })) : [],
       removed: [...this.#context.removed.denied.ids],
       bundleHash: this.#bundleHash(),

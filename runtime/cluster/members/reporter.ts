@@ -16,6 +16,7 @@ import { maxNetworks, type Report, type ReportAnswer, reportAnswerSchema } from 
 import { readRoster } from './roster.ts';
 
 const everyMilliseconds = 1_000;
+const measureMilliseconds = 5_000;
 const answerMilliseconds = 2_000;
 /** The leader must answer "spare" this many times in a row before the node deletes its data. */
 const spareAnswers = 3;
@@ -103,12 +104,12 @@ export class Reporter {
   }
 
   /**
-   * Returns the load, addresses and networks of this machine. They are measured at most once a second,
-   * because each measurement asks the kernel.
+   * Returns the load, addresses and networks of this machine. They are measured only every few seconds,
+   * because a measurement takes more processor time than the rest of a report.
    */
   #measure(): { readonly load: Load; readonly hosts: string[]; readonly networks: string[] } {
     const at = performance.now();
-    if (this.#measured === null || at - this.#measured.at >= everyMilliseconds) {
+    if (this.#measured === null || at - this.#measured.at >= measureMilliseconds) {
       const load = measureLoad(this.#context.replica.syncMilliseconds);
       this.#measured = {
         at,
