@@ -353,6 +353,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'image',
   ],
   'qemu-tests': [
+    'runtime/testing',
     'qemu-tests/lab',
     'qemu-tests/machine',
     'qemu-tests/switch',

@@ -1,11 +1,11 @@
 /** The demo's application: a page that three machines show, and visitors who notice each outage. */
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { PageLoad, requestPage, summarize } from '../../runtime/testing/page-load.ts';
 import { startKubectl } from '../kubectl-command.ts';
 import { findForward } from '../lab/find-forward.ts';
 import type { Gateway } from '../lab/gateway.ts';
 import { askInfo } from '../lab/observe.ts';
-import { PageLoad, requestPage, summarize } from '../lab/page-load.ts';
 import { waitUntil } from '../lab/wait.ts';
 import type { Machine } from '../machine/machine.ts';
 
@@ -54,7 +54,7 @@ export async function waitForPage(
     const what = `${name} shows the page`;
     let inRow = 0;
     const page = await waitUntil({ what, limitSeconds, pauseMilliseconds: 250 }, async () => {
-      const answer = await requestPage(port);
+      const answer = await requestPage({ port });
       inRow = answer === null ? 0 : inRow + 1;
       return inRow >= steadyAnswers ? answer : null;
     });

@@ -4,11 +4,11 @@
  */
 import path from 'node:path';
 import t from 'tap';
-import { findPages, manifest, measureOutage, requestsPerSecond, waitForPage } from '../demo/page.ts';
+import { PageLoad, summarize } from '../../runtime/testing/page-load.ts';
+import { findPages, manifest, measureOutage, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { findForward } from '../lab/find-forward.ts';
 import { findLeader, waitForHa } from '../lab/observe.ts';
-import { PageLoad, summarize } from '../lab/page-load.ts';
 import { openImage } from '../machine/image.ts';
 import type { Machine } from '../machine/machine.ts';
 import { PortScan, range } from '../switch/port-scan.ts';
@@ -16,6 +16,14 @@ import { buildRecipe } from '../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from './testing/stage.ts';
 
 t.setTimeout(2_400_000);
+
+/**
+ * Three emulated machines on two cores cannot start pods while each gets the demo's 20 requests a second.
+ * `runtime/agent/stories/rolling-update.test.ts` tests that load without emulation.
+ */
+const requestsPerSecond = 2;
+/** An emulated machine that starts a pod can take seconds to answer. */
+const requestLimitMilliseconds = 10_000;
 
 const image = openImage(await buildRecipe('qemu-tests/demo/demo.yaml', { quiet: true }));
 const lab = stageLab(t, image, { direct: true });
@@ -36,7 +44,7 @@ await t.test('a rolling update loses no request', async (t) => {
   await kubectl(kubeconfig, ['apply', '-f', manifest]);
   await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=600s']);
   await waitForPage(pages);
-  const load = new PageLoad(pages, requestsPerSecond);
+  const load = new PageLoad(pages, requestsPerSecond, requestLimitMilliseconds);
   try {
     await kubectl(kubeconfig, ['set', 'env', 'deployment/page', 'VERSION=2']);
     await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=600s']);

@@ -5,11 +5,11 @@
 import path from 'node:path';
 import t from 'tap';
 import type { RolloutAnswer, SystemStatus } from '../../runtime/admin/protocol.ts';
+import { longestOutageSeconds, PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { findForward } from '../lab/find-forward.ts';
 import { getKey, putKey, waitForHa } from '../lab/observe.ts';
-import { longestOutageSeconds, PageLoad, summarize } from '../lab/page-load.ts';
 import { waitUntil } from '../lab/wait.ts';
 import { openImage } from '../machine/image.ts';
 import type { Machine } from '../machine/machine.ts';

@@ -9,8 +9,7 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { type NetworkInterfaceInfo, tmpdir } from 'node:os';
 import path from 'node:path';
-import { text } from 'node:stream/consumers';
-import { type PrivateHost, startPrivateHost } from '../../node/engine/testing/private-host.ts';
+import { type PrivateHost, runScript, startPrivateHost } from '../../node/engine/testing/private-host.ts';
 import { type AskHelper, askHelper } from '../../node/helper.ts';
 import { until } from '../../testing/until.ts';
 
@@ -82,19 +81,17 @@ export class Machine {
   }
 
   /** Runs a script with Busybox, `ip`, `nft` and `wg`. Returns its output. Rejects if it fails. */
-  async run(script: string): Promise<string> {
-    // Busybox would prefer its own `ip`, which lacks many options.
-    const child = this.#host.spawn('/bin/sh', ['-c', `ip() { /usr/bin/ip "$@"; }\n${script}`]);
-    const output = Promise.all([text(child.stdout!), text(child.stderr!)]);
-    const [status] = (await once(child, 'close')) as [number | null];
-    const [out, errors] = await output;
-    if (status !== 0) throw new Error(`${script}: ${errors.trim() || `exit code ${status}`}`);
-    return out.trim();
+  run(script: string): Promise<string> {
+    return runScript(this.#host, script);
   }
 
-  /** Starts a userspace WireGuard if this kernel has no WireGuard support. */
-  async provideTunnel(): Promise<void> {
-    await this.run('ip link add wg0 type wireguard || wireguard-go wg0 >/dev/null 2>&1');
+  provideTunnel(): Promise<void> {
+    return provideTunnel(this.#host);
+  }
+
+  /** Starts a program of the test's host in the machine's network. The caller must end it. */
+  spawnInNetwork(program: string, words: readonly string[]): ChildProcess {
+    return this.#host.spawnInNetwork(program, words);
   }
 
   /**
@@ -189,23 +186,44 @@ export class Machine {
   }
 }
 
+interface Ending {
+  readonly teardown: (end: () => Promise<void>) => void;
+}
+
+async function startMachine(t: Ending, options: MachineOptions): Promise<Machine> {
+  const machine = await Machine.start(options);
+  t.teardown(() => machine.close());
+  return machine;
+}
+
+/** Starts a machine with an Ethernet switch: the bridge `switch`. */
+export async function startSwitch(t: Ending): Promise<Machine> {
+  const network = await startMachine(t, { addresses: [], pods: [] });
+  await network.run('ip link add switch type bridge && ip link set switch up');
+  return network;
+}
+
+/** Connects the network namespace of the process `pid` to a new port of the switch, with a link `eth0`. */
+export async function plugIn(network: Machine, port: string, pid: number): Promise<void> {
+  addLink(network.pid, port, pid);
+  await network.run(`ip link set ${port} master switch up`);
+}
+
+/** Starts a userspace WireGuard if this kernel has no WireGuard support. */
+export async function provideTunnel(host: PrivateHost): Promise<void> {
+  await runScript(host, 'ip link add wg0 type wireguard || wireguard-go wg0 >/dev/null 2>&1');
+}
+
 /** Starts machines whose `eth0` is on one switch. */
 export async function startMachines(
-  t: { readonly teardown: (end: () => Promise<void>) => void },
+  t: Ending,
   options: readonly MachineOptions[],
 ): Promise<readonly Machine[]> {
-  const start = async (machineOptions: MachineOptions): Promise<Machine> => {
-    const machine = await Machine.start(machineOptions);
-    t.teardown(() => machine.close());
-    return machine;
-  };
-  const network = await start({ addresses: [], pods: [] });
-  await network.run('ip link add switch type bridge && ip link set switch up');
+  const network = await startSwitch(t);
   const machines: Machine[] = [];
   for (const [index, each] of options.entries()) {
-    const machine = await start(each);
-    addLink(network.pid, `port${index}`, machine.pid);
-    await network.run(`ip link set port${index} master switch up`);
+    const machine = await startMachine(t, each);
+    await plugIn(network, `port${index}`, machine.pid);
     for (const address of each.addresses)
       await machine.run(`ip address add ${address} dev eth0 ${address.includes(':') ? 'nodad' : ''}`);
     await machine.run('ip link set eth0 up');

@@ -23,6 +23,8 @@ export interface TestNodeOptions {
    * while.
    */
   readonly apiPort?: number | undefined;
+  /** A process whose network namespace the agent uses, and the agent's address there. Default: loopback. */
+  readonly network?: { readonly pid: number; readonly host: string };
   readonly addresses: readonly string[];
   readonly secret?: string;
   readonly expect?: number;
@@ -78,7 +80,11 @@ export class TestNode {
 
   /** The address at which the other nodes reach this one. */
   get address(): string {
-    return `127.0.0.1:${this.#options.port}`;
+    return `${this.#host}:${this.#options.port}`;
+  }
+
+  get #host(): string {
+    return this.#options.network?.host ?? '127.0.0.1';
   }
 
   /** The port of the Kubernetes API. */
@@ -102,7 +108,11 @@ export class TestNode {
     const configFile = path.join(this.directory, 'config.json');
     writeFileSync(configFile, JSON.stringify(this.#config(), null, 2));
     const program = this.#program;
-    const start = program === undefined ? [process.execPath, mainFile] : [program];
+    const { network } = this.#options;
+    const start = [
+      ...(network === undefined ? [] : ['nsenter', '--target', String(network.pid), '--net']),
+      ...(program === undefined ? [process.execPath, mainFile] : [program]),
+    ];
     const child = spawn(
       start[0]!,
       [...start.slice(1), 'agent', '--config', configFile, '--over', this.bootFile],
@@ -171,10 +181,10 @@ export class TestNode {
     return {
       ...(boot === undefined ? { cluster: cluster?.() ?? usual } : {}),
       discovery: { mdns: false, addresses },
-      peers: { address: '127.0.0.1', port },
+      peers: { address: this.#host, port },
       api: {
         enabled: this.#options.apiPort !== undefined,
-        address: '127.0.0.1',
+        address: this.#host,
         port: this.apiPort,
         ...this.#options.moreApi,
       },

@@ -58,6 +58,17 @@ export async function startPrivateHost(root: string, directory: string): Promise
   };
 }
 
+/** Runs a script with Busybox, `ip`, `nft` and `wg`. Returns its output. Rejects if it fails. */
+export async function runScript(host: PrivateHost, lines: string): Promise<string> {
+  // Busybox would prefer its own `ip`, which lacks many options.
+  const child = host.spawn('/bin/sh', ['-c', `ip() { /usr/bin/ip "$@"; }\n${lines}`]);
+  const output = Promise.all([text(child.stdout!), text(child.stderr!)]);
+  const [status] = (await once(child, 'close')) as [number | null];
+  const [out, errors] = await output;
+  if (status !== 0) throw new Error(`${lines}: ${errors.trim() || `exit code ${status}`}`);
+  return out.trim();
+}
+
 /** Kills the program that `spawn` started, as if it had crashed. */
 export async function killInside(helper: ChildProcess): Promise<void> {
   const children = readFileSync(`/proc/${helper.pid}/task/${helper.pid}/children`, 'utf8');

@@ -7,7 +7,8 @@ import http from 'node:http';
 export interface PageSource {
   /** The name of the machine, as shown in the results. */
   readonly name: string;
-  /** The loopback port on the host that is forwarded to this machine's page. */
+  /** Default: loopback, where a port can be forwarded to a virtual machine. */
+  readonly host?: string;
   readonly port: number;
 }
 
@@ -60,7 +61,7 @@ export class PageLoad {
 
   #send(source: PageSource, limitMilliseconds: number): void {
     const startedAtMs = performance.now();
-    const request = requestPage(source.port, limitMilliseconds).then((page) => {
+    const request = requestPage(source, limitMilliseconds).then((page) => {
       const milliseconds = performance.now() - startedAtMs;
       this.#requests.push({ source: source.name, startedAtMs, milliseconds, page });
       this.#running.delete(request);
@@ -85,12 +86,12 @@ export function longestOutageSeconds(requests: readonly PageRequest[]): number {
 
 /** @returns null if the page does not arrive in time. */
 export function requestPage(
-  port: number,
+  { host = '127.0.0.1', port }: Omit<PageSource, 'name'>,
   limitMilliseconds = defaultLimitMilliseconds,
 ): Promise<string | null> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(limitMilliseconds);
-    const request = http.get({ host: '127.0.0.1', port, path: '/', agent: false, signal }, (response) => {
+    const request = http.get({ host, port, path: '/', agent: false, signal }, (response) => {
       let text = '';
       response.setEncoding('utf8');
       response.on('data', (part: string) => (text += part));

@@ -1,0 +1,93 @@
+/**
+ * Replaces the pods of a Deployment on three nodes, while visitors from outside send 20 requests a second to
+ * each node. Every request uses a new connection, and has one second.
+ */
+import path from 'node:path';
+import { json } from 'node:stream/consumers';
+import t from 'tap';
+import { whyNoMachines } from '../../network/testing/machines.ts';
+import { busyboxImage } from '../../node/engine/testing/engine.ts';
+import type { PageRequest } from '../../testing/page-load.ts';
+import { until } from '../../testing/until.ts';
+import { makeConnectedNodes } from './testing/connected-nodes.ts';
+import { type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+
+t.setTimeout(300_000);
+
+const nodePort = 30_080;
+const requestsPerSecond = 20;
+const visitorsProgram = path.join(import.meta.dirname, 'testing/visitors.ts');
+
+/** The pod has no preStop hook. On SIGTERM the shell exits at once, and the kernel kills the web server. */
+const script = 'trap exit TERM; echo $VERSION >/index.html; httpd -f -p 8080 -h / & wait';
+const manifest = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: page }
+spec:
+  replicas: 3
+  selector: { matchLabels: { app: page } }
+  template:
+    metadata: { labels: { app: page } }
+    spec:
+      containers:
+        - name: page
+          image: ${busyboxImage}
+          command: [sh, -c, '${script}']
+          env: [{ name: VERSION, value: old }]
+          readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 1 }
+---
+apiVersion: v1
+kind: Service
+metadata: { name: page }
+spec:
+  type: NodePort
+  selector: { app: page }
+  ports: [{ port: 80, targetPort: 8080, nodePort: ${nodePort} }]
+`;
+
+t.test('a rolling update loses no request', { skip: whyNoMachines() }, async (t) => {
+  const { nodes, hosts, outside, operator } = await makeConnectedNodes(t, 3);
+  for (const node of nodes) node.start();
+  await untilHighlyAvailable(nodes);
+  const kubectl = async (...words: readonly string[]): Promise<string> => {
+    const { code, out, err } = await operator.kubectl(nodes[0] as TestNode, words);
+    if (code !== 0) throw new Error(`kubectl ${words.join(' ')}: ${err}`);
+    return out.trim();
+  };
+  const untilCount = (kind: string, count: number): Promise<boolean> =>
+    until(`there are ${count} ${kind}`, async () =>
+      (await kubectl('get', kind, '-o', 'name')).split('\n').length === count ? true : null,
+    );
+  await untilCount('nodes', 3);
+  await kubectl('wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=60s');
+  operator.write('page.yaml', manifest);
+  await kubectl('apply', '-f', 'page.yaml');
+  await kubectl('rollout', 'status', 'deployment/page', '--timeout=80s');
+  for (const host of hosts) {
+    const tenRequests = `for i in $(seq 10); do wget -q -T 1 -O - http://${host}:${nodePort}/ || exit; done`;
+    await until(`${host} shows the page`, () => outside.run(tenRequests));
+  }
+
+  const words = [visitorsProgram, String(requestsPerSecond), String(nodePort), ...hosts];
+  const visitors = outside.spawnInNetwork(process.execPath, words);
+  t.teardown(() => visitors.kill());
+  await kubectl('set', 'env', 'deployment/page', 'VERSION=new');
+  await kubectl('rollout', 'status', 'deployment/page', '--timeout=80s');
+  // The rollout is complete before the last old pod has ended.
+  await untilCount('pods', 3);
+  visitors.stdin?.end();
+  const requests = (await json(visitors.stdout!)) as readonly PageRequest[];
+
+  const slowest = Math.max(...requests.map(({ milliseconds }) => milliseconds));
+  t.comment(`${requests.length} requests; the slowest took ${slowest.toFixed(0)} ms`);
+  t.same(
+    requests.filter(({ page }) => page === null),
+    [],
+    'no request has failed',
+  );
+  for (const host of hosts) {
+    const pages = requests.filter(({ source }) => source === host).map(({ page }) => page?.trim());
+    t.same([pages[0], pages.at(-1)], ['old', 'new'], `the requests to ${host} span the update`);
+  }
+});
