@@ -88,13 +88,13 @@ t.test(
       ['the member is online', { member, silentMs: 100_000 }, []],
       ['the member is offline', { member: { ...member, isOnline: false }, silentMs: 0 }, unknown],
       [
-        'the members are unknown, and the node was silent for over three minutes',
-        { member: 'unknown', silentMs: 181_000 },
+        'the members are unknown, and the node was silent for over twelve minutes',
+        { member: 'unknown', silentMs: 721_000 },
         unknown,
       ],
       [
-        'the members are unknown, and the node was silent for less than three minutes',
-        { member: 'unknown', silentMs: 179_000 },
+        'the members are unknown, and the node was silent for less than twelve minutes',
+        { member: 'unknown', silentMs: 719_000 },
         [],
       ],
       ['the member has left the cluster', { member: 'none', silentMs: 0 }, [{ kind: 'remove' }]],
@@ -169,7 +169,7 @@ t.test(
     const lease = await until('the Node has a lease', () => client.find(leasePlace));
     t.match(lease, {
       metadata: { ownerReferences: [{ uid: node.metadata.uid }] },
-      spec: { holderIdentity: 'pi-1', leaseDurationSeconds: 180 },
+      spec: { holderIdentity: 'pi-1', leaseDurationSeconds: 720 },
     });
     await agent.stop();
     isOnline = false;

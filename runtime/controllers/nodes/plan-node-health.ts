@@ -8,6 +8,7 @@ import type { NodeCondition, Taint } from '../../apiserver/schemas/generated/typ
 import { placeIn, resources } from '../client/places.ts';
 import { removalOf, type Write } from '../client/writes.ts';
 import { memberAnnotation, notReadyKey } from './node-object.ts';
+import { leaseSeconds } from './plan-own-node.ts';
 
 export interface ObservedHealth {
   /** null if it was deleted */
@@ -27,7 +28,7 @@ export interface ObservedHealth {
 
 /**
  * A node counts as silent after this time without a heartbeat. The limit is only used if no member with the
- * node's name is known.
+ * node's name is known. Nodes of members renew their leases rarely, so their limit is `leaseSeconds`.
  */
 const graceMilliseconds = 180_000;
 
@@ -37,15 +38,15 @@ export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
   const owner = stringAt(node.metadata, 'annotations', memberAnnotation);
   const isRemoved = owner !== '' && (member === 'none' || (member !== 'unknown' && member.id !== owner));
   if (isRemoved) return [removalOf(resources.nodes, node)];
-  const conditions = isSilent(observed) ? silentConditions(node, observed.now) : null;
+  const conditions = isSilent(observed, owner !== '') ? silentConditions(node, observed.now) : null;
   // The taints are written later, when the informer shows the changed conditions.
   if (conditions !== null) return [statusPatch(node, conditions)];
   return taintPatch(node, observed);
 }
 
-function isSilent({ member, silentMs }: ObservedHealth): boolean {
+function isSilent({ member, silentMs }: ObservedHealth, isOfMember: boolean): boolean {
   if (typeof member === 'object') return !member.isOnline;
-  return silentMs > graceMilliseconds;
+  return silentMs > (isOfMember ? leaseSeconds * 1_000 : graceMilliseconds);
 }
 
 const types = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'] as const;

@@ -20,9 +20,9 @@ export const leaseNamespace = 'kube-node-lease';
  * Renewals are rare, because each one is written to every member's disk. This is safe, because the cluster
  * itself notices within seconds when a member is offline.
  */
-export const renewLeaseMilliseconds = 60_000;
+export const renewLeaseMilliseconds = 240_000;
 /** The lease is valid for this time. */
-const leaseSeconds = 180;
+export const leaseSeconds = 720;
 
 export interface ObservedNode {
   readonly observation: NodeObservation;
