@@ -257,6 +257,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     clock,
     identity,
     isTimeAgreed: members.isTimeAgreed,
+    members: members.known,
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,
