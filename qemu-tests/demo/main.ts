@@ -37,12 +37,20 @@ async function step<Result>(headline: string, work: () => Promise<Result>): Prom
   return result;
 }
 
+/**
+ * Repeats a command until it succeeds, because an emulated machine on a busy host may not answer in time. All
+ * commands of the demo can be repeated.
+ */
+function untilSuccess(command: () => Promise<string>): Promise<string> {
+  return waitUntil({ what: 'the command succeeds', limitSeconds: apiLimitSeconds }, command);
+}
+
 /** Runs a `trivet` command and prints it as a user would type it. */
 async function show(...words: readonly string[]): Promise<string> {
   process.stdout.write(
     `$ npx trivet ${words.map((word) => (/\s/.test(word) ? `'${word}'` : word)).join(' ')}\n`,
   );
-  const output = await trivet(words);
+  const output = await untilSuccess(() => trivet(words));
   process.stdout.write(output);
   return output;
 }
@@ -50,7 +58,7 @@ async function show(...words: readonly string[]): Promise<string> {
 /** Runs the real kubectl and prints the command as a user would type it. */
 async function showKubectl(kubeconfig: string, ...words: readonly string[]): Promise<string> {
   process.stdout.write(`$ kubectl ${words.join(' ')}\n`);
-  const output = await kubectl(kubeconfig, words);
+  const output = await untilSuccess(() => kubectl(kubeconfig, words));
   process.stdout.write(output);
   return output;
 }

@@ -10,9 +10,9 @@ t.setTimeout(2_400_000);
 const maxMegabytesPerDay = 100;
 /**
  * The datastore saves its state every 15 minutes. The first save has all objects of a new cluster, so the
- * test measures the second period.
+ * test measures the second save, and the minutes around it.
  */
-const settleSeconds = 960;
+const settleSeconds = 1_080;
 const measuredSeconds = 900;
 /** A file system of this size has blocks of 4 KiB, as on a device. Smaller ones have blocks of 1 KiB. */
 const diskMebibytes = 1024;
