@@ -72,7 +72,9 @@ t.test('the cluster follows a private branch, and a failure changes nothing', as
   t.equal(await maps(), 'a=1 b=1');
   state.isFull = false;
   await has('a=2');
-  t.match(await inventory(), { data: { origin: `commit ${second}` } });
+  // The inventory is written after the objects.
+  const origin = async () => stringAt(await inventory(), 'data', 'origin');
+  await until('the inventory names the new commit', async () => (await origin()) === `commit ${second}`);
 
   // The next leader first has no network. Later the server offers it an old copy of the repository.
   term.abort();
