@@ -17,14 +17,12 @@ import {
   createNamespaces,
   haveDefaults,
   keepDefaults,
-  updateApiService,
 } from './bootstrap/bootstrap.ts';
 import type { ExtensionAuthentication } from './bootstrap/extension-authentication.ts';
 import type { KubernetesService } from './bootstrap/kubernetes-service.ts';
 import { runBootstrapTokens } from './bootstrap-tokens/tend-tokens.ts';
 import { runCertificates } from './certificates/run-certificates.ts';
 import type { CertificateSigner } from './certificates/signer.ts';
-import { resources } from './client/places.ts';
 import { runAggregation } from './cluster-roles/aggregate.ts';
 import type { ControllerContext } from './controller-context.ts';
 import { runDangling } from './flow-schemas/tend-dangling.ts';
@@ -33,7 +31,6 @@ import { runFinishedJobs } from './jobs/finished-jobs.ts';
 import { type Clock, realClock } from './machinery/clock.ts';
 import { trackWrites } from './machinery/last-writes.ts';
 import { type Claim, standForLeader, type Term } from './machinery/leader.ts';
-import { letUrgentGoFirst } from './machinery/urgent-first.ts';
 import { runNamespaceDeletion } from './namespaces/delete-namespaces.ts';
 import { type Member, runNodeHealth } from './nodes/watch-nodes.ts';
 import { clientAs, masterUser, openContext } from './open-context.ts';
@@ -110,14 +107,7 @@ export function startControllers(options: ControllersOptions): Controllers {
       // Checking all defaults takes many seconds on a slow machine. So if the defaults exist, start the node
       // controller first: the previous leader may be a lost node whose pods must be replaced.
       const isEarly = await haveDefaults(defaults.client);
-      if (isEarly) {
-        watchNodes();
-        const { synced } = context.informers.of(resources.nodes);
-        await Promise.all([
-          letUrgentGoFirst({ synced, members: options.members?.() ?? null, clock, signal: held }),
-          updateApiService(defaults, held),
-        ]);
-      }
+      if (isEarly) watchNodes();
       await createDefaults(defaults, held);
       if (!held.aborted) {
         if (!isEarly) watchNodes();

@@ -18,8 +18,6 @@ import { runJobs } from './jobs/run-jobs.ts';
 import { type Clock, pause, realClock } from './machinery/clock.ts';
 import { trackWrites } from './machinery/last-writes.ts';
 import { type Claim, standForLeader, type Term } from './machinery/leader.ts';
-import { letUrgentGoFirst } from './machinery/urgent-first.ts';
-import type { Member } from './nodes/watch-nodes.ts';
 import { type ClientOptions, clientAs, masterUser, openContext } from './open-context.ts';
 import { runPodRanges } from './pod-ranges/run-pod-ranges.ts';
 import { runReplicaSets, runReplicationControllers } from './replica-sets/run-replica-sets.ts';
@@ -36,8 +34,6 @@ export interface WorkloadsOptions extends ClientOptions {
    * `kube-system/trivet-workloads` decides. Default: null.
    */
   readonly claim?: () => Claim | null;
-  /** The members of the cluster; null while they are unknown. Default: always null. */
-  readonly members?: () => readonly Member[] | null;
   /** The range of addresses for all pods, such as `10.42.0.0/16`. Null while the cluster has none. */
   readonly podRange: () => string | null;
   /** Identifies this process, as `NAME_UUID`. A restarted node needs a new UUID. */
@@ -80,9 +76,7 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       runReplicaSets(context);
       runMore?.(context, server);
       runEndpoints(context);
-      const urgent = [resources.pods, resources.nodes, resources.replicaSets];
-      const synced = Promise.all(urgent.map((of) => context.informers.of(of).synced));
-      await letUrgentGoFirst({ synced, members: options.members?.() ?? null, clock, signal });
+      await informersOfUrgent(context, signal);
       if (signal.aborted) return;
       runDeployments(context);
       runDaemonSets(context);
@@ -109,6 +103,15 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       await done;
     },
   };
+}
+
+/** Resolves when the controllers that start first can work, or when `signal` aborts. */
+async function informersOfUrgent({ informers }: ControllerContext, signal: AbortSignal): Promise<void> {
+  const synced = [resources.pods, resources.nodes, resources.replicaSets].map(
+    (of) => informers.of(of).synced,
+  );
+  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
+  await Promise.race([Promise.all(synced), aborted]);
 }
 
 /**

@@ -257,7 +257,6 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     clock,
     identity,
     isTimeAgreed: members.isTimeAgreed,
-    members: members.known,
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,

@@ -82,11 +82,6 @@ export async function createDefaults(options: BootstrapOptions, signal: AbortSig
   });
 }
 
-/** Updates the Service of the API once, so that pods no longer reach a lost member through it. */
-export function updateApiService(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
-  return untilDone(options, signal, () => installService(options));
-}
-
 /**
  * Repairs the default Services, the ConfigMap for extension API servers, the namespaces and the flow
  * control objects periodically, until `signal` aborts.
