@@ -4,7 +4,7 @@ name: demo
 # A machine that QEMU emulates needs half a minute to start a container. So the demo replaces the pods of a lost machine
 # at once, not after the usual 30 seconds.
 cluster: { evictAfterSeconds: 0 }
-# Ten heartbeats a second, the default, would take a quarter of an emulated processor.
+# Each message between members takes an emulated machine about 10 ms. So the leader sends fewer heartbeats than usual.
 agent:
   datastore: { heartbeatMilliseconds: 400, electionMilliseconds: 2000 }
 images:

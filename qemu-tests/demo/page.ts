@@ -27,7 +27,7 @@ export interface Outage {
 export const manifest = path.join('qemu-tests', 'demo', 'page.yaml');
 const replicas = 3;
 /** The number of requests per second to each machine. */
-export const requestsPerSecond = 20;
+const requestsPerSecond = 20;
 const steadyAnswers = 10;
 /** The limits are long, because other programs may keep the host busy. */
 export const startLimitSeconds = 1_200;
