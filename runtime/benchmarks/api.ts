@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import type { TestNode } from '../agent/stories/testing/test-cluster.ts';
 import { messageOf } from '../message-of.ts';
 import { ApiConnection, type ApiTarget } from './api/api-client.ts';
-import { compareWith, findProgram } from './api/compare.ts';
+import { compareWith, findPeer, type Peer } from './api/compare.ts';
 import { formatComparison } from './api/comparison-table.ts';
 import { ask, configMapOf, configMapsIn, createNamespace, watchPath } from './api/config-maps.ts';
 import { measureRequests, type RequestFigures } from './api/measure-requests.ts';
@@ -23,12 +23,14 @@ const help = `Usage: npm run bench:api -- [OPTIONS]
 Measures the Kubernetes API of agents on loopback.
 For comparison, also measures a minimal Node.js server that stores nothing.
 
-  --against FILE  compares with another executable of Trivet (may be compressed with zstd), in turns
-  --quick         short rounds, for a rough impression
-  --size N        number of agents (default 3)
-  --watches N     number of watches whose memory is measured (default 10000; not with --against)
-  --json          prints JSON
-  --help          prints this text
+  --against FILE   compares with another executable of Trivet (may be compressed with zstd), in turns
+  --upstream FILE  compares with this kube-apiserver and Debian's etcd, in turns
+  --only TEXT      compares only the rows whose names contain this text, such as "follower: create"
+  --quick          short rounds, for a rough impression
+  --size N         number of nodes (default 3)
+  --watches N      number of watches whose memory is measured (default 10000; not in a comparison)
+  --json           prints JSON
+  --help           prints this text
 `;
 
 const base = configMapsIn('bench');
@@ -36,7 +38,8 @@ const base = configMapsIn('bench');
 const configMap = (name: string, number = 0): Buffer => configMapOf({ name, number, textBytes: 700 });
 
 interface Options {
-  readonly against: string | null;
+  readonly peer: Peer | null;
+  readonly only: string;
   readonly quick: boolean;
   readonly size: number;
   readonly watches: number;
@@ -54,6 +57,8 @@ function readOptions(words: readonly string[]): Options | null {
     args: [...words],
     options: {
       against: { type: 'string' },
+      upstream: { type: 'string' },
+      only: { type: 'string', default: '' },
       quick: { type: 'boolean' },
       size: { type: 'string', default: '3' },
       watches: { type: 'string', default: '10000' },
@@ -66,8 +71,15 @@ function readOptions(words: readonly string[]): Options | null {
   if (!Number.isInteger(size) || size < 1 || size > 7)
     throw new Error('--size: must be a whole number from 1 to 7');
   if (!Number.isInteger(watches) || watches < 1) throw new Error('--watches: must be a whole number from 1');
-  const against = values.against === undefined ? null : findProgram(values.against);
-  return { against, quick: values.quick === true, size, watches, json: values.json === true };
+  const peer = readPeer(values.against, values.upstream);
+  return { peer, only: values.only, quick: values.quick === true, size, watches, json: values.json === true };
+}
+
+function readPeer(against: string | undefined, upstream: string | undefined): Peer | null {
+  if (against !== undefined && upstream !== undefined)
+    throw new Error('--against and --upstream exclude each other: run the benchmark twice');
+  if (against !== undefined) return findPeer('trivet', against);
+  return upstream === undefined ? null : findPeer('kube-apiserver', upstream);
 }
 
 function say(line: string): void {
@@ -174,8 +186,8 @@ function format({ perSecond, median, p99 }: RequestFigures): string {
   return `${Math.round(perSecond).toLocaleString('en')} per second, median ${median.toFixed(2)} ms, p99 ${p99.toFixed(2)} ms`;
 }
 
-function memoryOf(node: TestNode): string {
-  const [resident, anonymous] = [megabytesOf(node, 'VmRSS'), megabytesOf(node, 'RssAnon')];
+function memoryOf({ pid }: TestNode): string {
+  const [resident, anonymous] = [megabytesOf(pid ?? 0, 'VmRSS'), megabytesOf(pid ?? 0, 'RssAnon')];
   return `${resident.toFixed(0)} MB, of which ${anonymous.toFixed(0)} MB are anonymous memory`;
 }
 
@@ -207,12 +219,12 @@ function formatRows(rows: readonly Row[]): string {
 }
 
 async function report(options: Options, directory: string): Promise<string> {
-  const { against, size, quick, json } = options;
-  if (against === null) {
+  const { peer, only, size, quick, json } = options;
+  if (peer === null) {
     const rows = await run(options, directory);
     return json ? JSON.stringify(rows, null, 2) : formatRows(rows);
   }
-  const rows = await compareWith(against, { size, quick, directory, say });
+  const rows = await compareWith(peer, { size, quick, only, directory, say });
   return json ? JSON.stringify(rows, null, 2) : formatComparison(rows);
 }
 

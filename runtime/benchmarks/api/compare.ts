@@ -1,64 +1,86 @@
 /**
- * Compares this checkout's agent with another executable in one run. Each program runs its own cluster. Each
+ * Compares this checkout's agent with another program in one run. Each program runs its own cluster. Each
  * load runs on the two clusters alternately, so that a temporary slowdown of the machine affects both.
  */
 import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
-import type { TestNode } from '../../agent/stories/testing/test-cluster.ts';
 import { until } from '../../testing/until.ts';
 import { median } from '../statistics.ts';
 import { ApiConnection, type ApiTarget } from './api-client.ts';
+import { asCompared, type ComparedCluster, type Role } from './compared-cluster.ts';
 import type { ComparedRow, Figures } from './comparison-table.ts';
 import { type Load, loads, prepareLoads } from './loads.ts';
 import { megabytesOf, processorUseOf } from './process-use.ts';
-import { type StartedAgents, startAgents } from './start-agents.ts';
+import { startAgents } from './start-agents.ts';
+import { startUpstream } from './start-upstream.ts';
+
+/** The program with which this checkout is compared. */
+export interface Peer {
+  readonly kind: 'trivet' | 'kube-apiserver';
+  readonly file: string;
+}
 
 export interface CompareOptions {
   readonly size: number;
   readonly quick: boolean;
+  /** Only the rows whose names contain this text are measured. */
+  readonly only: string;
   /** An empty directory. */
   readonly directory: string;
   readonly say: (line: string) => void;
 }
 
-/** The role of the node to which the client is connected. A follower must ask the leader. */
-type Role = 'leader' | 'follower';
-
-/** Returns the file's absolute path. Throws if there is no such file. */
-export function findProgram(given: string): string {
+/** Throws if there is no such file. */
+export function findPeer(kind: Peer['kind'], given: string): Peer {
   // npm runs scripts in the checkout, and names the user's directory in INIT_CWD.
   const file = path.resolve(process.env.INIT_CWD ?? '.', given);
-  if (statSync(file, { throwIfNoEntry: false })?.isFile()) return file;
-  throw new Error(`--against: ${given} is not a file. Name an executable that "trivet binary" has made.`);
+  if (statSync(file, { throwIfNoEntry: false })?.isFile()) return { kind, file };
+  throw new Error(
+    kind === 'trivet'
+      ? `--against: ${given} is not a file. Name an executable that "trivet binary" has made.`
+      : `--upstream: ${given} is not a file. Name the executable of kube-apiserver.`,
+  );
 }
 
-export async function compareWith(program: string, options: CompareOptions): Promise<ComparedRow[]> {
+export async function compareWith({ kind, file }: Peer, options: CompareOptions): Promise<ComparedRow[]> {
   const { size, directory, say } = options;
-  const started: StartedAgents[] = [];
-  const start = async (name: string, file: string | undefined): Promise<StartedAgents> => {
-    const how = { program: file, settledMilliseconds: 3_000 };
-    const cluster = await startAgents(size, path.join(directory, name), say, how);
+  const started: ComparedCluster[] = [];
+  const adopt = async (cluster: ComparedCluster): Promise<ComparedCluster> => {
     started.push(cluster);
     await prepare(cluster);
     return cluster;
   };
+  const agents = async (name: string, program: string | undefined): Promise<ComparedCluster> => {
+    const how = { program, settledMilliseconds: 3_000 };
+    return asCompared(await startAgents(size, path.join(directory, name), say, how));
+  };
   try {
-    const [theirs, ours] = [await start('other', unpack(program, directory)), await start('own', undefined)];
-    const rows: ComparedRow[] = [];
-    for (const role of size < 2 ? (['leader'] as const) : (['leader', 'follower'] as const)) {
-      for (const load of loads) {
-        say(`${load.name}, through the ${role}`);
-        rows.push(await compareLoad(load, role, { ours, theirs }, options));
-      }
-    }
-    return [
-      ...rows,
-      { name: 'resident memory after the run', unit: 'MB', ours: memoryOf(ours), theirs: memoryOf(theirs) },
-    ];
+    const ours = await adopt(await agents('own', undefined));
+    const client = ours.targets[0] as ApiTarget;
+    const theirs = await adopt(
+      kind === 'trivet'
+        ? await agents('other', unpack(file, directory))
+        : await startUpstream({ program: file, size, directory: path.join(directory, 'other'), client, say }),
+    );
+    return await compareLoads({ ours, theirs }, options);
   } finally {
     await Promise.all(started.map(({ stop }) => stop()));
   }
+}
+
+type Clusters = Readonly<Record<'ours' | 'theirs', ComparedCluster>>;
+
+async function compareLoads(clusters: Clusters, options: CompareOptions): Promise<ComparedRow[]> {
+  const rows: ComparedRow[] = [];
+  for (const role of options.size < 2 ? (['leader'] as const) : (['leader', 'follower'] as const)) {
+    for (const load of loads.filter(({ name }) => `${role}: ${name}`.includes(options.only))) {
+      options.say(`${load.name}, through the ${role}`);
+      rows.push(await compareLoad(load, role, clusters, options));
+    }
+  }
+  const [ours, theirs] = [memoryOf(clusters.ours), memoryOf(clusters.theirs)];
+  return [...rows, { name: 'resident memory after the run', unit: 'MB', ours, theirs }];
 }
 
 function unpack(program: string, directory: string): string {
@@ -68,18 +90,16 @@ function unpack(program: string, directory: string): string {
   return file;
 }
 
-async function prepare(cluster: StartedAgents): Promise<void> {
-  for (const { apiPort } of cluster.nodes) {
-    const isReady = async (api: ApiConnection) => (await api.ask('GET', '/readyz')).code === 200;
-    await until('the API is ready', () => connected({ ...cluster.target, port: apiPort }, isReady));
-  }
-  await connected(cluster.target, prepareLoads);
+async function prepare({ targets }: ComparedCluster): Promise<void> {
+  const isReady = async (api: ApiConnection) => (await api.ask('GET', '/readyz')).code === 200;
+  for (const target of targets) await until('the API is ready', () => connected(target, isReady));
+  await connected(targets[0] as ApiTarget, prepareLoads);
 }
 
 async function compareLoad(
   load: Load,
   role: Role,
-  clusters: Readonly<Record<'ours' | 'theirs', StartedAgents>>,
+  clusters: Clusters,
   { quick }: CompareOptions,
 ): Promise<ComparedRow> {
   const [rounds, milliseconds] = quick ? [3, 750] : [7, 2_000];
@@ -98,28 +118,18 @@ async function compareLoad(
 async function measure(
   load: Load,
   role: Role,
-  cluster: StartedAgents,
+  cluster: ComparedCluster,
   milliseconds: number,
 ): Promise<Figures> {
-  const target = { ...cluster.target, port: (await nodeWith(role, cluster)).apiPort };
-  const before = processorUseOf(cluster.nodes);
+  const target = await cluster.targetWith(role);
+  const before = processorUseOf(cluster.pids);
   const { figure, requests } = await connected(target, (api) => load.measure({ api, target, milliseconds }));
-  const after = processorUseOf(cluster.nodes);
+  const after = processorUseOf(cluster.pids);
   return {
     figure,
     processorMilliseconds: (after.milliseconds - before.milliseconds) / requests,
     switches: (after.switches - before.switches) / requests,
   };
-}
-
-async function nodeWith(role: Role, { nodes }: StartedAgents): Promise<TestNode> {
-  return await until(`a node is the ${role}`, async () => {
-    for (const node of nodes) {
-      const [{ id }, { leader }] = await Promise.all([node.info(), node.status()]);
-      if (leader !== null && (leader === id) === (role === 'leader')) return node;
-    }
-    return null;
-  });
 }
 
 async function connected<Result>(
@@ -143,6 +153,6 @@ function medians(samples: readonly Figures[]): Figures {
   };
 }
 
-function memoryOf({ nodes }: StartedAgents): Figures {
-  return { figure: nodes.reduce((sum, node) => sum + megabytesOf(node, 'VmRSS'), 0) };
+function memoryOf({ pids }: ComparedCluster): Figures {
+  return { figure: pids.reduce((sum, pid) => sum + megabytesOf(pid, 'VmRSS'), 0) };
 }

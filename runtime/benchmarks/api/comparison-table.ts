@@ -2,9 +2,9 @@
 
 export interface Figures {
   readonly figure: number;
-  /** The processor time of all agents for one request. */
+  /** The processor time of all servers for one request. */
   readonly processorMilliseconds?: number;
-  /** The thread switches of all agents for one request. */
+  /** The thread switches of all servers for one request. */
   readonly switches?: number;
 }
 

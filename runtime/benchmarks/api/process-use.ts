@@ -1,8 +1,7 @@
-/** Reads from /proc how much memory and processor time an agent has used. */
+/** Reads from /proc how much memory and processor time a process has used. */
 import { readdirSync, readFileSync } from 'node:fs';
-import type { TestNode } from '../../agent/stories/testing/test-cluster.ts';
 
-export function megabytesOf({ pid }: TestNode, field: 'VmRSS' | 'RssAnon'): number {
+export function megabytesOf(pid: number, field: 'VmRSS' | 'RssAnon'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return Number(new RegExp(`^${field}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024;
 }
@@ -13,9 +12,9 @@ export interface ProcessorUse {
   readonly switches: number;
 }
 
-/** The processor use of these agents, summed over their current threads. */
-export function processorUseOf(nodes: readonly TestNode[]): ProcessorUse {
-  const threads = nodes.flatMap(({ pid }) =>
+/** The processor use of these processes, summed over their current threads. */
+export function processorUseOf(pids: readonly number[]): ProcessorUse {
+  const threads = pids.flatMap((pid) =>
     readdirSync(`/proc/${pid}/task`).map((thread) => readThread(`/proc/${pid}/task/${thread}/schedstat`)),
   );
   const sum = (column: number): number => threads.reduce((all, thread) => all + (thread[column] ?? 0), 0);
