@@ -124,7 +124,7 @@ export class RemoteCore implements StoreCore {
   executeEncoded: StoreCore['executeEncoded'] = (body) =>
     this.#ask('execution', (writer) => writer.bytes(body));
   page: StoreCore['page'] = (query) => this.#ask('page', (writer) => writePageQuery(writer, query));
-  changes: StoreCore['changes'] = (from, previous) => this.#call('changes', from, previous);
+  changes: StoreCore['changes'] = (from, previous, range) => this.#call('changes', from, previous, range);
   revision: StoreCore['revision'] = (query) => this.#call('revision', query);
   keepLeaseAlive: StoreCore['keepLeaseAlive'] = (id) => this.#call('keepLeaseAlive', id);
   lease: StoreCore['lease'] = (id, withKeys) => this.#call('lease', id, withKeys);

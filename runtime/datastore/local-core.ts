@@ -3,6 +3,7 @@
  * this node cannot perform the operation now. The caller then tries again, or reports that another node must
  * be asked.
  */
+
 import type { Surroundings } from './clock.ts';
 import type { Commands } from './commands-in-flight.ts';
 import { Leases } from './leases.ts';
@@ -11,6 +12,7 @@ import type { Replica } from './replica.ts';
 import { SharedQuestion } from './shared-question.ts';
 import { encodeBody } from './state-machine/command-codec.ts';
 import type { CommandResult } from './state-machine/commands.ts';
+import type { KeyRange } from './state-machine/model.ts';
 import type { ChangesPage, StoredLease } from './state-machine/reading.ts';
 import { type LeaseInfo, StoreError } from './store.ts';
 import type { CorePage, CorePageQuery } from './store-core.ts';
@@ -90,8 +92,10 @@ export class LocalCore {
   }
 
   /** The changes since a revision that this node has applied so far. */
-  changes(from: number, previous: boolean): ChangesPage | null {
-    return this.followsLog ? this.#replica.machine.view.changes(from, revisionsAtOnce, previous) : null;
+  changes(from: number, previous: boolean, range?: KeyRange): ChangesPage | null {
+    return this.followsLog
+      ? this.#replica.machine.view.changes(from, revisionsAtOnce, previous, range)
+      : null;
   }
 
   /**

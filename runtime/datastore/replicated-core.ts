@@ -4,6 +4,7 @@
  * linearizable read. A spare also forwards reads, because it has no data. During elections, requests wait up
  * to a time limit.
  */
+
 import type { NodeId } from '../raft/types.ts';
 import { pause, type Surroundings } from './clock.ts';
 import { Commands, Proposals } from './commands-in-flight.ts';
@@ -19,6 +20,7 @@ import { SnapshotReaders } from './snapshot-readers.ts';
 import { hashInSteps } from './state-hash.ts';
 import { encodeBody } from './state-machine/command-codec.ts';
 import type { CommandBody, CommandResult } from './state-machine/commands.ts';
+import type { KeyRange } from './state-machine/model.ts';
 import type { ChangesPage } from './state-machine/reading.ts';
 import { decodeResult } from './state-machine/result-codec.ts';
 import {
@@ -201,9 +203,9 @@ export class ReplicatedCore implements StoreCore {
     );
   }
 
-  changes(from: number, previous: boolean): Promise<ChangesPage> {
+  changes(from: number, previous: boolean, range?: KeyRange): Promise<ChangesPage> {
     return this.#leader.untilServed(
-      async () => this.#local.changes(from, previous) ?? this.#pollChanges(from, previous, 0),
+      async () => this.#local.changes(from, previous, range) ?? this.#pollChanges(from, previous, 0),
     );
   }
 

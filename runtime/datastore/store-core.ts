@@ -5,7 +5,7 @@
  */
 
 import type { CommandBody, CommandResult } from './state-machine/commands.ts';
-import type { Change } from './state-machine/model.ts';
+import type { Change, KeyRange } from './state-machine/model.ts';
 import type { ChangesPage, Page, PageQuery } from './state-machine/reading.ts';
 import type { CopyFacts } from './state-storage.ts';
 import type { Store } from './store.ts';
@@ -45,7 +45,8 @@ export interface StoreCore
   /** Like `execute`, for a body that is already encoded. */
   executeEncoded(body: Uint8Array): Promise<CommandResult>;
   page(query: CorePageQuery): Promise<CorePage>;
-  changes(from: number, previous: boolean): Promise<ChangesPage>;
+  /** Returns at least the changes of the keys in `range`. Changes of other keys may be left out. */
+  changes(from: number, previous: boolean, range?: KeyRange): Promise<ChangesPage>;
   /** The newest revision of the cluster; if serializable, the newest one that this node has. */
   revision(query: Pick<CorePageQuery, 'serializable'>): Promise<number>;
   /**

@@ -4,14 +4,15 @@
  * had a gap. Nothing is queued for slow watchers, so they cannot fill the memory. No change is missed or
  * repeated.
  */
-import { after, type Change } from './state-machine/model.ts';
+import { after, type Change, type KeyRange, textOfKey } from './state-machine/model.ts';
 import { StoreError, type WatchHandlers, type WatchRequest } from './store.ts';
 import type { LiveChanges, StoreCore } from './store-core.ts';
 
 interface Watcher {
-  /** The first key of the range, and its end, as `textOf` returns them. */
+  /** The first key of the range, and its end, as `textOfKey` returns them. */
   readonly key: string;
   readonly end: string;
+  readonly range: KeyRange;
   readonly previous: boolean;
   readonly onBatch: WatchHandlers['onBatch'];
   /** The next revision to deliver. */
@@ -47,8 +48,9 @@ export class WatchHub {
     // yet.
     const newest = await this.#core.revision({ serializable: request.startRevision !== 0 });
     const watcher: Watcher = {
-      key: textOf(request.key),
-      end: textOf(request.end ?? after(request.key)),
+      key: textOfKey(request.key),
+      end: textOfKey(request.end ?? after(request.key)),
+      range: copyRange(request),
       previous: request.previous === true,
       onBatch: handlers.onBatch,
       next: request.startRevision === 0 ? newest + 1 : request.startRevision,
@@ -90,7 +92,7 @@ export class WatchHub {
   }
 
   async #readHistory(watcher: Watcher, signal: AbortSignal): Promise<void> {
-    const page = await this.#core.changes(watcher.next, watcher.previous);
+    const page = await this.#core.changes(watcher.next, watcher.previous, watcher.range);
     if (page.kind === 'compacted') {
       const text = `revision ${watcher.next} is compacted; the oldest that can be watched is ${page.oldest}`;
       throw new StoreError('compacted', text, page.oldest);
@@ -167,16 +169,13 @@ export class WatchHub {
   }
 }
 
-function keysOf(changes: readonly Change[]): readonly string[] {
-  return changes.map(({ key }) => textOf(key));
+/** Copies the keys. Otherwise each request to the core's thread would copy the buffers that contain them. */
+function copyRange({ key, end }: KeyRange): KeyRange {
+  return { key: new Uint8Array(key), end: end && new Uint8Array(end) };
 }
 
-/**
- * Converts a key to a string with one character per byte. Such strings sort like the bytes, and compare much
- * faster.
- */
-function textOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
+function keysOf(changes: readonly Change[]): readonly string[] {
+  return changes.map(({ key }) => textOfKey(key));
 }
 
 const stripped = new WeakMap<Change, Change>();

@@ -143,3 +143,11 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 
 /** Greater than every valid key. */
 export const everyKeyEnd = new Uint8Array(longestKeyBytes + 1).fill(0xff);
+
+/**
+ * Converts a key to a string with one character per byte. Such strings sort like the bytes, and compare much
+ * faster.
+ */
+export function textOfKey(key: Uint8Array): string {
+  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
+}

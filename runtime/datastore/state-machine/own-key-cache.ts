@@ -2,7 +2,7 @@
  * Caches the newest versions of the cluster's own keys, such as the list of members. The leader's periodic
  * tasks read them several times a second, but they rarely change.
  */
-import type { KeyValue } from './model.ts';
+import { type KeyValue, textOfKey } from './model.ts';
 
 /**
  * Maximum size of `#keys` and of `#ranges`. A full map is cleared before the next read is added. The leader's
@@ -18,9 +18,11 @@ const maxItems = 100;
 export class OwnKeyCache {
   readonly #keys = new Map<string, KeyValue | null>();
   readonly #ranges = new Map<string, readonly KeyValue[]>();
+  /** Increases whenever one of the cluster's own keys may have changed. */
+  changes = 0;
 
   get(key: Uint8Array, read: () => KeyValue | null): KeyValue | null {
-    const name = nameOf(key);
+    const name = textOfKey(key);
     const known = this.#keys.get(name);
     if (known !== undefined) return known;
     const found = read();
@@ -30,7 +32,7 @@ export class OwnKeyCache {
   }
 
   items(from: Uint8Array, end: Uint8Array, read: () => KeyValue[]): KeyValue[] {
-    const name = `${from.length} ${nameOf(from)}${nameOf(end)}`;
+    const name = `${from.length} ${textOfKey(from)}${textOfKey(end)}`;
     const known = this.#ranges.get(name);
     if (known !== undefined) return [...known];
     const found = read();
@@ -48,6 +50,7 @@ export class OwnKeyCache {
   }
 
   clear(): void {
+    this.changes += 1;
     this.#keys.clear();
     this.#ranges.clear();
   }
@@ -59,8 +62,4 @@ export class OwnKeyCache {
  */
 export function isOwnKey(key: Uint8Array): boolean {
   return key.length > 0 && key[0] === 0;
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1');
 }

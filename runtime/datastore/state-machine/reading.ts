@@ -6,6 +6,7 @@ import type Database from 'better-sqlite3';
 import type { AlarmKind } from './commands.ts';
 import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type Change, changeOf, type KeyRange, type KeyValue, noBytes } from './model.ts';
+import { NewestVersions } from './newest-versions.ts';
 import { isOwnKey, OwnKeyCache } from './own-key-cache.ts';
 import { RangeReader } from './range-reading.ts';
 import { RecentChanges } from './recent-changes.ts';
@@ -79,6 +80,8 @@ export class StateView {
    * changes.
    */
   readonly ownKeys = new OwnKeyCache();
+  /** Caches other keys while `newest` is set. `Versions` reports each change to this cache. */
+  readonly versions = new NewestVersions();
   /** The newest changes, in memory. The class `Versions` adds each new change. */
   readonly recent = new RecentChanges();
   readonly #connection: Database.Database;
@@ -127,8 +130,9 @@ export class StateView {
   }
 
   get(key: Uint8Array): KeyValue | null {
-    if (this.newest === null || !isOwnKey(key)) return this.#ranges.get(key);
-    return this.ownKeys.get(key, () => this.#ranges.get(key));
+    if (this.newest === null) return this.#ranges.get(key);
+    if (isOwnKey(key)) return this.ownKeys.get(key, () => this.#ranges.get(new Uint8Array(key)));
+    return this.versions.get(key, (copy) => this.#ranges.get(copy));
   }
 
   page({ key, end, revision, mostItems, keysOnly }: PageQuery): Page {
@@ -141,7 +145,7 @@ export class StateView {
     const isNewest = revision === 0 || revision === newest;
     const readAt = isNewest ? newest : revision;
     if (end === undefined && isNewest && mostItems > 0 && !keysOnly) {
-      const item = this.#ranges.get(key);
+      const item = this.get(key);
       return { kind: 'page', revision: newest, readAt, items: item === null ? [] : [item], next: null };
     }
     const { items, next } = this.#ranges.read({ key, end }, isNewest ? null : revision, mostItems, keysOnly);
@@ -181,15 +185,17 @@ export class StateView {
   /**
    * The changes from revision `from` on. A page has whole revisions: at most `mostRevisions`, and fewer if
    * the page would become too large.
+   * @param range only the changes of these keys are returned. Default: all keys
    */
-  changes(from: number, mostRevisions: number, previous: boolean): ChangesPage {
+  changes(from: number, mostRevisions: number, previous: boolean, range?: KeyRange): ChangesPage {
     const oldest = this.number('compactedRevision');
     // The changes of the compacted revision itself are still available.
     if (from < oldest) return { kind: 'compacted', oldest };
     const last = Math.min(this.number('revision'), from + mostRevisions - 1);
     const recent = this.recent.between(from, last);
-    const { changes, through } =
+    const { changes: all, through } =
       recent === null ? this.#readChanges(from, last) : { changes: recent, through: last };
+    const changes = range === undefined ? all : changesIn(range, all);
     if (!previous) return { kind: 'changes', changes, through };
     const complete = changes.map((change) =>
       changeOf(change.type, change, this.#versionBefore(change, oldest)),
@@ -212,6 +218,8 @@ export class StateView {
     // Never return versions from before the oldest available revision. One node may have removed them while
     // another node still has them.
     if (version === 1 || modifyRevision <= compactedRevision) return null;
+    const known = this.versions.before(key, modifyRevision);
+    if (known !== undefined) return known;
     const row = this.#before.get(key, firstId(modifyRevision));
     if (row === undefined) return null;
     const [value, createRevision, id, earlier, lease] = row;
@@ -242,6 +250,10 @@ export class StateView {
     const pages = pragma('page_count');
     return { bytes: pages * pageBytes, inUse: (pages - pragma('freelist_count')) * pageBytes };
   }
+}
+
+function changesIn({ key: first, end = after(first) }: KeyRange, changes: readonly Change[]): Change[] {
+  return changes.filter(({ key }) => Buffer.compare(key, first) >= 0 && Buffer.compare(key, end) < 0);
 }
 
 function toChange(row: VersionRow): Change {

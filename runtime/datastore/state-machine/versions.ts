@@ -3,17 +3,12 @@
  * that revision. The only exception is revoking a lease that has very many keys: the deletions are then
  * spread over several revisions.
  */
-import { type KeyValue, noBytes, type PutOperation } from './model.ts';
+import { changeOf, type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
 import { mostChangesInARevision, type Writer } from './tables.ts';
 
-interface Present {
-  readonly id: number;
-  readonly createRevision: number;
-  readonly version: number;
-  readonly lease: number;
-}
+type Present = Pick<KeyValue, 'createRevision' | 'version' | 'lease'>;
 
 export class Versions {
   readonly #view: StateView;
@@ -32,7 +27,7 @@ export class Versions {
     this.#view = view;
     this.#revision = view.number('revision');
     this.#find = writer.prepare<[Uint8Array], Present>(
-      'SELECT id, createRevision, version, lease FROM current WHERE key = ?',
+      'SELECT createRevision, version, lease FROM current WHERE key = ?',
     );
     this.#insert = writer.prepare(
       'INSERT INTO revisions (id, key, value, createRevision, version, lease) VALUES (?, ?, ?, ?, ?, ?)',
@@ -60,6 +55,7 @@ export class Versions {
   reload(): void {
     this.#view.newest = null;
     this.#view.ownKeys.clear();
+    this.#view.versions.clear();
     this.#view.recent.clear();
     this.#revision = this.#view.number('revision');
     this.#changes = 0;
@@ -68,7 +64,7 @@ export class Versions {
   /** Writes a key. Returns its previous version if that was requested. */
   put(operation: PutOperation): KeyValue | null {
     const { key, keepValue, keepLease } = operation;
-    const present = this.#find.get(key);
+    const present = this.#present(key);
     const previous = (operation.previous || keepValue) && present ? this.#view.get(key) : null;
     const value = keepValue ? previous!.value : operation.value;
     const lease = keepLease ? present!.lease : (operation.lease ?? 0);
@@ -77,15 +73,9 @@ export class Versions {
     const version = (present?.version ?? 0) + 1;
     this.#insert.run(id, key, value, createRevision, version, lease);
     this.#setCurrent.run(key, id, createRevision, version, lease);
-    this.#view.recent.add({
-      type: 'put',
-      key,
-      value,
-      createRevision,
-      modifyRevision: revisionOf(id),
-      version,
-      lease,
-    });
+    const written = { key, value, createRevision, modifyRevision: revisionOf(id), version, lease };
+    this.#view.recent.add(changeOf('put', written, undefined));
+    this.#view.versions.changed(key, written);
     this.#view.ownKeys.forget(key);
     const before = present?.lease ?? 0;
     if (before !== lease && before !== 0) this.#detach.run(before, key);
@@ -95,8 +85,8 @@ export class Versions {
 
   /** Deletes a key, if it exists. */
   remove(key: Uint8Array): void {
-    const present = this.#find.get(key);
-    if (present === undefined) return;
+    const present = this.#present(key);
+    if (present === null) return;
     const id = this.#nextId();
     this.#insert.run(id, key, null, 0, 0, 0);
     this.#view.recent.add({
@@ -109,11 +99,17 @@ export class Versions {
       lease: 0,
     });
     this.#deleteCurrent.run(key);
+    this.#view.versions.changed(key, null);
     this.#view.ownKeys.forget(key);
     if (present.lease !== 0) this.#detach.run(present.lease, key);
     // Only the revocation of a lease can delete this many keys in one step. These deletions then get several
     // revisions.
     if (this.#changes === mostChangesInARevision) this.finish();
+  }
+
+  #present(key: Uint8Array): Present | null {
+    const known = this.#view.versions.find(key);
+    return known === undefined ? (this.#find.get(key) ?? null) : known;
   }
 
   #nextId(): number {

@@ -2,6 +2,7 @@
  * A datastore without Raft, log and disk: the real state machine in memory, which applies each command at
  * once. Time is virtual.
  */
+
 import type { Clock } from '../../datastore/clock.ts';
 import { Commands } from '../../datastore/commands-in-flight.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
@@ -9,6 +10,7 @@ import { Leases } from '../../datastore/leases.ts';
 import { LiveStream } from '../../datastore/live-stream.ts';
 import { encodeBody } from '../../datastore/state-machine/command-codec.ts';
 import type { CommandBody, CommandResult } from '../../datastore/state-machine/commands.ts';
+import type { KeyRange } from '../../datastore/state-machine/model.ts';
 import type { ChangesPage } from '../../datastore/state-machine/reading.ts';
 import { openStateMachine, type StateMachine } from '../../datastore/state-machine/state-machine.ts';
 import { type LeaseInfo, type Store, StoreError } from '../../datastore/store.ts';
@@ -81,8 +83,8 @@ export class VirtualCore implements StoreCore {
     return page.kind === 'page' && query.count ? { ...page, count: view.count(query, query.revision) } : page;
   }
 
-  async changes(from: number, previous: boolean): Promise<ChangesPage> {
-    return this.#machine.view.changes(from, revisionsAtOnce, previous);
+  async changes(from: number, previous: boolean, range?: KeyRange): Promise<ChangesPage> {
+    return this.#machine.view.changes(from, revisionsAtOnce, previous, range);
   }
 
   async revision(): Promise<number> {
