@@ -56,7 +56,10 @@ import type { OwnCharter } from './vouchers/proof.ts';
 
 /** The time between two rounds. It is short, so that a lost voter is replaced soon. */
 const everyMilliseconds = 250;
-/** When the log has not grown for this long, the duties run only in every fourth round, to save power. */
+/**
+ * When the roles and the cluster's own keys have not changed for this long, three of four rounds are left
+ * out, to save power.
+ */
 const restMilliseconds = 10_000;
 const roundsAtRest = 4;
 
@@ -90,8 +93,8 @@ export class LeaderDuties {
   #authority: CertificateAuthority | null;
   #busy = false;
   #rounds = 0;
-  /** The last applied log entry, and when it was first seen here. */
-  #newest = { index: 0, seenMilliseconds: 0 };
+  /** The values whose change ends a rest, and when they were first seen here. */
+  #newest = { values: [] as readonly unknown[], seenMilliseconds: 0 };
 
   constructor(context: MemberContext, options: LeaderDutiesOptions) {
     this.#context = context;
@@ -275,6 +278,7 @@ export class LeaderDuties {
   async #round(): Promise<void> {
     const { replica, removed } = this.#context;
     const status = replica.status();
+    if (this.#rests(status)) return;
     removed.learn(readRemoved(replica.machine.view).map(({ id }) => id));
     const leading = status.role === 'leader';
     if (leading) this.#context.settings.hear(readSettings(replica.machine.view).text);
@@ -288,7 +292,7 @@ export class LeaderDuties {
       this.#ranges.clear();
       this.#roles.clear();
     }
-    if (!leading || this.#rests()) return;
+    if (!leading) return;
     await this.#roles.run();
     if (this.#busy) return;
     this.#busy = true;
@@ -296,12 +300,13 @@ export class LeaderDuties {
     this.#busy = false;
   }
 
-  /** Whether the duties can be left out in this round, because the log has not grown for a while. */
-  #rests(): boolean {
+  /** Whether this round can be left out. Users' writes do not end a rest: no duty waits for them. */
+  #rests({ term, role, configuration }: RaftStatus): boolean {
     this.#rounds += 1;
     const now = performance.now();
-    const { index } = this.#context.replica.machine.applied();
-    if (index !== this.#newest.index) this.#newest = { index, seenMilliseconds: now };
+    const values = [term, role, configuration, this.#context.replica.machine.view.ownKeys.changes];
+    if (values.some((value, index) => value !== this.#newest.values[index]))
+      this.#newest = { values, seenMilliseconds: now };
     const isQuiet = now - this.#newest.seenMilliseconds > restMilliseconds;
     return isQuiet && this.#rounds % roundsAtRest !== 0;
   }

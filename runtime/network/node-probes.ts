@@ -1,5 +1,5 @@
 /**
- * Detects within two seconds that another machine has stopped answering. This does not wait for the
+ * Detects within 2.5 seconds that another machine has stopped answering. This does not wait for the
  * cluster's leader, because the leader itself may be lost, and an election takes longer on slow machines.
  *
  * A probe opens a connection to a closed port of the other node's address in the pod network. The other
@@ -7,6 +7,7 @@
  * connections to pods take.
  */
 import net from 'node:net';
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { stringsAt } from '../apiserver/objects/read-path.ts';
 import { keyOf, resources } from '../controllers/client/places.ts';
 import { pause } from '../controllers/machinery/clock.ts';
@@ -17,6 +18,7 @@ import type { Surroundings } from './surroundings.ts';
 /** Resolves with false if no answer has arrived in time. */
 export type Probe = (address: string) => Promise<boolean>;
 
+/** The time between two rounds. A node that has answered its last probe is left out of every second round. */
 const everyMilliseconds = 500;
 /** Maximum number of probes for all nodes together. In a larger cluster, each node is probed less often. */
 const maxProbesPerSecond = 40;
@@ -58,13 +60,14 @@ export function probeNodes(
     if (isSilent(name) !== before) for (const listener of listeners) listener();
   };
   void (async () => {
-    while (!signal.aborted) {
+    for (let round = 0; !signal.aborted; round += 1) {
       const others = nodes.lister.all().filter((node) => keyOf(node) !== nodeName);
       const names = new Set(others.map(keyOf));
       for (const name of states.keys()) if (!names.has(name)) states.delete(name);
       for (const node of others) {
-        const [range] = rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'));
-        if (range !== undefined) void ask(keyOf(node), range.nodeAddress);
+        if (round % 2 === 1 && states.get(keyOf(node))?.unanswered === 0) continue;
+        const address = addressOf(node);
+        if (address !== null) void ask(keyOf(node), address);
       }
       await pause(clock, Math.max(everyMilliseconds, (others.length * 1_000) / maxProbesPerSecond), signal);
     }
@@ -76,6 +79,14 @@ export function probeNodes(
       members.listen(listener);
     },
   };
+}
+
+const addresses = new WeakMap<ApiObject, string | null>();
+
+function addressOf(node: ApiObject): string | null {
+  if (!addresses.has(node))
+    addresses.set(node, rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'))[0]?.nodeAddress ?? null);
+  return addresses.get(node) ?? null;
 }
 
 function probeAddress(address: string): Promise<boolean> {

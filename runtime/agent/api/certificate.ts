@@ -60,6 +60,8 @@ export class ApiCertificate {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
   #wasRefused = false;
+  /** The inputs of the last successful check, so that the same signature is not verified again and again. */
+  #checked = '';
 
   constructor(options: ApiCertificateOptions) {
     this.#options = options;
@@ -110,7 +112,14 @@ export class ApiCertificate {
     const { own, sign, certificates, log, onChange } = this.#options;
     const credentials = this.#credentials as Credentials;
     const wanted = wantedNames(own());
-    if (this.#serving !== null && isUpToDate(this.#serving, credentials, wanted)) return lookMilliseconds;
+    const inputs = JSON.stringify([this.#serving, credentials.caCertificate, credentials.nodeId, wanted]);
+    if (
+      inputs === this.#checked ||
+      (this.#serving !== null && isUpToDate(this.#serving, credentials, wanted))
+    ) {
+      this.#checked = inputs;
+      return lookMilliseconds;
+    }
     const request = await certificates.run('createServingRequest', credentials.privateKey, wanted);
     const signed = await sign({ request, usages, validSeconds });
     if (this.#isClosed) return lookMilliseconds;

@@ -138,6 +138,7 @@ class Core implements AdminTarget {
   readonly #log: Log;
   /** Keys from the configured secret or token, else from disk. Null on a member that has neither. */
   readonly #keys: SecretKeys | null;
+  readonly #fingerprint: string;
   readonly #lock: DataDirectoryLock;
   readonly #refusals: RefusalLog;
   readonly #main: MainAsker;
@@ -204,6 +205,7 @@ class Core implements AdminTarget {
     this.#log = log;
     this.#fail = fail;
     this.identity = loadIdentity(config.dataDirectory, config.node.name);
+    this.#fingerprint = fingerprintOf(this.identity.publicKey);
     this.#lock = opened.lock;
     this.#main = opened.main;
     this.#keys = enrolmentKeys(config.cluster) ?? loadEnrolmentKey(config.dataDirectory, config.cluster.name);
@@ -271,7 +273,7 @@ class Core implements AdminTarget {
     const status = this.#member
       ? await this.#member.requests.status()
       : composeBlankStatus(this.#config.cluster.name, this.identity, this.reason(), this.#warnings());
-    return { ...status, self: { ...status.self, fingerprint: fingerprintOf(this.identity.publicKey) } };
+    return { ...status, self: { ...status.self, fingerprint: this.#fingerprint } };
   }
 
   async stop(): Promise<void> {

@@ -60,6 +60,8 @@ const renewMilliseconds = 5_000;
  */
 const stopMilliseconds = { byDatastore: 20_000, byObject: 5_000 };
 const retryMilliseconds = 1_000;
+/** A leader renews its datastore lease at this interval. Each renewal is a message to all other voters. */
+const claimMilliseconds = 2_000;
 /**
  * When the process stops, it waits this long for the leader's work to end. Without a quorum, a write can hang
  * for much longer. Then the lease is not released, but expires.
@@ -107,7 +109,8 @@ async function leadWhileHeld(
   const endIfNotRenewed = () => clock.after(renewedMs + leadership.stopMilliseconds() - clock.now(), end);
   let callOff = endIfNotRenewed();
   while (!stop.signal.aborted) {
-    await pause(clock, retryMilliseconds, stop.signal);
+    const untilDueMs = renewedMs + leadership.everyMilliseconds() - clock.now();
+    await pause(clock, Math.max(retryMilliseconds, untilDueMs), stop.signal);
     const askedMs = clock.now();
     if (stop.signal.aborted) break;
     const outcome = await leadership.hold();
@@ -146,6 +149,8 @@ async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSig
 interface Leadership {
   /** Takes or renews the leadership. */
   readonly hold: () => Promise<Outcome>;
+  /** The time from one renewal to the next. */
+  readonly everyMilliseconds: () => number;
   /** A leader must stop after this time without a renewal. */
   readonly stopMilliseconds: () => number;
   /**
@@ -163,24 +168,29 @@ function leadershipOf({ client, lease, claim, identity, clock, log, signal }: Le
     const outcome = await own.hold();
     return outcome === 'held' ? object.announce() : outcome;
   };
-  /** Resolves with `otherwise` if `work` takes longer than `milliseconds`, or if `signal` aborts first. */
-  const within = async <Result>(
-    milliseconds: number,
-    work: Promise<Result>,
-    otherwise: Result,
-  ): Promise<Result> => {
-    const answered = new AbortController();
-    const late = pause(clock, milliseconds, AbortSignal.any([answered.signal, signal]));
-    return Promise.race([work, late.then(() => otherwise)]).finally(() => answered.abort());
-  };
+  /** Resolves with 'failed' if the answer takes too long, or if `signal` aborts first. */
+  const inTime = (outcome: Promise<Outcome>): Promise<Outcome> =>
+    new Promise((resolve) => {
+      if (signal.aborted) return resolve('failed');
+      const end = (result: Outcome): void => {
+        callOff();
+        signal.removeEventListener('abort', giveUp);
+        resolve(result);
+      };
+      const giveUp = (): void => end('failed');
+      const callOff = clock.after(renewMilliseconds, giveUp);
+      signal.addEventListener('abort', giveUp);
+      void outcome.then(end);
+    });
   return {
     hold: () => {
       const outcome = take().catch((error: unknown): Outcome => {
         log.debug({ error: String(error) }, 'could not get the lease of the controllers');
         return 'failed';
       });
-      return within(renewMilliseconds, outcome, 'failed');
+      return inTime(outcome);
     },
+    everyMilliseconds: () => ((claim?.() ?? null) === null ? retryMilliseconds : claimMilliseconds),
     stopMilliseconds: () =>
       (claim?.() ?? null) === null ? stopMilliseconds.byObject : stopMilliseconds.byDatastore,
     release: async () => {

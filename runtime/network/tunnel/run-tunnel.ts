@@ -3,6 +3,8 @@
  * the WireGuard interface and the routes through the helper.
  */
 import { networkInterfaces } from 'node:os';
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../../apiserver/objects/read-path.ts';
 import { machineInterfaces, tunnel } from '../../cluster-network.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
@@ -33,6 +35,8 @@ export function runTunnel(options: TunnelOptions): void {
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
   let written: TunnelPlan & { readonly atMs: number } = { settings: '', routes: '', atMs: 0 };
+  /** The inputs of the plan in `written`. No new plan is needed while they stay the same. */
+  let planned: { readonly nodes: readonly ApiObject[]; readonly machine: string } | null = null;
 
   const work = async (): Promise<void> => {
     await Promise.all([nodes.synced, services.synced]);
@@ -42,18 +46,16 @@ export function runTunnel(options: TunnelOptions): void {
       await api.patch({ ...resources.nodes, namespace: '', name: nodeName }, { kind: 'merge', body });
     }
     const interfaces = (options.interfaces ?? networkInterfaces)();
-    const plan = planTunnel({
-      ...options,
-      serviceNetworks: serviceNetworks(options),
-      key,
-      nodes: nodes.lister.all(),
-      ownAddresses: ownAddresses(interfaces),
-    });
+    const machine = { serviceNetworks: serviceNetworks(options), ownAddresses: ownAddresses(interfaces) };
+    const seen = { nodes: nodes.lister.all(), machine: JSON.stringify(machine) };
     const isDue = written.settings === '' || clock.now() - written.atMs >= repairMilliseconds;
+    if (!isDue && isDeepStrictEqual(seen, planned)) return;
+    const plan = planTunnel({ ...options, ...machine, key, nodes: seen.nodes });
     if (isDue) await addInterface(options);
     if (isDue || plan.settings !== written.settings) await ask({ operation: 'wg', input: plan.settings });
     if (isDue || plan.routes !== written.routes) await ask({ operation: 'ip', input: plan.routes });
     written = { ...plan, atMs: isDue ? clock.now() : written.atMs };
+    planned = seen;
   };
   const queue = openWorkQueue({
     clock,

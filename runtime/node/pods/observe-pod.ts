@@ -55,7 +55,9 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     containers,
     hasFiles: existsSync(places.directory),
     hasVolumes: places.volumeDirectories.some((directory) => existsSync(directory)),
-    probes: probes.follow(pod, probed, () => addressOf({ pod, sandboxes }, parts.hostAddresses())),
+    probes: probes.follow(pod, probed, () =>
+      addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []),
+    ),
     startHooks: hooks,
     problems: problems.of(uid),
     refreshInMs: refreshInMs(parts, pod),
