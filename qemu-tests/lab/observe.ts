@@ -63,6 +63,8 @@ export async function waitForHa(machines: readonly Machine[], options: HaOptions
     {
       what: wanted,
       limitSeconds,
+      // Ask rarely, because each answer takes processor time from the emulated machines.
+      pauseMilliseconds: 2_000,
       report: () =>
         [...last.map((status) => JSON.stringify(status)), ...machines.map((m) => m.report())].join('\n'),
     },

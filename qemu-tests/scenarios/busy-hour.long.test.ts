@@ -22,15 +22,17 @@ t.setTimeout(9_000_000);
 
 const hourMilliseconds = 3_600_000;
 const offMilliseconds = 60_000;
-/** Long, because the update's file is sent twice, and QEMU emulates three machines at the same time. */
+/** The limit is long, because QEMU emulates three machines at the same time. */
 const updateLimitSeconds = 1_800;
 /** The longest time in which no machine showed the page. */
 const outageLimitSeconds = 15;
 const visitorsPerSecond = 0.5;
+const requestLimitMilliseconds = 5_000;
 
 const recipe = 'qemu-tests/scenarios/testing/site.yaml';
 const image = openImage(await buildRecipe(recipe, { quiet: true }));
 const lab = stageLab(t, image, { memoryMebibytes: 640 });
+const updateFile = await buildUpdate();
 const gateway = await lab.addGateway(3);
 const machines = await lab.startMachines(3);
 await waitForHa(machines, { limitSeconds: formingLimitSeconds });
@@ -41,9 +43,18 @@ const kubeconfigs = await Promise.all(
 );
 const pages = await findPages(gateway, machines);
 
+/** Call this before the machines start, because the build needs both processors. */
+async function buildUpdate(): Promise<string> {
+  const [newer, out] = [path.join(lab.directory, 'newer.yaml'), path.join(lab.directory, 'newer')];
+  writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: 9.0.0\n`);
+  await buildRecipe(newer, { outputDirectory: out, quiet: true });
+  return path.join(out, readBuildReport(out).files.update);
+}
+
 /** Runs kubectl through the first machine that answers. */
 async function ask(...words: string[]): Promise<string> {
-  return await waitUntil({ what: `kubectl ${words.join(' ')} succeeds`, limitSeconds: 900 }, async () => {
+  const what = `kubectl ${words.join(' ')} succeeds`;
+  return await waitUntil({ what, limitSeconds: 900, pauseMilliseconds: 5_000 }, async () => {
     for (const kubeconfig of kubeconfigs) {
       const answer = await kubectl(kubeconfig, ['--request-timeout=60s', ...words]).catch(() => null);
       if (answer !== null) return { answer };
@@ -66,12 +77,17 @@ async function interrupt(machine: Machine): Promise<void> {
   await waitForApplications();
 }
 
-await ask('wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=50s');
+await ask(
+  'wait',
+  '--for=condition=Ready',
+  ...pages.map(({ nodeName }) => `node/${nodeName}`),
+  '--timeout=50s',
+);
 await ask('apply', '-f', manifest, '-f', 'qemu-tests/scenarios/testing/site-objects.yaml');
 await waitForApplications();
 await waitForPage(pages);
 const startedAtMs = performance.now();
-const visitors = new PageLoad(pages, visitorsPerSecond);
+const visitors = new PageLoad(pages, visitorsPerSecond, requestLimitMilliseconds);
 const database = new DatabaseClient(kubeconfigs);
 t.teardown(() => Promise.all([visitors.stop(), database.stop()]));
 
@@ -93,14 +109,9 @@ await t.test('the applications survive the loss of the leader', async () => {
 });
 
 await t.test('one command for each machine updates the system', async (t) => {
-  const newer = path.join(lab.directory, 'newer.yaml');
-  writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: 9.0.0\n`);
-  const out = path.join(lab.directory, 'newer');
-  await buildRecipe(newer, { outputDirectory: out, quiet: true });
-  const file = path.join(out, readBuildReport(out).files.update);
   for (const [i, machine] of machines.entries()) {
     const server = `127.0.0.1:${forwards[i]?.peerPort}`;
-    await trivet(['update', 'install', file, '--server', server, '--keys', keys]);
+    await trivet(['update', 'install', updateFile, '--server', server, '--keys', keys]);
     const isGood = async (): Promise<true | null> => {
       const system = (await machine.request('update.status')) as SystemStatus;
       return system.version === '9.0.0' && system.state === 'good' ? true : null;

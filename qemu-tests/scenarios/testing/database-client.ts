@@ -9,6 +9,8 @@ import { startKubectl } from '../../kubectl-command.ts';
 
 const answerLimitMilliseconds = 30_000;
 const pauseMilliseconds = 1_000;
+/** The pause is long, because a TLS handshake takes an emulated machine much processor time. */
+const reconnectMilliseconds = 5_000;
 
 export class DatabaseClient {
   /** The entries that the database has acknowledged. Each is a different number. */
@@ -35,7 +37,7 @@ export class DatabaseClient {
       await this.#writeThrough(this.#kubeconfigs[attempt % this.#kubeconfigs.length] as string).catch(
         () => {},
       );
-      await pause(pauseMilliseconds);
+      await pause(reconnectMilliseconds);
     }
   }
 

@@ -1,6 +1,9 @@
 # The image for busy-hour.long.test.ts: a database, a web page, and a job that runs again and again.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: site
+# Fewer heartbeats than usual, as in the demo, because each message takes an emulated machine about 10 ms.
+agent:
+  datastore: { heartbeatMilliseconds: 400, electionMilliseconds: 2000 }
 images:
   - name: page
     debian: [busybox-static, lighttpd]
