@@ -12,6 +12,7 @@ const filterPlugins = [
   'NodePorts',
   'NodeResourcesFit',
   'VolumeRestrictions',
+  'NodeVolumeLimits',
   'VolumeBinding',
   'VolumeZone',
   'PodTopologySpread',

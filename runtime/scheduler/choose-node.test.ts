@@ -344,6 +344,7 @@ t.test('clusterState forgets the pods that are removed', async (t) => {
     claims: lister,
     volumes: lister,
     classes: lister,
+    csiNodes: lister,
   });
   const facts = podFacts(
     pod('a', {

@@ -58,7 +58,7 @@ export function runScheduler(
     informers.of(resources.persistentVolumeClaims),
     informers.of(resources.persistentVolumes),
   ];
-  const classes = informers.of(resources.storageClasses);
+  const [classes, csiNodes] = [informers.of(resources.storageClasses), informers.of(resources.csiNodes)];
   const budgets = informers.of(resources.podDisruptionBudgets);
   const state = clusterState({
     services: services.lister,
@@ -66,6 +66,7 @@ export function runScheduler(
     claims: claims.lister,
     volumes: volumes.lister,
     classes: classes.lister,
+    csiNodes: csiNodes.lister,
   });
   const nominations = openNominations(state);
   const preemption = { client, clock, state, nominations, pods: pods.lister, budgets: budgets.lister };
@@ -164,8 +165,8 @@ export function runScheduler(
     },
   };
   followCluster(followed);
-  for (const informer of [claims, volumes, classes]) informer.listen(() => queue.wake('claim'));
-  const all = [pods, nodes, services, namespaces, claims, volumes, classes, budgets];
+  for (const informer of [claims, volumes, classes, csiNodes]) informer.listen(() => queue.wake('claim'));
+  const all = [pods, nodes, services, namespaces, claims, volumes, classes, csiNodes, budgets];
   void Promise.all(all.map(({ synced }) => synced)).then(() => {
     hasSynced = true;
     loop.run();

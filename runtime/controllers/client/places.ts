@@ -63,6 +63,7 @@ export const resources = {
   admissionPolicies: named('admissionregistration.k8s.io', 'v1', 'validatingadmissionpolicies'),
   apiServices: named('apiregistration.k8s.io', 'v1', 'apiservices'),
   customResourceDefinitions: named('apiextensions.k8s.io', 'v1', 'customresourcedefinitions'),
+  csiNodes: named('storage.k8s.io', 'v1', 'csinodes'),
   storageClasses: named('storage.k8s.io', 'v1', 'storageclasses'),
   controllerRevisions: named('apps', 'v1', 'controllerrevisions'),
   daemonSets: named('apps', 'v1', 'daemonsets'),

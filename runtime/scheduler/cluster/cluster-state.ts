@@ -53,6 +53,7 @@ export function clusterState(listers: {
   readonly claims: Lister;
   readonly volumes: Lister;
   readonly classes: Lister;
+  readonly csiNodes: Lister;
 }): ClusterState {
   const nodes = new Map<string, NodeRecord>();
   const pods = new Map<string, Placed>();
@@ -145,6 +146,7 @@ export function clusterState(listers: {
       volume: (name) => listers.volumes.get('', name),
       volumes: listers.volumes.all,
       classOf: (claim) => listers.classes.get('', stringAt(claim, 'spec', 'storageClassName')),
+      csiNode: (name) => listers.csiNodes.get('', name),
       nodesOfClaim: (namespace, name) => new Set(claimUsers.get(`${namespace}/${name}`)?.values()),
       namespaceLabels: (name) =>
         (listers.namespaces.get('', name) as unknown as Namespace | null)?.metadata?.labels ?? {},

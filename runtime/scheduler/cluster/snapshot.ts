@@ -24,6 +24,8 @@ export interface Snapshot {
   readonly volumes: () => readonly ApiObject[];
   /** The StorageClass of a claim. */
   readonly classOf: (claim: ApiObject) => ApiObject | null;
+  /** The CSINode of a node, which lists the node's CSI drivers. */
+  readonly csiNode: (name: string) => ApiObject | null;
   /** The nodes with pods that use this claim. */
   readonly nodesOfClaim: (namespace: string, name: string) => ReadonlySet<string>;
   readonly namespaceLabels: (namespace: string) => Labels;

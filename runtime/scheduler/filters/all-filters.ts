@@ -11,7 +11,8 @@ import { resources } from './resources.ts';
 import { taints } from './taints.ts';
 import { topologySpread } from './topology-spread.ts';
 import { unschedulable } from './unschedulable.ts';
-import { singlePodClaims, volumeZones } from './volume-limits.ts';
+import { volumeLimits } from './volume-limits.ts';
+import { singlePodClaims, volumeZones } from './volume-restrictions.ts';
 import { volumes } from './volumes.ts';
 
 export function allFilters(args: PluginArguments): readonly (readonly [PluginName, Filter])[] {
@@ -22,6 +23,7 @@ export function allFilters(args: PluginArguments): readonly (readonly [PluginNam
     ['NodeAffinity', addedAffinity(args)],
     ['NodeAffinity', nodeAffinity],
     ['VolumeRestrictions', singlePodClaims],
+    ['NodeVolumeLimits', volumeLimits],
     ['VolumeBinding', volumes],
     ['VolumeZone', volumeZones],
     ['NodePorts', hostPorts],

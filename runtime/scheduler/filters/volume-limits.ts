@@ -1,43 +1,60 @@
 /**
- * Two filters for volumes: only one pod may use a `ReadWriteOncePod` claim, and a pod must run in one of the
- * zones listed in its volume's labels.
- * (pkg/scheduler/framework/plugins/volumerestrictions, volumezone) Pure.
+ * Limits the number of volumes of each CSI driver on a node. A driver names its limit in the node's CSINode.
+ * (pkg/scheduler/framework/plugins/nodevolumelimits) Pure.
  */
-import { stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';
-import { labelAt } from '../rules/label-rules.ts';
+import { isSet, listAt, numberAt, stringAt } from '../../apiserver/objects/read-path.ts';
+import { keyOf, splitKey } from '../../controllers/client/places.ts';
+import type { Snapshot } from '../cluster/snapshot.ts';
 import { type Filter, fits } from './filter.ts';
 
-const isInUse = [
-  'node has pod using PersistentVolumeClaim with the same name and ReadWriteOncePod access mode',
-];
-const isOtherZone = ['node(s) had no available volume zone'];
-const zoneKeys = ['topology.kubernetes.io/zone', 'topology.kubernetes.io/region'];
-/** The separator between the zones in the label of a volume that spans several zones. */
-const zoneSeparator = '__';
+const isFull = ['node(s) exceed max volume count'];
 
-export const singlePodClaims: Filter = {
-  helpedBy: ['podRemoved'],
-  prepare: ({ namespace, claims }, cluster) => {
-    const isTaken = (name: string): boolean =>
-      stringsAt(cluster.claim(namespace, name), 'spec', 'accessModes').includes('ReadWriteOncePod') &&
-      cluster.nodesOfClaim(namespace, name).size > 0;
-    return claims.some(isTaken) ? () => isInUse : null;
-  },
-};
+interface DriverVolume {
+  readonly driver: string;
+  /** Unique among the volumes of the driver. */
+  readonly id: string;
+}
 
-export const volumeZones: Filter = {
-  helpedBy: ['claim'],
+export const volumeLimits: Filter = {
+  helpedBy: ['claim', 'podRemoved'],
   prepare: ({ namespace, claims }, cluster) => {
-    const rules = claims
-      .map((name) => cluster.volume(stringAt(cluster.claim(namespace, name), 'spec', 'volumeName')))
-      .flatMap((volume) => Object.entries(volume?.metadata.labels ?? {}))
-      .filter(([key]) => zoneKeys.includes(key));
-    if (rules.length === 0) return null;
-    return ({ facts: { labels } }) => {
-      // A node with neither a zone nor a region can use every volume.
-      if (zoneKeys.every((key) => labelAt(labels, key) === undefined)) return fits;
-      const isInside = rules.every(([key, zones]) => zones.split(zoneSeparator).includes(labels[key] ?? ''));
-      return isInside ? fits : isOtherZone;
+    const wanted = claims.flatMap(
+      (name) => volumeOf(cluster, keyOf({ metadata: { namespace, name } })) ?? [],
+    );
+    if (wanted.length === 0) return null;
+    return (node) => {
+      const limited = listAt(cluster.csiNode(node.facts.name), 'spec', 'drivers').filter((driver) =>
+        isSet(driver, 'allocatable', 'count'),
+      );
+      if (limited.length === 0) return fits;
+      const present = [...node.claims.keys()].flatMap((key) => volumeOf(cluster, key) ?? []);
+      const isExceeded = limited.some((driver) => {
+        const name = stringAt(driver, 'name');
+        const after = countOf(name, [...present, ...wanted]);
+        // A pod that only shares volumes of the node fits, even if the node is above its limit already.
+        return after > countOf(name, present) && after > numberAt(driver, 'allocatable', 'count');
+      });
+      return isExceeded ? isFull : fits;
     };
   },
 };
+
+function countOf(driver: string, volumes: readonly DriverVolume[]): number {
+  return new Set(volumes.filter((volume) => volume.driver === driver).map(({ id }) => id)).size;
+}
+
+/** The volume of a claim. A claim without a volume counts as a future volume of its class's provisioner. */
+function volumeOf(cluster: Snapshot, key: string): DriverVolume | null {
+  const { namespace, name } = splitKey(key);
+  const claim = cluster.claim(namespace, name);
+  if (claim === null) return null;
+  const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+  const [driver, id] =
+    volume === null
+      ? [stringAt(cluster.classOf(claim), 'provisioner'), `claim ${key}`]
+      : [
+          stringAt(volume, 'spec', 'csi', 'driver'),
+          `handle ${stringAt(volume, 'spec', 'csi', 'volumeHandle')}`,
+        ];
+  return driver === '' ? null : { driver, id };
+}

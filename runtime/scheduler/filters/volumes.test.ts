@@ -81,3 +81,41 @@ t.test('a pod runs in a zone of its volume', async (t) => {
   t.equal(choose(using('p', 'c'), { nodes: inZones, stored }), 'z');
   t.equal(choose(using('p', 'c'), { nodes, stored }), 'a', 'a node without a zone can use every volume');
 });
+
+t.test('a node gets no more volumes of a CSI driver than its CSINode allows', async (t) => {
+  const csiNode = (name: string, allocatable: object | undefined): ApiObject => ({
+    kind: 'CSINode',
+    apiVersion: 'storage.k8s.io/v1',
+    metadata: { name },
+    spec: { drivers: [{ name: 'disks.example', nodeID: name, allocatable }] },
+  });
+  const bound = (name: string, driver: string, volumeHandle = name): ApiObject[] => [
+    claim(name, { volumeName: name }),
+    {
+      kind: 'PersistentVolume',
+      apiVersion: 'v1',
+      metadata: { name },
+      spec: { csi: { driver, volumeHandle } },
+    },
+  ];
+  const stored = [
+    ...['one', 'two'].flatMap((name) => bound(name, 'disks.example')),
+    ...bound('same', 'disks.example', 'one'),
+    ...bound('other', 'files.example'),
+    { ...disks, provisioner: 'disks.example' },
+    claim('new', { storageClassName: 'disks' }),
+  ];
+  const place = (name: string, allocatable: object | undefined): string =>
+    choose(using('p', name), {
+      nodes: [node('a')],
+      stored: [...stored, csiNode('a', allocatable)],
+      running: { a: [using('first', 'one')] },
+    });
+  const full = '0/1 nodes are available: 1 node(s) exceed max volume count.';
+  t.equal(place('two', { count: 1 }), full);
+  t.equal(place('new', { count: 1 }), full, 'a volume that is not made yet counts too');
+  t.equal(place('two', { count: 2 }), 'a');
+  t.equal(place('two', undefined), 'a', 'the driver has no limit');
+  t.equal(place('same', { count: 0 }), 'a', 'the node has this volume already');
+  t.equal(place('other', { count: 1 }), 'a', 'the volume belongs to another driver');
+});

@@ -30,6 +30,7 @@ function find(
     claims: lister,
     volumes: lister,
     classes: lister,
+    csiNodes: lister,
   });
   const started = new Map<string, number>();
   for (const [node, pods] of Object.entries(nodes)) {

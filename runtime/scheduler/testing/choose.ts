@@ -21,7 +21,7 @@ export interface Cluster {
   /** The pods that run, by the names of their nodes. */
   readonly running?: Readonly<Record<string, readonly ApiObject[]>>;
   readonly services?: readonly ApiObject[];
-  /** PersistentVolumeClaims, PersistentVolumes and StorageClasses. */
+  /** PersistentVolumeClaims, PersistentVolumes, StorageClasses and CSINodes. */
   readonly stored?: readonly ApiObject[];
 }
 
@@ -46,6 +46,7 @@ export function choose(added: ApiObject, cluster: Cluster, random = 0): string {
     claims: storedOf('PersistentVolumeClaim'),
     volumes: storedOf('PersistentVolume'),
     classes: storedOf('StorageClass'),
+    csiNodes: storedOf('CSINode'),
   });
   for (const one of nodes) state.putNode(one);
   for (const [name, pods] of Object.entries(running))
