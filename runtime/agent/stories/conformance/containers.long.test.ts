@@ -8,14 +8,17 @@ import { until } from '../../../testing/until.ts';
 import { settingsFor } from '../testing/engine-settings.ts';
 import { makeOperator } from '../testing/kubectl.ts';
 import { makeNodes, type TestNode } from '../testing/test-cluster.ts';
+import { acceptsPods, uncordoned } from './testing/apps-steps.ts';
 import type { Json } from './testing/open-cluster.ts';
-import { conditionOf } from './testing/workload-steps.ts';
+import { conditionOf, isRunning, nameOf } from './testing/workload-steps.ts';
 
 t.setTimeout(600_000);
 
 const labels = { app: 'basic' };
 const selector = { matchLabels: labels };
-const serve = 'mkdir /www; hostname >/www/index.html; exec httpd -f -p 8080 -h /www';
+const serve = 'mkdir /www; printf %s "$(hostname)" >/www/index.html; exec httpd -f -p 9376 -h /www';
+const podsPath = '/api/v1/namespaces/default/pods';
+const nodesPath = `/api/v1/nodes?${new URLSearchParams(uncordoned)}`;
 
 /** Writes a program that runs the agent in the network of this process, and returns its path. */
 function agentIn(pid: number, directory: string): string {
@@ -48,46 +51,42 @@ t.test('workloads with real containers', { skip: whyNoContainers() }, async (t) 
     if (code !== 0) throw new Error(`kubectl ${words.join(' ')}: ${err}`);
     return out;
   };
-  const apply = async (object: Json): Promise<void> => {
+  const create = async (object: Json): Promise<void> => {
     const file = path.join(directory, `${object.kind}-${object.metadata.name}.json`);
     writeFileSync(file, JSON.stringify(object));
-    await until(`${object.kind} is accepted`, () => kubectl('apply', '-f', file).catch(() => null));
+    await until(`${object.kind} is accepted`, () => kubectl('create', '-f', file).catch(() => null));
   };
   const get = async (...words: readonly string[]): Promise<Json> =>
     JSON.parse(await kubectl('get', ...words, '-o', 'json'));
-  const name = await until('the node is ready', async () => {
-    const { items } = await get('nodes').catch(() => ({ items: [] }));
-    const [found] = items;
-    const isReady = found?.status.conditions?.some(
-      ({ type, status }: Json) => type === 'Ready' && status === 'True',
-    );
-    return isReady && (found.metadata.name as string);
-  });
+  const readyNode = async (): Promise<Json> =>
+    JSON.parse(await kubectl('get', '--raw', nodesPath)).items.find(acceptsPods);
+  await until('the node is ready', readyNode);
 
   for (const [kind, apiVersion, chosen] of [
-    ['ReplicationController', 'v1', labels],
+    ['ReplicationController', 'v1', undefined],
     ['ReplicaSet', 'apps/v1', selector],
   ] as const) {
     await t.test(`${kind} should serve a basic image on each replica with a public image`, async (t) => {
-      const container = { name: 'c', image: busyboxImage, command: ['sh', '-c', serve] };
-      const spec = { containers: [container], terminationGracePeriodSeconds: 1 };
+      const ports = [{ containerPort: 9376 }];
+      const container = { name: 'c', image: busyboxImage, command: ['sh', '-c', serve], ports };
+      const spec = { containers: [container], terminationGracePeriodSeconds: 0 };
       const template = { metadata: { labels }, spec };
       const metadata = { name: kind.toLowerCase() };
-      await apply({ apiVersion, kind, metadata, spec: { replicas: 2, selector: chosen, template } });
-      const pods = await until('both replicas run', async () => {
-        const { items } = await get('pods', '-l', 'app=basic');
-        const running = items.filter(({ status }: Json) => status.phase === 'Running');
-        return running.length === 2 && running;
+      const list = async (): Promise<Json[]> => (await get('pods', '-l', 'app=basic')).items;
+      await create({ apiVersion, kind, metadata, spec: { replicas: 1, selector: chosen, template } });
+      const [pod] = await until('the replica exists', async () => {
+        const alive = (await list()).filter((one) => !one.metadata.deletionTimestamp);
+        return alive.length === 1 && alive;
       });
-      for (const { metadata: own } of pods) {
-        const proxy = `/api/v1/namespaces/default/pods/${own.name}:8080/proxy/`;
-        const page = await until('the replica answers', () =>
-          kubectl('get', '--raw', proxy).catch(() => null),
-        );
-        t.equal(page.trim(), own.name);
-      }
+      await until('the replica runs', async () => isRunning(await get('pod', nameOf(pod))));
+      const page = await until('the replica answers', async () => {
+        if (!(await list()).some((one) => one.metadata.uid === pod.metadata.uid)) return 'the pod is gone';
+        // The request names no port, so the server must take it from the pod.
+        return await kubectl('get', '--raw', `${podsPath}/${nameOf(pod)}/proxy`);
+      });
+      t.equal(page, nameOf(pod));
       await kubectl('delete', kind.toLowerCase(), metadata.name);
-      await until('the pods are gone', async () => (await get('pods', '-l', 'app=basic')).items.length === 0);
+      await until('the pods are gone', async () => (await list()).length === 0);
     });
   }
 
@@ -106,17 +105,23 @@ t.test('workloads with real containers', { skip: whyNoContainers() }, async (t) 
         volumes: [{ name: 'data', emptyDir: {} }],
         restartPolicy: 'OnFailure',
       };
-      const counts = { parallelism: 2, completions: 4 };
+      const counts = { parallelism: 2, completions: 4, backoffLimit: 6 };
       const metadata = { name: 'sometimes' };
-      await apply({ apiVersion: 'batch/v1', kind: 'Job', metadata, spec: { ...counts, template: { spec } } });
-      const job = await until(
-        'the job is complete',
-        async () => {
-          const found = await get('job', 'sometimes');
-          return found.status.completionTime !== undefined && found;
-        },
+      await create({
+        apiVersion: 'batch/v1',
+        kind: 'Job',
+        metadata,
+        spec: { ...counts, template: { spec } },
+      });
+      await until(
+        'four pods succeed',
+        async () => (await get('job', 'sometimes')).status.succeeded === 4,
         180,
       );
+      const job = await until('the job is complete', async () => {
+        const found = await get('job', 'sometimes');
+        return conditionOf(found, 'Complete')?.status === 'True' && found;
+      });
       t.match(job.status, { succeeded: 4 });
       t.match(conditionOf(job, 'Complete'), { status: 'True', reason: 'CompletionsReached' });
       t.notOk(job.status.failed, 'a pod does not count as failed because its container was restarted');
@@ -128,30 +133,38 @@ t.test('workloads with real containers', { skip: whyNoContainers() }, async (t) 
   await t.test(
     'StatefulSet Basic StatefulSet functionality Should recreate evicted statefulset',
     async (t) => {
+      const service = { clusterIP: 'None', selector: labels, ports: [{ name: 'http', port: 80 }] };
+      await create({ apiVersion: 'v1', kind: 'Service', metadata: { name: 'test' }, spec: service });
+      const nodeName = nameOf(await readyNode());
       const container = {
         name: 'c',
         image: busyboxImage,
         command: ['sleep', '1000'],
-        ports: [{ containerPort: 21017, hostPort: 21017 }],
+        ports: [{ name: 'conflict', containerPort: 21017, hostPort: 21017 }],
       };
-      const spec = { nodeName: name, containers: [container], terminationGracePeriodSeconds: 0 };
-      await apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'test-pod' }, spec });
-      await kubectl('wait', 'pod/test-pod', '--for=condition=Ready', '--timeout=60s');
+      const spec = { nodeName, containers: [container], terminationGracePeriodSeconds: 0 };
+      await create({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'test-pod' }, spec });
+      await until('the pod with the port runs', async () => isRunning(await get('pod', 'test-pod')));
       const metadata = { name: 'ss' };
       const template = { metadata: { labels }, spec };
       const set = { replicas: 1, serviceName: 'test', selector, template };
-      await apply({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: set });
-      const uids = new Set<string>();
-      await until('the pod is refused and recreated', async () => {
-        const { items } = await get('pods', '-l', 'app=basic');
-        for (const pod of items) uids.add(pod.metadata.uid);
-        return uids.size > 1;
+      await create({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata, spec: set });
+      const named = `${podsPath}?${new URLSearchParams({ fieldSelector: 'metadata.name=ss-0' })}`;
+      const { resourceVersion } = JSON.parse(await kubectl('get', '--raw', named)).metadata;
+      const watched = `${named}&watch=1&resourceVersion=${resourceVersion}`;
+      const watch = await operator.follow(node, ['get', '--raw', watched]);
+      const deleted: Json = await until('the refused pod is deleted', () => {
+        const lines = watch.said().out.split('\n').slice(0, -1);
+        return lines.map((line) => JSON.parse(line)).find(({ type }) => type === 'DELETED')?.object;
       });
-      const events = await kubectl('get', 'events');
-      t.match(events, /RecreatingFailedPod/);
-      await kubectl('delete', 'pod', 'test-pod', '--force');
-      await until('the pod runs', async () => (await get('pods', 'ss-0')).status.phase === 'Running');
-      t.not((await get('pods', 'ss-0')).metadata.uid, [...uids][0], 'a new pod runs when the port is free');
+      await watch.end();
+      await kubectl('delete', 'pod', 'test-pod', '--force', '--grace-period=0', '--wait=false');
+      const running = await until('the pod runs', async () => {
+        const found = await get('pod', 'ss-0');
+        return found.status.phase === 'Running' && found;
+      });
+      t.not(running.metadata.uid, deleted.metadata.uid, 'a new pod runs when the port is free');
+      t.match(await kubectl('get', 'events'), /RecreatingFailedPod/);
     },
   );
 });
@@ -176,15 +189,15 @@ t.test(
       moreOf: (index) => ({ operators, ...settings[index] }),
     });
     for (const node of nodes) node.start();
-    const acceptsPods = (node: Json): boolean =>
-      conditionOf(node, 'Ready')?.status === 'True' && !node.spec.unschedulable && !node.spec.taints?.length;
+    const list = async (query: string): Promise<Json[]> => {
+      const { out } = await operator.kubectl(nodes[0] as TestNode, ['get', '--raw', `${nodesPath}${query}`]);
+      return JSON.parse(out).items;
+    };
     await until(
       'both nodes accept pods',
-      async () => {
-        const { out } = await operator.kubectl(nodes[0] as TestNode, ['get', 'nodes', '-o', 'json']);
-        return JSON.parse(out).items.filter(acceptsPods).length === 2;
-      },
+      async () => (await list('&resourceVersion=0')).filter(acceptsPods).length === 2,
       120,
     );
+    t.equal((await list('')).filter(acceptsPods).length, 2);
   },
 );
