@@ -1,242 +1,334 @@
 /**
  * Kubernetes' conformance tests of the scheduler and of taints. The nodes exist only in the API, and their
- * pods start at once. Each test has its own resource or label, so that the tests can share the nodes.
+ * pods start at once. Each test removes the resources, labels and taints that it has given to the nodes.
  */
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
-import { addFakeNodes } from './testing/fake-nodes.ts';
-import { core, pod, strategic } from './testing/objects.ts';
-import { type Json, openCluster } from './testing/open-cluster.ts';
-import { holdsFor } from './testing/workload-steps.ts';
+import { merge, pod, strategic } from './testing/objects.ts';
+import type { Json } from './testing/open-cluster.ts';
+import { type Clients, openWorkloads } from './testing/open-workloads.ts';
+import { schedulableNodes } from './testing/schedulable-nodes.ts';
+import { type Followed, typedClient } from './testing/typed-client.ts';
+import { conditionOf, holdsFor, nameOf } from './testing/workload-steps.ts';
 
-t.setTimeout(600_000);
-const cluster = await openCluster(t);
-const { ask, patch, watch, namespace: makeNamespace } = cluster;
-const { names, provide, running } = await addFakeNodes(t, cluster, ['fake-1', 'fake-2']);
-const [first, second] = names as [string, string];
-const classes = '/apis/scheduling.k8s.io/v1/priorityclasses';
+const { cluster, fakeNodes, test } = await openWorkloads(t);
+const { ask, patch } = cluster;
+const { provide, running } = fakeNodes;
+const namespaces = typedClient(cluster, '', 'v1', 'Namespace');
+const nodes = typedClient(cluster, '', 'v1', 'Node');
+const classes = typedClient(cluster, '', 'scheduling.k8s.io/v1', 'PriorityClass');
+const hostnameKey = 'kubernetes.io/hostname';
+const extended = 'example.com/extended';
+const now = { gracePeriodSeconds: 0 };
 
 const needs = (resource: string, amount: string) => {
   const amounts = { [resource]: amount };
   return { resources: { requests: amounts, limits: amounts } };
 };
-const on = (name: string) => ({ nodeSelector: { 'kubernetes.io/hostname': name } });
-const onField = (name: string) => {
-  const terms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] }];
-  const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: terms } };
+const on = (hostname: string) => ({ nodeSelector: { [hostnameKey]: hostname } });
+const requiring = (term: Json) => {
+  const nodeAffinity = { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } };
   return { affinity: { nodeAffinity } };
 };
+const onField = (name: string) =>
+  requiring({ matchFields: [{ key: 'metadata.name', operator: 'In', values: [name] }] });
+const idlePod = (name: string, container: Json = {}, spec: Json = {}, metadata: Json = {}) =>
+  pod(name, container, { terminationGracePeriodSeconds: 1, ...spec }, metadata);
+const millicores = (amount = '0'): number => Number.parseFloat(amount) * (amount.endsWith('m') ? 1 : 1000);
+const hasEnded = ({ status }: Json): boolean => ['Succeeded', 'Failed'].includes(status.phase);
 
-async function makeClass(name: string, value: number): Promise<Json> {
-  const body = { apiVersion: 'scheduling.k8s.io/v1', kind: 'PriorityClass', metadata: { name }, value };
-  const { code, object, text } = await ask('POST', classes, { body });
-  if (code !== 201) throw new Error(text);
-  return object;
-}
+type Run = (t: Test, api: Clients, usable: readonly [Json, ...Json[]]) => Promise<void>;
 
-async function makePod(namespace: string, body: Json): Promise<Json> {
-  const { code, object, text } = await ask('POST', `${core}/namespaces/${namespace}/pods`, { body });
-  if (code !== 201) throw new Error(text);
-  return object;
-}
-
-/**
- * Waits until the scheduler reports that no node fits. Returns the message that the scheduler has put into
- * its event and into the pod's condition.
- */
-function unschedulable(namespace: string, name: string): Promise<string> {
-  return until(`${name} fits nowhere`, async () => {
-    const { items } = (await ask('GET', `${core}/namespaces/${namespace}/events`)).object;
-    const { object } = await ask('GET', `${core}/namespaces/${namespace}/pods/${name}`);
-    const { message } = object.status.conditions.find(({ reason }: Json) => reason === 'Unschedulable');
-    const isTold = items.some(
-      (one: Json) =>
-        one.involvedObject.name === name &&
-        one.type === 'Warning' &&
-        one.reason === 'FailedScheduling' &&
-        one.message === message,
+/** Runs a test after the namespaces of the earlier tests are gone. */
+function serialTest(title: string, run: Run) {
+  return test(title, async (t, api) => {
+    const usable = await schedulableNodes(cluster);
+    await namespaces.untilList((all) =>
+      all.map(nameOf).every((name) => name === api.namespace || !name.startsWith('test-')),
     );
-    return isTold && !object.spec.nodeName && message;
+    await run(t, api, usable);
+  });
+}
+
+/** Runs a test with the priority classes `low`, `medium` and `high`. Afterwards, no node has `extended`. */
+function preemptionTest(title: string, run: Run) {
+  const values = { low: 1, medium: 100, high: 1000 };
+  return serialTest(`SchedulerPreemption ${title}`, async (t, api, usable) => {
+    for (const [name, value] of Object.entries(values)) await classes.create({ metadata: { name }, value });
+    try {
+      await run(t, api, usable);
+    } finally {
+      for (const name of Object.keys(values)) await classes.remove(name, now);
+      const status = { capacity: { [extended]: null }, allocatable: { [extended]: null } };
+      for (const node of usable) await nodes.patch(`${nameOf(node)}/status`, { status });
+    }
   });
 }
 
 /** Runs a pod without requirements, deletes it, and returns its node. */
-async function findNode(namespace: string): Promise<string> {
-  await makePod(namespace, pod('without-label'));
-  const { spec } = await running(namespace, 'without-label');
-  await ask('DELETE', `${core}/namespaces/${namespace}/pods/without-label`, {
-    body: { gracePeriodSeconds: 0 },
-  });
+async function findNode({ namespace, pods }: Clients): Promise<string> {
+  await pods.create(idlePod('without-label'));
+  await running(namespace, 'without-label');
+  const { spec } = await pods.get('without-label');
+  await pods.remove('without-label', now);
   return spec.nodeName;
 }
 
-for (const [name, value] of [
-  ['low', 1],
-  ['medium', 100],
-  ['high', 1000],
-] as const)
-  await makeClass(name, value);
+async function hostnameOf(t: Test, node: string): Promise<string> {
+  const hostname = (await nodes.get(node)).metadata.labels[hostnameKey];
+  t.ok(hostname, 'the node has a label with its hostname');
+  return hostname;
+}
+
+async function addLabel(t: Test, node: string, key: string, value: string): Promise<void> {
+  await nodes.patch(node, { metadata: { labels: { [key]: value } } }, merge);
+  t.equal((await nodes.get(node)).metadata.labels[key], value);
+}
+
+async function removeLabel(t: Test, node: string, key: string): Promise<void> {
+  await nodes.update(node, ({ metadata }) => Object.assign(metadata.labels, { [key]: undefined }));
+  t.notOk((await nodes.get(node)).metadata.labels[key]);
+}
+
+async function untilAllScheduled({ pods }: Clients): Promise<void> {
+  await until('all pods of the cluster have a node', async () =>
+    (await pods.listAll('')).every((one) => one.spec.nodeName || hasEnded(one)),
+  );
+}
+
+/** Creates a pod, and waits for the event that says that no node fits. Returns the event's message. */
+async function createUnschedulable({ events, pods }: Clients, body: Json): Promise<string> {
+  const watch = await events.follow();
+  await pods.create(body);
+  const event = await watch.next(
+    'ADDED',
+    (one) =>
+      nameOf(one).startsWith(nameOf(body)) && one.type === 'Warning' && one.reason === 'FailedScheduling',
+  );
+  return event.message;
+}
+
+/** Checks that the namespace has `scheduled` pods with a node, and one pod without a node. */
+async function checkScheduled(t: Test, { pods }: Clients, scheduled: number): Promise<void> {
+  const all = await pods.list();
+  t.equal(all.filter(({ spec }) => !spec.nodeName).length, 1);
+  t.same(
+    all.filter(({ spec }) => spec.nodeName).map((one) => conditionOf(one, 'PodScheduled')?.status),
+    Array.from({ length: scheduled }, () => 'True'),
+  );
+}
+
+/** Checks the reason why no node fits, and that the pod's condition gives the same reason. */
+async function checkReason(
+  t: Test,
+  { pods }: Clients,
+  name: string,
+  message: string,
+  reason: RegExp,
+): Promise<void> {
+  t.match(message, reason);
+  const found = await pods.until(name, (one) => conditionOf(one, 'PodScheduled')?.reason === 'Unschedulable');
+  t.match(conditionOf(found, 'PodScheduled').message, reason);
+  t.notOk(found.spec.nodeName);
+}
 
 for (const [title, namespaceOf, priorityClassName] of [
-  ['SchedulerPreemption validates basic preemption works', (own: string) => own, 'high'],
-  [
-    'SchedulerPreemption validates lower priority pod preemption by critical pod',
-    () => 'kube-system',
-    'system-cluster-critical',
-  ],
+  ['validates basic preemption works', (own: string) => own, 'high'],
+  ['validates lower priority pod preemption by critical pod', () => 'kube-system', 'system-cluster-critical'],
 ] as const) {
-  await t.test(title, async (t) => {
-    const namespace = await makeNamespace(`preempt-${priorityClassName}`);
-    const resource = `example.com/${priorityClassName}`;
-    for (const name of names) await provide(name, resource, '5');
-    const two = needs(resource, '2');
-    const others = [
-      ['medium-1', first],
-      ['medium-2', second],
-      ['medium-3', second],
-    ] as const;
-    await makePod(namespace, pod('low', two, { ...onField(first), priorityClassName: 'low' }));
-    for (const [name, node] of others)
-      await makePod(namespace, pod(name, two, { ...onField(node), priorityClassName: 'medium' }));
-    for (const name of ['low', ...others.map(([one]) => one)]) await running(namespace, name);
+  await preemptionTest(title, async (t, { namespace, pods }, usable) => {
+    const two = needs(extended, '2');
+    const created: string[] = [];
+    for (const node of usable.map(nameOf)) {
+      await provide(node, extended, '5');
+      for (const name of [`${node}-a`, `${node}-b`]) {
+        const priority = { priorityClassName: created.length === 0 ? 'low' : 'medium' };
+        await pods.create(idlePod(name, two, { ...onField(node), ...priority }));
+        created.push(name);
+      }
+    }
+    for (const name of created) await running(namespace, name);
     const where = namespaceOf(namespace);
-    await makePod(where, pod('preemptor', two, { priorityClassName }));
-    t.equal((await running(where, 'preemptor')).spec.nodeName, first);
-    const victim = await ask('GET', `${core}/namespaces/${namespace}/pods/low`);
-    t.ok(
-      victim.code === 404 || victim.object.metadata.deletionTimestamp,
-      'the pod with low priority is deleted',
-    );
-    for (const [name] of others) t.ok(await exists(namespace, name), `${name} stays`);
+    const preemptors = typedClient(cluster, where, 'v1', 'Pod');
+    await preemptors.create(idlePod('preemptor', two, { priorityClassName }));
+    await running(where, 'preemptor');
+    t.equal((await preemptors.get('preemptor')).spec.nodeName, nameOf(usable[0]));
+    const [low, ...others] = created as [string, ...string[]];
+    const victim = await pods.find(low);
+    t.ok(victim === null || victim.metadata.deletionTimestamp, 'the pod with low priority is deleted');
+    for (const name of others) t.notOk((await pods.get(name)).metadata.deletionTimestamp, `${name} stays`);
+    if (where !== namespace) await preemptors.remove('preemptor', now);
   });
 }
 
-await t.test(
-  'SchedulerPreemption PreemptionExecutionPath runs ReplicaSets to verify preemption running path',
-  async (t) => {
-    const namespace = await makeNamespace('preemption-path');
-    const resource = 'example.com/fakecpu';
-    await provide(first, resource, '1000');
-    for (const value of [1, 2, 3, 4]) await makeClass(`p${value}`, value);
-    const seen = await watch(`${core}/namespaces/${namespace}/pods`);
-    const sets = `/apis/apps/v1/namespaces/${namespace}/replicasets`;
+await preemptionTest(
+  'PreemptionExecutionPath runs ReplicaSets to verify preemption running path',
+  async (t, api) => {
+    const { pods, replicaSets } = api;
+    const node = await findNode(api);
+    const hostname = await hostnameOf(t, node);
+    await provide(node, extended, '1000');
+    const values = [1, 2, 3, 4];
+    for (const value of values) await classes.create({ metadata: { name: `p${value}` }, value });
+    const seen = await pods.follow();
+    const podOf = (value: number, amount: string) => {
+      const [name, spec] = [`pod${value}`, { ...on(hostname), priorityClassName: `p${value}` }];
+      return idlePod(name, needs(extended, amount), spec, { labels: { name } });
+    };
     for (const [i, amount] of ['200', '300', '450'].entries()) {
-      const name = `pod${i + 1}`;
-      const labels = { name };
-      const { spec } = pod(name, needs(resource, amount), { ...on(first), priorityClassName: `p${i + 1}` });
-      const body = {
-        apiVersion: 'apps/v1',
-        kind: 'ReplicaSet',
-        metadata: { name: `rs-${name}` },
+      const { metadata, spec } = podOf(i + 1, amount);
+      const { labels } = metadata;
+      const name = `rs-${metadata.name}`;
+      await replicaSets.create({
+        metadata: { name },
         spec: { replicas: 1, selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
-      };
-      t.equal((await ask('POST', sets, { body })).code, 201);
-      await until(
-        `rs-${name} has its pod`,
-        async () => (await ask('GET', `${sets}/rs-${name}`)).object.status?.availableReplicas === 1,
-      );
+      });
+      await replicaSets.until(name, ({ status }) => status.availableReplicas === 1);
     }
-    await makePod(namespace, pod('pod4', needs(resource, '500'), { ...on(first), priorityClassName: 'p4' }));
-    await running(namespace, 'pod4');
+    await pods.create(podOf(4, '500'));
+    await pods.until('pod4', ({ spec }) => spec.nodeName);
     const counts = () =>
       [1, 2, 3].map(
         (i) =>
           seen.events.filter(
-            ({ type, object }) => type === 'ADDED' && object.metadata.name.startsWith(`rs-pod${i}`),
+            ({ type, object }) => type === 'ADDED' && nameOf(object).startsWith(`rs-pod${i}`),
           ).length,
       );
     await until('the removed pods are replaced', async () => counts().join() === '2,2,1');
     await sleep(5_000);
     t.same(counts(), [2, 2, 1], 'each pod was removed at most once');
+    for (const value of values) await classes.remove(`p${value}`, now);
   },
 );
 
-await t.test(
-  'SchedulerPreemption validates pod disruption condition is added to the preempted pod',
-  async (t) => {
-    const namespace = await makeNamespace('disruption');
-    const resource = 'example.com/one';
-    await provide(first, resource, '1');
+await preemptionTest(
+  'validates pod disruption condition is added to the preempted pod',
+  async (t, { namespace, pods }, [first]) => {
+    const node = nameOf(first);
+    await provide(node, extended, '1');
     const finalizers = ['example.com/test-finalizer'];
-    const one = needs(resource, '1');
-    await makePod(namespace, pod('victim', one, { ...on(first), priorityClassName: 'low' }, { finalizers }));
+    const one = needs(extended, '1');
+    await pods.create(idlePod('victim', one, { ...onField(node), priorityClassName: 'low' }, { finalizers }));
     await running(namespace, 'victim');
-    await makePod(namespace, pod('preemptor', one, { ...on(first), priorityClassName: 'high' }));
-    const place = `${core}/namespaces/${namespace}/pods/victim`;
-    const conditions = await until('the victim is deleted', async () => {
-      const { object } = await ask('GET', place);
-      return object.metadata.deletionTimestamp && object.status.conditions;
+    await pods.create(idlePod('preemptor', one, { ...onField(node), priorityClassName: 'high' }));
+    await pods.until('victim', ({ metadata }) => metadata.deletionTimestamp);
+    t.match(conditionOf(await pods.get('victim'), 'DisruptionTarget'), {
+      status: 'True',
+      reason: 'PreemptionByScheduler',
     });
-    const found = conditions.find(({ type }: Json) => type === 'DisruptionTarget');
-    t.match(found, { status: 'True', reason: 'PreemptionByScheduler' });
-    await patch(place, { metadata: { finalizers: null } });
+    await pods.update('victim', ({ metadata }) => Object.assign(metadata, { finalizers: [] }));
     await running(namespace, 'preemptor');
   },
 );
 
-await t.test(
-  'SchedulerPreemption PriorityClass endpoints verify PriorityClass endpoints can be operated with different HTTP methods',
-  async (t) => {
-    const [one, two] = [await makeClass('endpoint-1', 1), await makeClass('endpoint-2', 2)];
-    const [placeOne, placeTwo] = [`${classes}/endpoint-1`, `${classes}/endpoint-2`];
+await preemptionTest(
+  'PriorityClass endpoints verify PriorityClass endpoints can be operated with different HTTP methods',
+  async (t, { namespace }) => {
+    const create = (value: number) =>
+      classes.create({ metadata: { name: `endpoint-${value}`, labels: { unique: namespace } }, value });
+    const [one, two] = [await create(1), await create(2)];
+    const [placeOne, placeTwo] = [`${classes.path}/endpoint-1`, `${classes.path}/endpoint-2`];
     t.equal((await patch(placeOne, { value: 10 }, strategic)).code, 422, 'a patch cannot change the value');
     t.equal((await ask('PUT', placeTwo, { body: { ...two, value: 20 } })).code, 422);
     const description = 'updated description';
     t.equal((await patch(placeOne, { description }, strategic)).code, 200);
     t.equal((await ask('PUT', placeTwo, { body: { ...two, description } })).code, 200);
-    t.equal((await ask('GET', classes)).code, 200);
+    t.equal((await ask('GET', classes.path)).code, 200);
     t.match((await ask('GET', placeOne)).object, { value: one.value, description });
     t.match((await ask('GET', placeTwo)).object, { value: two.value, description });
+    await classes.removeAll(`unique=${namespace}`);
   },
 );
 
-await t.test('SchedulerPredicates validates resource limits of pods that are allowed to run', async (t) => {
-  const namespace = await makeNamespace('limits');
-  for (const name of names) {
-    await patch(`${core}/nodes/${name}`, { metadata: { labels: { node: name } } });
-    await makePod(namespace, pod(`filler-${name}`, needs('cpu', '2800m'), { nodeSelector: { node: name } }));
-    await running(namespace, `filler-${name}`);
-  }
-  await makePod(namespace, pod('additional', needs('cpu', '2')));
-  t.match(await unschedulable(namespace, 'additional'), /2 Insufficient cpu/);
-  const { items } = (await ask('GET', `${core}/namespaces/${namespace}/pods`)).object;
-  t.equal(items.filter(({ spec }: Json) => spec.nodeName).length, names.length);
-  await ask('DELETE', `${core}/namespaces/${namespace}`);
-});
+await serialTest(
+  'SchedulerPredicates validates resource limits of pods that are allowed to run',
+  async (t, api, usable) => {
+    const { namespace, pods } = api;
+    const names = usable.map(nameOf);
+    const cpuOf = ({ status }: Json): number => millicores(status.allocatable.cpu);
+    await untilAllScheduled(api);
+    for (const node of usable) {
+      await addLabel(t, nameOf(node), 'node', nameOf(node));
+      t.ok(cpuOf(node) > 0);
+    }
+    const existing = await pods.listAll('');
+    for (const node of usable) {
+      const name = nameOf(node);
+      const used = existing
+        .filter((one) => one.spec.nodeName === name && !hasEnded(one))
+        .flatMap(({ spec }) => spec.containers)
+        .reduce((sum: number, { resources }: Json) => sum + millicores(resources?.requests?.cpu), 0);
+      const most = needs('cpu', `${Math.floor(((cpuOf(node) - used) * 7) / 10)}m`);
+      const there = requiring({ matchExpressions: [{ key: 'node', operator: 'In', values: [name] }] });
+      await pods.create(idlePod(`filler-${name}`, most, there));
+    }
+    for (const name of names) await running(namespace, `filler-${name}`);
+    const half = needs('cpu', `${Math.floor(Math.max(...usable.map(cpuOf)) / 2)}m`);
+    const message = await createUnschedulable(api, idlePod('additional', half));
+    await checkScheduled(t, api, names.length);
+    await checkReason(t, api, 'additional', message, new RegExp(`${names.length} Insufficient cpu`));
+    for (const name of names) await removeLabel(t, name, 'node');
+  },
+);
 
-await t.test('SchedulerPredicates validates that NodeSelector is respected if not matching', async (t) => {
-  const namespace = await makeNamespace('other-selector');
-  await makePod(namespace, pod('restricted', {}, { nodeSelector: { label: 'nonempty' } }));
-  t.match(await unschedulable(namespace, 'restricted'), /didn't match Pod's node affinity\/selector/);
-});
+await serialTest(
+  'SchedulerPredicates validates that NodeSelector is respected if not matching',
+  async (t, api) => {
+    await untilAllScheduled(api);
+    const message = await createUnschedulable(
+      api,
+      idlePod('restricted', {}, { nodeSelector: { label: 'nonempty' } }),
+    );
+    await checkScheduled(t, api, 0);
+    await checkReason(t, api, 'restricted', message, /didn't match Pod's node affinity\/selector/);
+  },
+);
 
-await t.test('SchedulerPredicates validates that NodeSelector is respected if matching', async (t) => {
-  const namespace = await makeNamespace('selector');
-  const node = await findNode(namespace);
-  const label = { 'example.com/random': '42' };
-  t.match(
-    (await patch(`${core}/nodes/${node}`, { metadata: { labels: label } })).object.metadata.labels,
-    label,
-  );
-  await makePod(namespace, pod('with-labels', {}, { nodeSelector: label }));
-  t.equal((await running(namespace, 'with-labels')).spec.nodeName, node);
-});
+const isNotPending = ({ status }: Json): boolean => status.phase !== 'Pending';
 
-await t.test(
+await serialTest(
+  'SchedulerPredicates validates that NodeSelector is respected if matching',
+  async (t, api) => {
+    const { namespace, pods } = api;
+    const node = await findNode(api);
+    const key = `kubernetes.io/${namespace}`;
+    await addLabel(t, node, key, '42');
+    await pods.create(idlePod('with-labels', {}, { nodeSelector: { [key]: '42' } }));
+    await pods.until('with-labels', isNotPending);
+    t.equal((await pods.get('with-labels')).spec.nodeName, node);
+    await removeLabel(t, node, key);
+  },
+);
+
+await serialTest(
   'SchedulerPredicates validates that there exists conflict between pods with same hostPort and protocol but one using 0.0.0.0 hostIP',
-  async (t) => {
-    const namespace = await makeNamespace('host-ports');
-    const port = (hostIP: string) => ({
-      ports: [{ containerPort: 8080, hostPort: 54322, protocol: 'TCP', ...(hostIP && { hostIP }) }],
-    });
-    const node = await findNode(namespace);
-    await makePod(namespace, pod('pod4', port(''), on(node)));
-    await running(namespace, 'pod4');
-    await makePod(namespace, pod('pod5', port('192.0.2.1'), on(node)));
-    t.match(await unschedulable(namespace, 'pod5'), /free ports/);
+  async (t, api) => {
+    const { namespace, pods } = api;
+    const node = await findNode(api);
+    const { address } = (await nodes.get(node)).status.addresses.find(
+      ({ type }: Json) => type === 'InternalIP',
+    );
+    const key = `kubernetes.io/${namespace}`;
+    await addLabel(t, node, key, '95');
+    const withPort = (name: string, hostIP?: string) =>
+      pod(
+        name,
+        { ports: [{ containerPort: 8080, hostPort: 54322, protocol: 'TCP', hostIP }] },
+        { nodeSelector: { [key]: '95' } },
+      );
+    await pods.create(withPort('pod4'));
+    await pods.until('pod4', isNotPending);
+    await checkReason(
+      t,
+      api,
+      'pod5',
+      await createUnschedulable(api, withPort('pod5', address)),
+      /free ports/,
+    );
+    await removeLabel(t, node, key);
   },
 );
 
@@ -244,29 +336,25 @@ for (const [title, name, overhead] of [
   ['without PodOverhead', 'plain', undefined],
   ['and initialize its Overhead', 'heavy', { cpu: '10m', memory: '1Mi' }],
 ] as const) {
-  await t.test(`RuntimeClass should schedule a Pod requesting a RuntimeClass ${title}`, async (t) => {
-    const runtimes = '/apis/node.k8s.io/v1/runtimeclasses';
-    const namespace = await makeNamespace(`runtime-${name}`);
-    const more = overhead === undefined ? {} : { overhead: { podFixed: overhead } };
-    const body = {
-      apiVersion: 'node.k8s.io/v1',
-      kind: 'RuntimeClass',
-      metadata: { name },
-      handler: 'h',
-      ...more,
-    };
-    t.equal((await ask('POST', runtimes, { body })).code, 201);
-    await makePod(namespace, pod('one', {}, { runtimeClassName: name }));
-    const { spec } = await running(namespace, 'one');
-    t.ok(names.includes(spec.nodeName));
-    t.same([spec.runtimeClassName, spec.overhead], [name, overhead]);
-    t.equal((await ask('DELETE', `${runtimes}/${name}`)).code, 200);
+  await test(`RuntimeClass should schedule a Pod requesting a RuntimeClass ${title}`, async (t, { pods }) => {
+    const runtimes = typedClient(cluster, '', 'node.k8s.io/v1', 'RuntimeClass');
+    await runtimes.create({ metadata: { name }, handler: 'h', overhead: overhead && { podFixed: overhead } });
+    await pods.create(pod('one', {}, { runtimeClassName: name }));
+    const scheduled = await pods.untilList((all) => all.every(({ spec }) => spec.nodeName));
+    t.same(
+      scheduled.map((one) => [nameOf(one), one.spec.runtimeClassName, one.spec.overhead]),
+      [['one', name, overhead]],
+    );
+    await runtimes.remove(name);
   });
 }
 
-await t.test('a profile in the settings of the cluster applies without a restart', async (t) => {
-  const namespace = await makeNamespace('profiles');
-  await makePod(namespace, pod('waiting', {}, { schedulerName: 'pool' }));
+await test('a profile in the settings of the cluster applies without a restart', async (t, {
+  namespace,
+  pods,
+}) => {
+  const [, second] = fakeNodes.names as [string, string];
+  await pods.create(pod('waiting', {}, { schedulerName: 'pool' }));
   const set = (profiles: string) =>
     spawnSync(
       process.execPath,
@@ -286,37 +374,54 @@ await t.test('a profile in the settings of the cluster applies without a restart
 
 const taint = { key: 'example.com/evict', value: 'yes', effect: 'NoExecute' };
 
-async function setTaints(taints: readonly Json[]): Promise<void> {
-  const { code, text } = await patch(`${core}/nodes/${second}`, { spec: { taints } });
-  if (code !== 200) throw new Error(text);
+const ofGroup = 'group=tolerating';
+
+/** Adds the taint to a node that has no other taints, or removes it. */
+async function setTainted(t: Test, node: string, isTainted: boolean): Promise<void> {
+  const { resourceVersion } = (await nodes.get(`${node}?resourceVersion=0`)).metadata;
+  const timeAdded = new Date().toISOString().replace(/\.\d+/, '');
+  const taints = isTainted ? [{ ...taint, timeAdded }] : null;
+  await nodes.patch(node, { metadata: { resourceVersion }, spec: { taints } });
+  t.same((await nodes.get(node)).spec.taints ?? [], taints ?? []);
 }
 
-async function runTolerating(namespace: string, name: string, tolerationSeconds: number): Promise<void> {
-  await makePod(namespace, pod(name, {}, { tolerations: [{ ...taint, tolerationSeconds }], ...on(second) }));
-  await running(namespace, name);
+/** Creates a pod that tolerates the taint for some time. Waits until it has a node, and returns the node. */
+async function scheduleTolerating(
+  { pods }: Clients,
+  name: string,
+  tolerationSeconds: number,
+  spec: Json = {},
+): Promise<string> {
+  const metadata = { labels: { group: 'tolerating' }, deletionGracePeriodSeconds: 1 };
+  await pods.create(pod(name, {}, { tolerations: [{ ...taint, tolerationSeconds }], ...spec }, metadata));
+  return (await pods.until(`${name}?resourceVersion=0`, (one) => one.spec.nodeName)).spec.nodeName;
 }
 
-async function exists(namespace: string, name: string): Promise<boolean> {
-  const { code, object } = await ask('GET', `${core}/namespaces/${namespace}/pods/${name}`);
-  return code === 200 && !object.metadata.deletionTimestamp;
-}
+const sawNoDeletion = ({ events }: Followed): boolean =>
+  events.every(({ type, object }) => type !== 'DELETED' && !object.metadata.deletionTimestamp);
 
-await t.test('NoExecuteTaintManager Single Pod removing taint cancels eviction', async (t) => {
-  const namespace = await makeNamespace('cancelled-taint');
-  await runTolerating(namespace, 'kept', 10);
-  await setTaints([taint]);
-  t.ok(await holdsFor(2, () => exists(namespace, 'kept')), 'the pod tolerates the taint');
-  await setTaints([]);
-  t.ok(await holdsFor(75, () => exists(namespace, 'kept')), 'the pod stays beyond its toleration');
+await serialTest('NoExecuteTaintManager Single Pod removing taint cancels eviction', async (t, api) => {
+  const watch = await api.pods.follow(ofGroup);
+  const node = await scheduleTolerating(api, 'kept', 10);
+  await setTainted(t, node, true);
+  t.ok(await holdsFor(2, async () => sawNoDeletion(watch)), 'the pod tolerates the taint');
+  await setTainted(t, node, false);
+  t.ok(await holdsFor(75, async () => sawNoDeletion(watch)), 'the pod stays beyond its toleration');
+  // A watch that has ended would miss the deletion.
+  t.notOk((await api.pods.get('kept')).metadata.deletionTimestamp);
 });
 
-await t.test('NoExecuteTaintManager Multiple Pods evicts pods with minTolerationSeconds', async (t) => {
-  const namespace = await makeNamespace('taints');
-  await runTolerating(namespace, 'short', 5);
-  await runTolerating(namespace, 'longer', 25);
-  await setTaints([taint]);
-  await until('the first pod is evicted', async () => !(await exists(namespace, 'short')));
-  t.ok(await exists(namespace, 'longer'));
-  await until('the second pod is evicted', async () => !(await exists(namespace, 'longer')));
-  await setTaints([]);
-});
+await serialTest(
+  'NoExecuteTaintManager Multiple Pods evicts pods with minTolerationSeconds',
+  async (t, api) => {
+    const watch = await api.pods.follow(ofGroup);
+    const node = await scheduleTolerating(api, 'short', 5);
+    await scheduleTolerating(api, 'longer', 25, on(await hostnameOf(t, node)));
+    for (const name of ['short', 'longer']) await running(api.namespace, name);
+    await setTainted(t, node, true);
+    t.equal(nameOf(await watch.next('DELETED')), 'short');
+    t.notOk((await api.pods.get('longer')).metadata.deletionTimestamp);
+    t.equal(nameOf(await watch.next('DELETED')), 'longer');
+    await setTainted(t, node, false);
+  },
+);

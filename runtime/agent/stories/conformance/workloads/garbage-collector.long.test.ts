@@ -1,7 +1,9 @@
 /** Kubernetes' conformance tests of the garbage collector with workloads (apimachinery/garbage_collector). */
 import t from 'tap';
+import { until } from '../../../../testing/until.ts';
 import type { Json } from '../testing/open-cluster.ts';
 import { type Clients, openWorkloads } from '../testing/open-workloads.ts';
+import { schedulableNodes } from '../testing/schedulable-nodes.ts';
 import type { TypedClient } from '../testing/typed-client.ts';
 import {
   controllerOf,
@@ -11,8 +13,7 @@ import {
   workload,
 } from '../testing/workload-steps.ts';
 
-const { test } = await openWorkloads(t);
-const manyPods = 100;
+const { test, cluster } = await openWorkloads(t);
 
 function remove(
   client: TypedClient,
@@ -22,9 +23,30 @@ function remove(
   return client.remove(name, { propagationPolicy, preconditions: { uid } });
 }
 
+/** Creates a ReplicationController that fills half of the cluster, but has 10 to 100 pods. */
 async function createMany({ controllers }: Clients): Promise<Json> {
-  await controllers.create(replicationController('rc', manyPods));
-  return await controllers.until('rc', ({ status }) => status.replicas === manyPods);
+  const nodes = await schedulableNodes(cluster);
+  const places = nodes.reduce((sum: number, { status }: Json) => sum + Number(status.allocatable.pods), 0);
+  const replicas = Math.min(100, Math.max(10, Math.floor(places / 2)));
+  return await controllers.create(replicationController('rc', replicas));
+}
+
+async function untilReplicas({ controllers }: Clients): Promise<void> {
+  await controllers.until('rc', ({ spec, status }) => status.replicas === spec.replicas, 120);
+}
+
+/** Lists each kind, and returns the numbers of objects. */
+function countAll(clients: readonly TypedClient[]): Promise<number[]> {
+  return Promise.all(clients.map(async (client) => (await client.list()).length));
+}
+
+async function untilNone(clients: readonly TypedClient[], limitSeconds: number): Promise<void> {
+  const areGone = async () => (await countAll(clients)).every((count) => count === 0);
+  await until(`${clients.map(({ path }) => path).join(', ')}: no object is left`, areGone, limitSeconds);
+}
+
+async function removePods({ pods }: Clients, all: readonly Json[]): Promise<void> {
+  for (const one of all) await pods.remove(nameOf(one), { gracePeriodSeconds: 0 });
 }
 
 await test('Garbage collector should delete pods created by rc when not orphaning', async (t, {
@@ -34,17 +56,20 @@ await test('Garbage collector should delete pods created by rc when not orphanin
   const owner = await controllers.create(replicationController('rc', 2));
   await pods.untilList((all) => all.length > 0);
   await remove(controllers, owner, 'Background');
-  await pods.untilList((all) => all.length === 0);
-  t.same(await controllers.list(), []);
+  await t.resolves(untilNone([controllers, pods], 120));
 });
 
 await test('Garbage collector should orphan pods created by rc if delete options say so', async (t, api) => {
-  await remove(api.controllers, await createMany(api), 'Orphan');
-  await api.controllers.untilGone('rc', 120);
-  t.ok(await holdsFor(30, async () => (await api.pods.list()).length === manyPods));
+  const { controllers, pods } = api;
+  const owner = await createMany(api);
+  await untilReplicas(api);
+  await remove(controllers, owner, 'Orphan');
+  await untilNone([controllers], 180);
+  t.ok(await holdsFor(30, async () => (await pods.list()).length === owner.spec.replicas));
+  await removePods(api, await pods.list());
 });
 
-await test('Garbage collector should delete RS created by deployment when not orphaning', async (_, {
+await test('Garbage collector should delete RS created by deployment when not orphaning', async (t, {
   deployments,
   replicaSets,
   pods,
@@ -52,7 +77,7 @@ await test('Garbage collector should delete RS created by deployment when not or
   const owner = await deployments.create(workload('web', { replicas: 2 }));
   await replicaSets.untilList((all) => all.length > 0);
   await remove(deployments, owner, 'Background');
-  for (const client of [deployments, replicaSets, pods]) await client.untilList((all) => all.length === 0);
+  await t.resolves(untilNone([deployments, replicaSets, pods], 120));
 });
 
 await test('Garbage collector should orphan RS created by deployment when deleteOptions.PropagationPolicy is Orphan', async (t, {
@@ -61,21 +86,23 @@ await test('Garbage collector should orphan RS created by deployment when delete
   pods,
 }) => {
   const owner = await deployments.create(workload('web', { replicas: 2 }));
-  await replicaSets.untilList(([set]) => set.status.replicas === 2);
-  await remove(deployments, owner, 'Orphan');
-  await deployments.untilGone('web', 120);
-  t.ok(
-    await holdsFor(
-      30,
-      async () => (await replicaSets.list()).length === 1 && (await pods.list()).length === 2,
-    ),
+  const [set] = await replicaSets.untilList((all) => all.length > 0);
+  await replicaSets.until(
+    nameOf(set),
+    ({ status }) =>
+      status.observedGeneration >= set.metadata.generation && status.replicas === set.spec.replicas,
   );
+  await remove(deployments, owner, 'Orphan');
+  await untilNone([deployments], 120);
+  t.same(await countAll([deployments, replicaSets, pods]), [0, 1, 2]);
   t.same((await replicaSets.list()).map(controllerOf), [undefined]);
 });
 
 await test('Garbage collector should keep the rc around until all its pods are deleted if the deleteOptions says so', async (t, api) => {
-  await remove(api.controllers, await createMany(api), 'Foreground');
-  await api.controllers.untilGone('rc');
+  const owner = await createMany(api);
+  await untilReplicas(api);
+  await remove(api.controllers, owner, 'Foreground');
+  await api.controllers.untilGone('rc', 90);
   t.same((await api.pods.list()).map(nameOf), []);
 });
 
@@ -85,17 +112,16 @@ await test("Garbage collector should not delete dependents that have both valid 
   const other = workload('stays', { replicas: 0, selector: { app: 'other' } });
   other.spec.template.metadata = { labels: { app: 'other' } };
   const { uid } = (await controllers.create(other)).metadata;
+  await untilReplicas(api);
   const ownerReferences = [{ apiVersion: 'v1', kind: 'ReplicationController', name: 'stays', uid }];
-  const shared = (await pods.list()).slice(0, manyPods / 2).map(nameOf);
+  const shared = (await pods.list()).slice(0, leaving.spec.replicas / 2).map(nameOf);
   for (const name of shared) await pods.patch(name, { metadata: { ownerReferences } });
   await remove(controllers, leaving, 'Foreground');
   await controllers.untilGone('rc', 90);
+  const left = await pods.list();
   t.same(
-    (await pods.list()).map(({ metadata }) => [
-      metadata.name,
-      metadata.deletionTimestamp,
-      metadata.ownerReferences,
-    ]),
+    left.map(({ metadata }) => [metadata.name, metadata.deletionTimestamp, metadata.ownerReferences]),
     shared.map((name) => [name, undefined, ownerReferences]),
   );
+  await removePods(api, left);
 });
