@@ -72,7 +72,7 @@ interface Seen {
 }
 
 /** `status` reads the sources again after this time, even if their files look unchanged. */
-const lookMilliseconds = 5_000;
+const lookMilliseconds = 30_000;
 
 /** Reports the configuration of a running agent. */
 export class ConfigReporter {

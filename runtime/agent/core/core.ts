@@ -56,6 +56,8 @@ import { MainAsker } from './main-asker.ts';
 import { startWorker } from './start-worker.ts';
 
 const statusTextMilliseconds = 2_000;
+/** While a member has the same leader, its status text is composed only this often. */
+const steadyTextMilliseconds = 10_000;
 /** The agent waits this long before it stops, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
 /**
@@ -164,6 +166,8 @@ class Core implements AdminTarget {
   #isSecretKept = false;
   #toldEnrolled = false;
   #lastLed = performance.now();
+  /** The leader and the time when the status text was last composed. */
+  #composed: { readonly leader: string | null; readonly at: number } = { leader: null, at: 0 };
   readonly upkeep: Upkeep;
 
   /** Starts a node. Rejects with an error whose message is for a person. */
@@ -500,8 +504,12 @@ class Core implements AdminTarget {
 
   /** Sends the status text only if it has changed, because each message to systemd starts a process. */
   #tellStatus(): void {
-    if (this.#member !== null && this.#member.leader() !== null) this.#lastLed = performance.now();
+    const [leader, now] = [this.#member?.leader() ?? null, performance.now()];
+    if (leader !== null) this.#lastLed = now;
     this.#tellEnrolled();
+    const isSteady = leader !== null && leader === this.#composed.leader;
+    if (isSteady && now - this.#composed.at < steadyTextMilliseconds) return;
+    this.#composed = { leader, at: now };
     const text = this.#statusText();
     if (text !== this.#lastStatusText) this.#send({ type: 'statusText', text });
     this.#lastStatusText = text;

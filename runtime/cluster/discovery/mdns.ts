@@ -13,12 +13,11 @@ import {
   encodeQuestion,
   encodeServiceList,
   type LinkAddresses,
-  readAddresses,
-  readPacket,
 } from './announcement.ts';
 import type { Hint, HintSource } from './hints.ts';
 import { findLinks, type Link, type LinkChoice } from './links.ts';
 import { MdnsSocket } from './mdns-socket.ts';
+import { packetCache } from './packet-cache.ts';
 
 const lookMilliseconds = 1_000;
 /**
@@ -44,10 +43,10 @@ export function startMdns({ own, links: choice }: MdnsOptions, onHint: (hint: Hi
   let eager = true;
   let round = 0;
   let repeatUntil = 0;
-  const hear = (announcement: Announcement, sender: string, bytes: Uint8Array): void => {
+  const hear = (announcement: Announcement, sender: string, addresses: readonly string[]): void => {
     const { id, clusterName, port } = announcement;
     if (clusterName !== own.clusterName || id === own.id) return;
-    for (const host of chooseHosts(sender, readAddresses(bytes)))
+    for (const host of chooseHosts(sender, addresses))
       onHint({ id, endpoint: { host, port }, origin: 'heard' });
   };
   const look = (): void => {
@@ -108,6 +107,7 @@ class Speaker {
   readonly #socket: MdnsSocket;
   readonly #question: Uint8Array;
   #addresses: LinkAddresses;
+  #announcement: Uint8Array;
   #saidAt = Number.NEGATIVE_INFINITY;
   #listedAt = Number.NEGATIVE_INFINITY;
   #answering: NodeJS.Timeout | null = null;
@@ -115,20 +115,22 @@ class Speaker {
   constructor(
     link: Link,
     own: Announcement,
-    onHeard: (heard: Announcement, sender: string, bytes: Uint8Array) => void,
+    onHeard: (heard: Announcement, sender: string, addresses: readonly string[]) => void,
   ) {
     this.#own = own;
     this.#question = encodeQuestion(own.id);
     this.#addresses = link.addresses;
+    this.#announcement = encodeAnnouncement(own, link.addresses);
+    const read = packetCache();
     this.#socket = new MdnsSocket(
       link,
       () => this.ask(),
       (bytes, sender) => {
-        const packet = readPacket(bytes);
+        const { packet, addresses } = read(bytes);
         if (packet?.kind === 'question' && !packet.known.includes(own.id)) this.#answer();
         if (packet?.kind === 'lookup' && packet.id === own.id) this.#answer();
         if (packet?.kind === 'lookup' && packet.id === null) this.#list();
-        if (packet?.kind === 'announcement') onHeard(packet.announcement, sender, bytes);
+        if (packet?.kind === 'announcement') onHeard(packet.announcement, sender, addresses);
       },
     );
   }
@@ -141,7 +143,9 @@ class Speaker {
 
   /** Sets the addresses of the interface, which can change while the link stays. */
   tell(addresses: LinkAddresses): void {
+    if (JSON.stringify(addresses) === JSON.stringify(this.#addresses)) return;
     this.#addresses = addresses;
+    this.#announcement = encodeAnnouncement(this.#own, addresses);
   }
 
   /** Closes the socket without a farewell, because the link is gone. */
@@ -179,6 +183,6 @@ class Speaker {
     if (this.#answering !== null) clearTimeout(this.#answering);
     this.#answering = null;
     this.#saidAt = performance.now();
-    this.#socket.send(encodeAnnouncement(this.#own, this.#addresses));
+    this.#socket.send(this.#announcement);
   }
 }

@@ -93,10 +93,18 @@ export function makeSecretKey(others: ApiKeys['secrets']): ApiKeys['secrets'][nu
   }
 }
 
+/** The opened keys by their stored value, because the leader's duties read them several times a second. */
+const opened = new WeakMap<Uint8Array, { readonly sealingKey: Buffer; readonly keys: ApiKeys }>();
+
 /** Returns null if there are no keys. Throws if they are sealed with another key. */
 export function openApiKeys(view: StateView, sealingKey: Buffer): ApiKeys | null {
   const stored = view.get(apiKeysKey);
-  return stored && apiKeysSchema.parse(JSON.parse(openSealedText(stored.value, sealingKey)));
+  if (stored === null) return null;
+  const known = opened.get(stored.value);
+  if (known?.sealingKey === sealingKey) return known.keys;
+  const keys = apiKeysSchema.parse(JSON.parse(openSealedText(stored.value, sealingKey)));
+  opened.set(stored.value, { sealingKey, keys });
+  return keys;
 }
 
 /**
