@@ -1,9 +1,9 @@
 /** Objects and steps that the tests of several kinds of workloads share. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
-import { labels, merge, pod } from './objects.ts';
+import { labels, pod } from './objects.ts';
 import type { Json } from './open-cluster.ts';
-import type { Followed, TypedClient } from './typed-client.ts';
+import type { TypedClient } from './typed-client.ts';
 
 /** Selects the objects that `workload` returns, and their pods. */
 export const selector = `app=${labels.app}`;
@@ -72,25 +72,6 @@ export async function testScale(t: Test, client: TypedClient, name: string): Pro
   const patch = { metadata: { creationTimestamp: null }, spec: { replicas: 4 }, status: { replicas: 0 } };
   await client.patch(`${name}/scale`, patch);
   t.equal((await client.get(name)).spec.replicas, 4);
-}
-
-/** Reads, updates and patches the status of an object. The watch must show both changes. */
-export async function testStatus(t: Test, client: TypedClient, name: string, watch: Followed): Promise<void> {
-  t.equal(nameOf(await client.get(`${name}/status`)), name);
-  const added = { type: 'StatusUpdate', status: 'True', reason: 'E2E', message: 'Set from a test' };
-  await client.update(`${name}/status`, ({ status }) => {
-    status.conditions = [...(status.conditions ?? []), added];
-  });
-  t.match(
-    conditionOf(await watch.next('MODIFIED', (one) => conditionOf(one, added.type)), added.type),
-    added,
-  );
-  await client.patch(
-    `${name}/status`,
-    { status: { conditions: [{ type: 'StatusPatched', status: 'True' }] } },
-    merge,
-  );
-  await watch.next('MODIFIED', (one) => conditionOf(one, 'StatusPatched'));
 }
 
 /**
