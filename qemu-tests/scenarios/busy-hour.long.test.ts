@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
 import { longestOutageSeconds, PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, waitForPage } from '../demo/page.ts';
@@ -91,21 +91,36 @@ const visitors = new PageLoad(pages, visitorsPerSecond, requestLimitMilliseconds
 const database = new DatabaseClient(kubeconfigs);
 t.teardown(() => Promise.all([visitors.stop(), database.stop()]));
 
+async function waitForEntries(): Promise<void> {
+  const wanted = database.acknowledged.length + 20;
+  await waitUntil({ what: 'the database acknowledges 20 more entries', limitSeconds: 300 }, async () =>
+    database.acknowledged.length >= wanted ? true : null,
+  );
+}
+
+async function expectEntries(t: Test): Promise<void> {
+  const acknowledged = [...database.acknowledged];
+  const stored = await ask('exec', 'database-0', '--', 'redis-cli', 'lrange', 'entries', '0', '-1');
+  const entries = new Set(stored.trim().split('\n').map(Number));
+  const lost = acknowledged.filter((entry) => !entries.has(entry));
+  t.equal(lost.join(' '), '', `the database has all ${acknowledged.length} acknowledged entries`);
+}
+
 await t.test('the database returns with its data after its machine lost power', async (t) => {
   const placeOf = (): Promise<string> =>
     ask('get', 'pod', 'database-0', '--output=jsonpath={.spec.nodeName}');
   const node = await placeOf();
   const machine = machines[pages.findIndex(({ nodeName }) => nodeName === node)] as Machine;
-  const before = database.acknowledged.length;
+  await waitForEntries();
   await interrupt(machine);
   t.equal(await placeOf(), node, 'the database stays where its data is');
-  await waitUntil({ what: 'the database acknowledges entries again', limitSeconds: 300 }, async () =>
-    database.acknowledged.length > before + 5 ? true : null,
-  );
+  await waitForEntries();
+  await expectEntries(t as Test);
 });
 
-await t.test('the applications survive the loss of the leader', async () => {
+await t.test('the applications survive the loss of the leader', async (t) => {
   await interrupt(await findLeader(machines, await waitForHa(machines, { limitSeconds: 300 })));
+  await expectEntries(t as Test);
 });
 
 await t.test('one command for each machine updates the system', async (t) => {
@@ -119,6 +134,7 @@ await t.test('one command for each machine updates the system', async (t) => {
     const what = `${machine.name} runs the new version`;
     t.ok(await waitUntil({ what, limitSeconds: updateLimitSeconds, pauseMilliseconds: 5_000 }, isGood), what);
     await waitForApplications();
+    await expectEntries(t as Test);
   }
 });
 
@@ -128,14 +144,7 @@ await t.test('after an hour, nothing is lost', async (t) => {
   await waitForApplications();
   await Promise.all([visitors.stop(), database.stop()]);
 
-  const stored = await ask('exec', 'database-0', '--', 'redis-cli', 'lrange', 'entries', '0', '-1');
-  const entries = new Set(stored.trim().split('\n').map(Number));
-  t.comment(`${database.acknowledged.length} entries were acknowledged`);
-  t.same(
-    database.acknowledged.filter((entry) => !entries.has(entry)),
-    [],
-    'the database has every acknowledged entry',
-  );
+  await expectEntries(t as Test);
 
   const requests = visitors.since(pages.map(({ name }) => name));
   const outageSeconds = longestOutageSeconds(requests);

@@ -77,15 +77,12 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
   );
 
   t.test('after a restart, the agent removes the files of pods that no longer exist', async () => {
-    const left = path.join(node.directories.pods, 'long-gone/volumes/data');
+    const uid = crypto.randomUUID();
+    const left = path.join(node.directories.pods, uid, 'volumes/data');
     mkdirSync(left, { recursive: true });
     writeFileSync(path.join(left, 'file'), '');
     node.restartAgent();
-    await until(
-      'the directory is gone',
-      () => !existsSync(path.join(node.directories.pods, 'long-gone')),
-      20,
-    );
+    await until('the directory is gone', () => !existsSync(path.join(node.directories.pods, uid)), 20);
     await untilMain('next', { ready: true, restartCount: 0 });
   });
 

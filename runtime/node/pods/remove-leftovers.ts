@@ -6,9 +6,15 @@ import { namesIn } from '../logs/log-files.ts';
 import { removeFiles } from '../volumes/remove-files.ts';
 import type { PodDirectories } from './places.ts';
 
+/**
+ * The form of a UID that the API server makes. Other names are never removed, because the same directory also
+ * contains the data of local volumes (`volumes/claim-volumes.ts`).
+ */
+const uidPattern = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
+
 /** Returns the UIDs of all pods that have a directory on this node. */
 export function podsWithFiles({ pods }: PodDirectories): readonly string[] {
-  return namesIn(pods);
+  return namesIn(pods).filter((name) => uidPattern.test(name));
 }
 
 /** @throws HelperError */
@@ -17,6 +23,8 @@ export async function removeLeftovers(
   uid: string,
   ask: AskHelper,
 ): Promise<void> {
+  // The UID can come from the labels of a container that another program has made.
+  if (!uidPattern.test(uid)) return;
   const directory = path.join(pods, uid);
   if (existsSync(directory)) await removeFiles(directory, ask);
   for (const name of namesIn(logs))

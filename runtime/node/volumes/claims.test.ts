@@ -1,5 +1,6 @@
 /** Uses PersistentVolumeClaims in real containers. The test binds the claims itself. */
-import { existsSync, rmSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import t from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { resources } from '../../controllers/client/places.ts';
@@ -17,7 +18,7 @@ import { removeOnce } from './remove-claims.ts';
 
 t.setTimeout(180_000);
 
-t.test('the data of a claim outlives its pods', { skip: whyNoContainers() }, async (t) => {
+t.test('the data of a claim outlives its pods and the agent', { skip: whyNoContainers() }, async (t) => {
   const node = await openNode(t);
   const capacity = { storage: '1Gi' };
   const accessModes = ['ReadWriteOnce'];
@@ -51,9 +52,15 @@ t.test('the data of a claim outlives its pods', { skip: whyNoContainers() }, asy
   const file = `${claimsDirectory(node.directories.pods)}/pvc-1/db/file`;
   await until('the first pod has written the file', async () => existsSync(file), 40);
   await node.remove('first');
+  // A new agent removes the directories of unknown pods, and nothing else.
+  const [ofPod, ofOther] = [`${node.directories.pods}/${randomUUID()}`, `${node.directories.pods}/other`];
+  for (const directory of [ofPod, ofOther]) mkdirSync(directory);
+  node.restartAgent();
+  await until('the directory of the unknown pod is removed', async () => !existsSync(ofPod));
   await node.create('second', sh('cat /data/file; sleep 1000'), { volumes, main });
   await until('the second pod reads it', async () => (await node.logOf('second')).includes('hello'), 40);
   await node.remove('second');
+  t.ok(existsSync(ofOther), 'a directory that belongs to no pod stays');
 
   const { api: client, directories } = node;
   // Use a fake helper, because other tests cover how the helper removes directories.
