@@ -165,6 +165,7 @@ class Core implements AdminTarget {
   /** Whether the cluster has stored the key that is derived from the enrolment secret. */
   #isSecretKept = false;
   #toldEnrolled = false;
+  #isOpeningMember = false;
   #lastLed = performance.now();
   /** The leader and the time when the status text was last composed. */
   #composed: { readonly leader: string | null; readonly at: number } = { leader: null, at: 0 };
@@ -325,7 +326,11 @@ class Core implements AdminTarget {
         status: () => this.#main.askStatus(),
         certificate: async (publicKey) => this.#requireMember().requests.operatorCertificate(publicKey),
       }),
-      onRefused: (address, kind, reason) => this.#refusals.refused(plainAddress(address), kind, reason),
+      onRefused: (address, kind, reason) => {
+        // A member refuses its peers until it has opened its data. That is no reason for a warning.
+        const isExpected = this.#isOpeningMember && kind !== 'wrongSecret' && kind !== 'unknownKey';
+        if (!isExpected) this.#refusals.refused(plainAddress(address), kind, reason);
+      },
     });
     log.info(
       { id: identity.id, name: identity.name, version, port: this.#peerPort.port },
@@ -428,6 +433,7 @@ class Core implements AdminTarget {
   }
 
   async #becomeMember(membership: Membership, members: EnrolAnswer['members']): Promise<void> {
+    this.#isOpeningMember = true;
     this.#member = await MemberNode.open({
       config: this.#config,
       identity: this.identity,
@@ -455,6 +461,7 @@ class Core implements AdminTarget {
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);
+    this.#isOpeningMember = false;
     this.#log.info(
       { cluster: this.#config.cluster.name, clusterId: membership.credentials.clusterId },
       'this node is a member',
