@@ -56,7 +56,7 @@ import { MainAsker } from './main-asker.ts';
 import { startWorker } from './start-worker.ts';
 
 const statusTextMilliseconds = 2_000;
-/** While a member has the same leader, its status text is composed only this often. */
+/** While a member's leader and status text stay the same, the text is composed only this often. */
 const steadyTextMilliseconds = 10_000;
 /** The agent waits this long before it stops, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
@@ -167,7 +167,7 @@ class Core implements AdminTarget {
   #toldEnrolled = false;
   #isOpeningMember = false;
   #lastLed = performance.now();
-  /** The leader and the time when the status text was last composed. */
+  /** The leader and the time when the status text was last found unchanged. */
   #composed: { readonly leader: string | null; readonly at: number } = { leader: null, at: 0 };
   readonly upkeep: Upkeep;
 
@@ -516,9 +516,9 @@ class Core implements AdminTarget {
     this.#tellEnrolled();
     const isSteady = leader !== null && leader === this.#composed.leader;
     if (isSteady && now - this.#composed.at < steadyTextMilliseconds) return;
-    this.#composed = { leader, at: now };
     const text = this.#statusText();
-    if (text !== this.#lastStatusText) this.#send({ type: 'statusText', text });
+    if (text === this.#lastStatusText) this.#composed = { leader, at: now };
+    else this.#send({ type: 'statusText', text });
     this.#lastStatusText = text;
   }
 

@@ -78,7 +78,8 @@ t.test(
         if (countReports() !== last) [last, since] = [countReports(), performance.now()];
         return performance.now() - since > silentSeconds * 1000;
       },
-      100,
+      // The agent's patience grows with the time that it needed to start.
+      200,
     );
     t.ok(node.running, 'the agent is still running, so systemd must restart it');
   },
