@@ -4,6 +4,7 @@
  */
 import { listAt } from '../../apiserver/objects/read-path.ts';
 import { keyOf, resources } from '../../controllers/client/places.ts';
+import { evictionMilliseconds } from '../../controllers/disruption/plan-budget.ts';
 import { pick, type Random, seededRandom } from '../../raft/testing/seeded-random.ts';
 import type { RunFailure, RunResult } from '../run-result.ts';
 import { type ControlNode, ControlNodes } from './control-nodes.ts';
@@ -26,9 +27,11 @@ const recoveryMilliseconds = 1_200_000;
 const checkMilliseconds = 5_000;
 /**
  * For this time after its recovery, the cluster may still write all kinds of objects. After that, it may
- * write only leases.
+ * write only leases. The longest wait of a controller is that of a budget for an evicted pod.
  */
-const calmMilliseconds = 60_000;
+const calmMilliseconds = evictionMilliseconds + 10_000;
+/** A new cluster has made its default objects after this time. */
+const baseMilliseconds = 60_000;
 /** How long the idle cluster is observed. This is longer than the interval of every regular check. */
 const quietMilliseconds = 130_000;
 const maxLeaseWrites = 4;
@@ -63,7 +66,7 @@ async function makeBase(): Promise<Buffer> {
   const control = new ControlNodes(1, { world, members: () => [], errorShare: () => 0 });
   const [node] = control.nodes as [ControlNode];
   control.start(node);
-  await pass(world, calmMilliseconds);
+  await pass(world, baseMilliseconds);
   control.close();
   const state = world.serialize();
   world.close();
