@@ -25,7 +25,6 @@ For comparison, also measures a minimal Node.js server that stores nothing.
 
   --against FILE   compares with another executable of Trivet (may be compressed with zstd), in turns
   --upstream FILE  compares with this kube-apiserver and Debian's etcd, in turns
-  --only TEXT      compares only the rows whose names contain this text, such as "follower: create"
   --quick          short rounds, for a rough impression
   --size N         number of nodes (default 3)
   --watches N      number of watches whose memory is measured (default 10000; not in a comparison)
@@ -39,7 +38,6 @@ const configMap = (name: string, number = 0): Buffer => configMapOf({ name, numb
 
 interface Options {
   readonly peer: Peer | null;
-  readonly only: string;
   readonly quick: boolean;
   readonly size: number;
   readonly watches: number;
@@ -58,7 +56,6 @@ function readOptions(words: readonly string[]): Options | null {
     options: {
       against: { type: 'string' },
       upstream: { type: 'string' },
-      only: { type: 'string', default: '' },
       quick: { type: 'boolean' },
       size: { type: 'string', default: '3' },
       watches: { type: 'string', default: '10000' },
@@ -72,7 +69,7 @@ function readOptions(words: readonly string[]): Options | null {
     throw new Error('--size: must be a whole number from 1 to 7');
   if (!Number.isInteger(watches) || watches < 1) throw new Error('--watches: must be a whole number from 1');
   const peer = readPeer(values.against, values.upstream);
-  return { peer, only: values.only, quick: values.quick === true, size, watches, json: values.json === true };
+  return { peer, quick: values.quick === true, size, watches, json: values.json === true };
 }
 
 function readPeer(against: string | undefined, upstream: string | undefined): Peer | null {
@@ -219,12 +216,12 @@ function formatRows(rows: readonly Row[]): string {
 }
 
 async function report(options: Options, directory: string): Promise<string> {
-  const { peer, only, size, quick, json } = options;
+  const { peer, size, quick, json } = options;
   if (peer === null) {
     const rows = await run(options, directory);
     return json ? JSON.stringify(rows, null, 2) : formatRows(rows);
   }
-  const rows = await compareWith(peer, { size, quick, only, directory, say });
+  const rows = await compareWith(peer, { size, quick, directory, say });
   return json ? JSON.stringify(rows, null, 2) : formatComparison(rows);
 }
 

@@ -24,8 +24,6 @@ export interface Peer {
 export interface CompareOptions {
   readonly size: number;
   readonly quick: boolean;
-  /** Only the rows whose names contain this text are measured. */
-  readonly only: string;
   /** An empty directory. */
   readonly directory: string;
   readonly say: (line: string) => void;
@@ -74,7 +72,7 @@ type Clusters = Readonly<Record<'ours' | 'theirs', ComparedCluster>>;
 async function compareLoads(clusters: Clusters, options: CompareOptions): Promise<ComparedRow[]> {
   const rows: ComparedRow[] = [];
   for (const role of options.size < 2 ? (['leader'] as const) : (['leader', 'follower'] as const)) {
-    for (const load of loads.filter(({ name }) => `${role}: ${name}`.includes(options.only))) {
+    for (const load of loads) {
       options.say(`${load.name}, through the ${role}`);
       rows.push(await compareLoad(load, role, clusters, options));
     }
