@@ -4,7 +4,6 @@
  */
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../../apiserver/objects/read-path.ts';
 import { machineInterfaces, tunnel } from '../../cluster-network.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
@@ -36,7 +35,7 @@ export function runTunnel(options: TunnelOptions): void {
   const key = openNodeKey(options.keyFile);
   let written: TunnelPlan & { readonly atMs: number } = { settings: '', routes: '', atMs: 0 };
   /** The inputs of the plan in `written`. No new plan is needed while they stay the same. */
-  let planned: { readonly nodes: readonly ApiObject[]; readonly machine: string } | null = null;
+  let planned: object | null = null;
 
   const work = async (): Promise<void> => {
     await Promise.all([nodes.synced, services.synced]);
@@ -46,11 +45,14 @@ export function runTunnel(options: TunnelOptions): void {
       await api.patch({ ...resources.nodes, namespace: '', name: nodeName }, { kind: 'merge', body });
     }
     const interfaces = (options.interfaces ?? networkInterfaces)();
-    const machine = { serviceNetworks: serviceNetworks(options), ownAddresses: ownAddresses(interfaces) };
-    const seen = { nodes: nodes.lister.all(), machine: JSON.stringify(machine) };
+    const seen = {
+      serviceNetworks: serviceNetworks(options),
+      ownAddresses: ownAddresses(interfaces),
+      nodes: nodes.lister.all(),
+    };
     const isDue = written.settings === '' || clock.now() - written.atMs >= repairMilliseconds;
     if (!isDue && isDeepStrictEqual(seen, planned)) return;
-    const plan = planTunnel({ ...options, ...machine, key, nodes: seen.nodes });
+    const plan = planTunnel({ ...options, ...seen, key });
     if (isDue) await addInterface(options);
     if (isDue || plan.settings !== written.settings) await ask({ operation: 'wg', input: plan.settings });
     if (isDue || plan.routes !== written.routes) await ask({ operation: 'ip', input: plan.routes });
