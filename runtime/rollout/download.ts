@@ -7,7 +7,7 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, renameSync, rmSyn
 import { open, statfs } from 'node:fs/promises';
 import path from 'node:path';
 import type { FileEntry } from '../fleet/channel-index.ts';
-import { FleetError } from '../fleet/fleet-error.ts';
+import { FleetError, TemporaryError } from '../fleet/fleet-error.ts';
 
 /** Opens the file as a stream of bytes that starts at `offset`. */
 export type OpenBytes = (offset: number) => Promise<AsyncIterable<Uint8Array>>;
@@ -63,7 +63,7 @@ async function requireRoom(directory: string, neededBytes: number): Promise<void
   const freeBytes = (bavail - blocks * minFreeShare) * bsize;
   if (neededBytes <= freeBytes) return;
   const megabytes = (bytes: number): number => Math.max(0, Math.ceil(bytes / 1_000_000));
-  throw new FleetError(
+  throw new TemporaryError(
     `The data partition has no room for the update: it needs ${megabytes(neededBytes)} MB, and ${megabytes(freeBytes)} MB can be used. Delete data, or install the update from a disk or with trivet update install FILE --server ADDRESS.`,
   );
 }
@@ -76,18 +76,29 @@ async function append(
 ): Promise<void> {
   await using output = await open(file, 'a');
   let size = offset;
-  for await (const piece of bytes) {
+  for await (const piece of untilFailure(bytes)) {
     size += piece.length;
     if (size > sizeBytes) break;
     await output.writeFile(piece);
   }
   if (size < sizeBytes)
-    throw new FleetError('The connection ended before the update was complete: the download continues soon.');
+    throw new TemporaryError(
+      'The connection ended before the update was complete: the download continues soon.',
+    );
   if (size > sizeBytes) {
     await output.truncate(0);
     throw new FleetError('The update is larger than the index says: upload the files of the source again.');
   }
   await output.sync();
+}
+
+/** Ends when the connection fails. The caller then notices that bytes are missing. */
+async function* untilFailure(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  try {
+    yield* bytes;
+  } catch {
+    return;
+  }
 }
 
 async function hashOf(file: string): Promise<string> {

@@ -5,7 +5,7 @@
 import { open } from 'node:fs/promises';
 import net from 'node:net';
 import path from 'node:path';
-import { FleetError } from '../fleet/fleet-error.ts';
+import { FleetError, TemporaryError } from '../fleet/fleet-error.ts';
 import { offerUpdate } from '../updates/offered-update.ts';
 import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
 import { openDownload } from './source.ts';
@@ -29,7 +29,8 @@ const keepMilliseconds = 2 * 3_600_000;
 
 /**
  * After this many failures of a patch, the machine installs the whole update. The patch is not tried again,
- * because downloading the patch would delete an unfinished download of the whole update.
+ * because downloading the patch would delete an unfinished download of the whole update. Failures of the
+ * network do not count, because a bad network is the worst place for a larger download.
  */
 const maxPatchFailures = 2;
 
@@ -54,7 +55,8 @@ export function openInstaller(options: InstallerOptions): Installer {
       try {
         await installFile(options, directory, chosen, turn, state);
       } catch (error) {
-        if (chosen === patch) patchFailures.set(patch.sha256, failures + 1);
+        if (chosen === patch && !(error instanceof TemporaryError))
+          patchFailures.set(patch.sha256, failures + 1);
         throw error;
       }
     },

@@ -1,14 +1,9 @@
 import fc from 'fast-check';
 import t from 'tap';
 import type { ChannelIndex } from '../fleet/channel-index.ts';
-import {
-  installLimitMilliseconds,
-  planRollout,
-  type RolloutMachine,
-  type RolloutObservation,
-  type RolloutPlan,
-  returnLimitMilliseconds,
-} from './plan-rollout.ts';
+import type { RolloutMachine, RolloutObservation } from './observation.ts';
+import { planRollout, type RolloutPlan } from './plan-rollout.ts';
+import { installLimitMilliseconds, returnLimitMilliseconds } from './plan-turn.ts';
 import { firstState, type RolloutState } from './state.ts';
 import type { SystemFacts } from './system-facts.ts';
 
@@ -59,6 +54,7 @@ const usual: RolloutObservation = {
   hasWindows: false,
   phaseMilliseconds: 0,
   podsLeft: 0,
+  refusal: null,
   rules,
 };
 const plan = (change: Partial<RolloutObservation>): RolloutPlan => planRollout({ ...usual, ...change });
@@ -138,8 +134,12 @@ t.test('planRollout installs, drains, restarts, and waits until the machine is h
 
 t.test('planRollout restarts a node after the drain limit, unless the rules are strict', async (t) => {
   const installed = facts('1', { other: { version: '2', state: 'trial' } });
-  const late = { podsLeft: 1, phaseMilliseconds: rules.drainMilliseconds };
-  t.equal(during('drain', installed, late).state.turn?.phase, 'restart');
+  const late = {
+    podsLeft: 1,
+    refusal: 'The budget web refuses.',
+    phaseMilliseconds: rules.drainMilliseconds,
+  };
+  t.match(during('drain', installed, late), { state: { turn: { phase: 'restart' } }, text: /budget web/ });
   const strict = { ...late, rules: { ...rules, isStrict: true } };
   t.equal(during('drain', installed, strict).state.turn?.phase, 'drain');
 });
@@ -158,6 +158,32 @@ t.test('planRollout does not try a failed version on any other machine', async (
   t.equal(plan({ state: failed.state, index: indexOf('2', '3') }).state.turn?.version, '3');
   const lost = during('restart', facts('1'), { phaseMilliseconds: returnLimitMilliseconds + 1 });
   t.match(lost.state.failures, [{ reason: /did not return/ }]);
+});
+
+t.test('planRollout does not continue while an updated spare is offline', async (t) => {
+  const spare = machine('b', { role: 'spare', isOnline: false, system: facts('2') });
+  const machines = [machine('a'), spare, machine('c'), machine('d')];
+  const after = (phaseMilliseconds: number) =>
+    during('settle', facts('2'), { machines, phaseMilliseconds }).state;
+  t.equal(after(rules.settleMilliseconds).turn?.node, 'b');
+  t.match(after(returnLimitMilliseconds + 1), { turn: null, failures: [{ reason: /offline for an hour/ }] });
+});
+
+t.test('planRollout continues when a machine returns with the version after a long power loss', async (t) => {
+  const { state } = during('restart', facts('1'), { phaseMilliseconds: returnLimitMilliseconds + 1 });
+  const after = (change: Partial<RolloutMachine>) =>
+    plan({ state, machines: [machine('a'), machine('b', change), machine('c')] }).state;
+  t.equal(after({ system: facts('2'), isOnline: false }), state);
+  t.equal(after({ system: facts('2', { state: 'trial' }) }), state);
+  t.match(after({ system: facts('2') }).turn, { node: 'b', phase: 'settle' });
+  t.same(after({ system: facts('2') }).failures, []);
+});
+
+t.test('planRollout forgets a failed version when all machines run a later one', async (t) => {
+  const { state } = during('restart', facts('1', { other: { version: '2', state: 'failed' } }));
+  t.equal(plan({ state }).state.failures.length, 1);
+  const machines = usual.machines.map((one) => ({ ...one, system: facts('3') }));
+  t.same(plan({ state, machines, index: indexOf('2', '3') }).state.failures, []);
 });
 
 t.test('planRollout skips a machine that cannot install the version', async (t) => {

@@ -7,9 +7,9 @@ import type { RolloutAnswer } from '../admin/protocol.ts';
 import { ApiError } from '../apiserver/status.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
-import { explainFailure } from './plan-rollout.ts';
+import { explainFailure } from './plan-turn.ts';
 import type { RolloutState } from './state.ts';
-import { readStored, writeStored } from './stored-state.ts';
+import { readStored, type StoredState, writeStored } from './stored-state.ts';
 import { factsIn } from './system-facts.ts';
 
 export const rolloutParams = z.discriminatedUnion('action', [
@@ -73,18 +73,29 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
     paused: state?.paused ?? false,
     pin: state?.pin ?? null,
     text: stored === null ? laterVersion : stored.text,
-    problems: [
-      ...(stored?.problem ? [stored.problem] : []),
-      ...(state?.failures.map(explainFailure) ?? []),
-      ...(state?.skipped.map(
-        ({ node, version, reason }) =>
-          `${node} could not install version ${version}, and waits for the next version. ${reason}`,
-      ) ?? []),
-    ],
+    problems: problemsIn(stored),
     machines: machines.map(({ name, facts }) => ({
       name,
       version: facts?.version ?? null,
       state: facts?.state ?? 'unknown',
     })),
   };
+}
+
+/** Returns a sentence for each problem, for `trivet status`. Rejects with an `ApiError`. */
+export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
+  return problemsIn(await readStored(client)).map((problem) => `Updates: ${problem}`);
+}
+
+function problemsIn(stored: StoredState | null): readonly string[] {
+  if (stored === null) return [];
+  const { problem, state } = stored;
+  return [
+    ...(problem ? [problem] : []),
+    ...state.failures.map(explainFailure),
+    ...state.skipped.map(
+      ({ node, version, reason }) =>
+        `${node} could not install version ${version}, and waits for the next version. ${reason}`,
+    ),
+  ];
 }

@@ -10,7 +10,7 @@ import { signDocument } from '../fleet/signed-document.ts';
 import { makeKey, makeRoot, type RootKeys } from '../fleet/testing/source-keys.ts';
 import { createLog } from '../logging/log.ts';
 import { until } from '../testing/until.ts';
-import { serveRollout } from './requests.ts';
+import { readWarnings, serveRollout } from './requests.ts';
 import { runRollout } from './run-rollout.ts';
 import { readSource } from './source.ts';
 import { fastClock } from './testing/fast-clock.ts';
@@ -140,6 +140,7 @@ t.test('a version that fails is tried on one machine only, until an operator ret
     (await serveRollout(client, { action: 'status' })).problems;
   await until('the failure is reported', async () => (await problems()).length === 1);
   t.match(await problems(), [/Version 2 failed on n2.*trivet update now --retry/]);
+  t.match(await readWarnings(client), [/^Updates: Version 2 failed on n2/]);
   t.same(started, ['n2 2']);
   t.ok(machines.every(({ system }) => system.version === '1'));
   isRepaired = true;

@@ -4,7 +4,6 @@
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../apiserver/objects/read-path.ts';
-import { ApiError } from '../apiserver/status.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { placeIn, resources } from '../controllers/client/places.ts';
 import type { ControllerContext } from '../controllers/controller-context.ts';
@@ -14,7 +13,10 @@ import type { ChannelIndex } from '../fleet/channel-index.ts';
 import { messageOf } from '../message-of.ts';
 import { compareVersions } from '../updates/version-order.ts';
 import { podsToEvict } from './drain.ts';
-import { planRollout, type RolloutMachine, type RolloutRules } from './plan-rollout.ts';
+import { evict } from './evict.ts';
+import { explainAge, withIndexNumber } from './index-age.ts';
+import type { RolloutMachine, RolloutRules } from './observation.ts';
+import { planRollout } from './plan-rollout.ts';
 import type { ReadSource } from './source.ts';
 import { forSource, type RolloutState } from './state.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
@@ -82,6 +84,8 @@ class Rollout {
    * The value of `state.requestNumber` that was last handled. A new value makes this node read the source.
    */
   #requestNumber = 0;
+  /** Why a pod was not evicted in the last step; null if no eviction was refused. */
+  #refusal: string | null = null;
   /** The current phase of the turn, and the time at which this node first saw it. */
   #phase = { key: '', sinceMs: 0 };
 
@@ -116,16 +120,20 @@ class Rollout {
       isHighlyAvailable: cluster.isHighlyAvailable,
       closedWindow: explainClosed(windows, clock.wallNow()),
       hasWindows: windows.windows.length > 0,
-      phaseMilliseconds: this.#phaseMilliseconds(state, cluster.isHighlyAvailable),
+      phaseMilliseconds: this.#phaseMilliseconds(state, cluster),
       podsLeft: remaining.length,
+      refusal: this.#refusal,
       rules,
     });
     const text = isIdle ? 'Updates start only by hand (trivet update now).' : plan.text;
-    await this.#write(stored, { state: plan.state, text, problem: this.#problem });
+    const problem = this.#problem ?? explainAge(state, clock.wallNow());
+    await this.#write(stored, { state: plan.state, text, problem });
     for (const name of plan.uncordon) await this.#cordon(nodes.lister.byKey(name), null);
+    this.#refusal = null;
     if (plan.drain !== null) {
       await this.#cordon(nodes.lister.byKey(plan.drain), plan.state.turn?.version ?? '');
-      for (const pod of await this.#podsOf(plan.drain)) await this.#evict(pod);
+      for (const pod of await this.#podsOf(plan.drain))
+        this.#refusal = (await evict(client, pod)) ?? this.#refusal;
     }
     return plan.state.turn !== null;
   }
@@ -154,7 +162,7 @@ class Rollout {
       const { index, roots } = await this.#options.read(source, known);
       this.#index = index;
       this.#problem = null;
-      return { ...known, indexNumber: index.number, roots: [...roots] };
+      return { ...withIndexNumber(known, index.number, clock.wallNow()), roots: [...roots] };
     } catch (error) {
       this.#problem = messageOf(error);
       return state;
@@ -165,9 +173,10 @@ class Rollout {
    * Returns how long the turn has been in its phase. A new leader starts at 0 again, so a time limit can
    * expire late, but never early.
    */
-  #phaseMilliseconds({ turn }: RolloutState, isHighlyAvailable: boolean): number {
+  #phaseMilliseconds({ turn }: RolloutState, { isHighlyAvailable, members }: RolloutCluster): number {
     const nowMs = this.#context.clock.now();
-    const key = turn === null ? '' : `${turn.node} ${turn.version} ${turn.phase} ${isHighlyAvailable}`;
+    const isOnline = members.find(({ name }) => name === turn?.node)?.isOnline;
+    const key = [turn?.node, turn?.version, turn?.phase, isHighlyAvailable, isOnline].join();
     if (key !== this.#phase.key) this.#phase = { key, sinceMs: nowMs };
     return nowMs - this.#phase.sinceMs;
   }
@@ -202,19 +211,6 @@ class Rollout {
       spec: { unschedulable: version === null ? null : true },
     };
     await this.#options.client.patch(placeIn(resources.nodes, node.metadata), { kind: 'merge', body });
-  }
-
-  async #evict(pod: ApiObject): Promise<void> {
-    if (isSet(pod.metadata, 'deletionTimestamp')) return;
-    const { namespace = '', name = '' } = pod.metadata;
-    const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
-    const place = { ...placeIn(resources.pods, pod.metadata), subresource: 'eviction' };
-    await this.#options.client.post(place, eviction).catch((error: unknown) => {
-      // Ignore the error if a disruption budget refuses the eviction, or if the pod is already gone. The next
-      // step tries again.
-      if (error instanceof ApiError && ['TooManyRequests', 'NotFound'].includes(error.reason)) return;
-      throw error;
-    });
   }
 }
 

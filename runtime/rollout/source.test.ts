@@ -84,5 +84,5 @@ t.test('readSource says why an update source cannot be read', async (t) => {
     [(_, response) => response.writeHead(200).end(Buffer.alloc(5_000_000)), /longer than 4 MiB/],
   ];
   for (const [listener, message] of answers) await t.rejects(read(await serve(t, listener)), { message });
-  await t.rejects(read('http://127.0.0.1:1'), { message: /does not answer: ECONNREFUSED/ });
+  await t.rejects(read('http://127.0.0.1:1'), { message: /does not answer \(ECONNREFUSED\)\. Check/ });
 });

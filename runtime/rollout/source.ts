@@ -6,7 +6,7 @@ import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { agentForUrl } from '../apiserver/outgoing/proxy-agent.ts';
 import { type ChannelIndex, indexPath, readIndex } from '../fleet/channel-index.ts';
-import { FleetError } from '../fleet/fleet-error.ts';
+import { FleetError, TemporaryError } from '../fleet/fleet-error.ts';
 import { followRoots, type RootContent, readNextRoot, rootPath } from '../fleet/root-document.ts';
 import { maxDocumentBytes, parseSignedDocument, type SignedDocument } from '../fleet/signed-document.ts';
 
@@ -126,7 +126,8 @@ function addressOf(base: string, name: string): string {
 function requireStatus(response: IncomingMessage, expected: number, url: string): void {
   if (response.statusCode === expected) return;
   response.destroy();
-  throw new FleetError(
+  const isMissing = [403, ...missingCodes].includes(response.statusCode ?? 0);
+  throw new (isMissing ? FleetError : TemporaryError)(
     `${url} cannot be read: the server answers ${response.statusCode} ${response.statusMessage}. Check the files and their permissions on the server.`,
   );
 }
@@ -151,7 +152,10 @@ function getOnce(url: URL, headers: Readonly<Record<string, string>>): Promise<I
   return new Promise((resolve, reject) => {
     const fail = (error: NodeJS.ErrnoException): void =>
       reject(
-        new FleetError(`${url.origin} does not answer: ${error.code ?? error.message}.`, { cause: error }),
+        new TemporaryError(
+          `${url.origin} does not answer (${error.code ?? error.message}). Check the network, and update.source in the recipe.`,
+          { cause: error },
+        ),
       );
     const request = (url.protocol === 'https:' ? https : http).get(
       url,

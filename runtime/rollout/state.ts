@@ -40,6 +40,8 @@ const stateSchema = z.object({
   indexNumber: z.int().default(0),
   /** The URL and channel to which `indexNumber` belongs, because each channel has its own numbers. */
   indexSource: z.string().default(''),
+  /** The day on which the cluster first saw this number, such as 2027-03-01. Null if no clock was set. */
+  indexDay: z.iso.date().nullable().default(null),
   /** The root documents that are newer than the root document in the image. */
   roots: z.array(signedDocumentSchema).default([]),
   turn: turnSchema.nullable().default(null),

@@ -3,14 +3,10 @@
  * that names no days is open every day. Pure.
  */
 import { readSchedule } from '../controllers/cron-jobs/schedule.ts';
+import { isClockSet } from './index-age.ts';
 
 const minuteMs = 60_000;
 const dayMinutes = 24 * 60;
-
-/**
- * This version of Trivet did not exist before this date. So a clock that shows an earlier time was never set.
- */
-const earliestMs = Date.UTC(2026, 11, 1);
 
 export interface Windows {
   readonly windows: readonly string[];
@@ -20,7 +16,7 @@ export interface Windows {
 /** Returns why no window is open now, as a sentence. Returns null if one is open, or if there are none. */
 export function explainClosed({ windows, timeZone }: Windows, nowMs: number): string | null {
   if (windows.length === 0) return null;
-  if (nowMs < earliestMs)
+  if (!isClockSet(nowMs))
     return 'No window for updates is open, because the clocks of the machines are not set: they need a time server.';
   if (windows.some((text) => isOpen(text, timeZone, nowMs))) return null;
   return `The update waits for the next window: ${windows.join('; ')} (${timeZone}).`;

@@ -76,7 +76,7 @@ export interface ApiService extends ApiServer {
   stopContainers(): Promise<void>;
   /** Answers an operator's request about the updates of the cluster. */
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
-  /** Returns full sentences about manifests that are not fetched or applied. */
+  /** Returns full sentences about failed updates, and about manifests that are not applied. */
   warnings(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
@@ -303,7 +303,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ...server,
     stopContainers: async () => await containers.node?.stop(),
     serveRollout: updates.serve,
-    warnings: manifests.warnings,
+    warnings: async () => (await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
     close: async () => {
       stopCompacting();
       updates.stop();

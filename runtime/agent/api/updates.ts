@@ -12,7 +12,7 @@ import { type ClientOptions, clientAs, masterUser } from '../../controllers/open
 import type { Log } from '../../logging/log.ts';
 import { openInstaller } from '../../rollout/install-turn.ts';
 import { startOwnMachine } from '../../rollout/own-machine.ts';
-import { type RolloutParams, serveRollout } from '../../rollout/requests.ts';
+import { type RolloutParams, readWarnings, serveRollout } from '../../rollout/requests.ts';
 import { type RolloutCluster, type RolloutSettings, runRollout } from '../../rollout/run-rollout.ts';
 import { openSharedUpdate, serveSharedUpdate } from '../../rollout/shared-update.ts';
 import { readSource } from '../../rollout/source.ts';
@@ -37,6 +37,8 @@ export interface Updates {
   /** Updates the cluster, until `context.signal` aborts. Writes only through `server`. */
   readonly lead: (context: ControllerContext, server: ClientOptions['server']) => void;
   readonly serve: (params: RolloutParams) => Promise<RolloutAnswer>;
+  /** Returns a sentence for each problem. Works on every node. */
+  readonly warnings: () => Promise<readonly string[]>;
   /** Serves an update file to another machine that downloads it from this machine. */
   readonly share: (name: string, query: URLSearchParams) => HttpAnswer;
   readonly stop: () => void;
@@ -85,6 +87,7 @@ export function openUpdates(options: UpdatesOptions): Updates {
           readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber }),
       }),
     serve: (params) => serveRollout(client, params),
+    warnings: async () => (source === null ? [] : await readWarnings(client)),
     share: (name, query) => serveSharedUpdate(installer.directory, name, query),
     stop: own.stop,
   };

@@ -1,0 +1,25 @@
+/** Evicts one pod of a machine that is about to restart. */
+import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
+import { isSet } from '../apiserver/objects/read-path.ts';
+import { ApiError } from '../apiserver/status.ts';
+import type { ApiClient } from '../controllers/client/api-client.ts';
+import { placeIn, resources } from '../controllers/client/places.ts';
+
+/**
+ * Returns a sentence with the reason if the API refuses, for example because of a disruption budget. Returns
+ * null if the pod is evicted or gone.
+ */
+export async function evict(client: Pick<ApiClient, 'post'>, pod: ApiObject): Promise<string | null> {
+  if (isSet(pod.metadata, 'deletionTimestamp')) return null;
+  const { namespace = '', name = '' } = pod.metadata;
+  const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
+  try {
+    await client.post({ ...placeIn(resources.pods, pod.metadata), subresource: 'eviction' }, eviction);
+    return null;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (error.reason === 'NotFound') return null;
+    const reason = error.details?.causes?.[0]?.message ?? error.message;
+    return `The pod ${namespace}/${name} cannot be evicted now: ${reason.replace(/\.$/, '')}.`;
+  }
+}
