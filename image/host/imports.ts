@@ -330,6 +330,9 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'qemu-tests/scenarios/readme.long.test.ts': ['image', 'runtime/admin', 'qemu-tests'],
   // The test installs Trivet on the stock system that the benchmarks make.
   'qemu-tests/scenarios/testing/foreign-machine.ts': ['qemu-tests'],
+  // The seeded random numbers come from runtime/raft.
+  'qemu-tests/scenarios/testing/power-losses.ts': ['qemu-tests', 'runtime/raft'],
+  'qemu-tests/scenarios/self-update.long.test.ts': ['qemu-tests', 'runtime/raft', 'runtime/admin'],
   'qemu-tests/scenarios/installed.long.test.ts': ['qemu-tests'],
   // This test reads the datastore of a stopped machine from its disk.
   'qemu-tests/scenarios/zero-touch.test.ts': [

@@ -16,8 +16,6 @@ export interface MachineView {
   readonly status: ClusterStatus | null;
 }
 
-const pauseMilliseconds = 500;
-
 /**
  * An answer is too old after `staleMilliseconds` or after (`margin` * the time that the request took),
  * whichever is longer.
@@ -33,15 +31,22 @@ interface Answer {
 
 export class ClusterWatch {
   readonly #machines: readonly Machine[];
+  readonly #pauseMilliseconds: number;
   readonly #answers = new Map<Machine, Answer>();
   readonly #stop = new AbortController();
 
   /**
    * Starts requesting immediately.
    * @param onAnswer called after every request, even if the machine did not answer.
+   * @param pauseMilliseconds the time between two requests to one machine
    */
-  constructor(machines: readonly Machine[], onAnswer: (views: readonly MachineView[]) => void) {
+  constructor(
+    machines: readonly Machine[],
+    onAnswer: (views: readonly MachineView[]) => void,
+    pauseMilliseconds = 500,
+  ) {
     this.#machines = machines;
+    this.#pauseMilliseconds = pauseMilliseconds;
     for (const machine of machines) void this.#follow(machine, onAnswer);
   }
 
@@ -66,7 +71,7 @@ export class ClusterWatch {
       if (status) this.#answers.set(machine, { status, at, tookMilliseconds: at - askedAt });
       if (!machine.isRunning) this.#answers.delete(machine);
       if (!signal.aborted) onAnswer(this.views);
-      await new Promise((resolve) => setTimeout(resolve, pauseMilliseconds));
+      await new Promise((resolve) => setTimeout(resolve, this.#pauseMilliseconds));
     }
   }
 

@@ -1,126 +1,227 @@
 /**
- * A cluster with an application updates itself from a web server, one machine after the other. Then a version
- * is published whose agent does not start. Only one machine installs it, and returns to the previous version.
+ * The updates in the life of a site with three machines. The machines begin with the released version, and
+ * are updated by disk. Then they run an application, and update themselves from a web server: to a good
+ * version, to a version whose agent does not start, and to another good one. During the last two updates,
+ * machines lose power ten times. `TRIVET_SEED` repeats the moments of an earlier run.
  */
 import path from 'node:path';
-import t from 'tap';
+import t, { type Test } from 'tap';
 import type { RolloutAnswer, SystemStatus } from '../../runtime/admin/protocol.ts';
-import { longestOutageSeconds, PageLoad, summarize } from '../../runtime/testing/page-load.ts';
+import { seededRandom } from '../../runtime/raft/testing/seeded-random.ts';
+import { requestPage } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { findForward } from '../lab/find-forward.ts';
-import { getKey, putKey, waitForHa } from '../lab/observe.ts';
+import { askStatus, putKey, waitForHa } from '../lab/observe.ts';
+import { makeUpdateDisk } from '../lab/update-disk.ts';
 import { waitUntil } from '../lab/wait.ts';
 import { openImage } from '../machine/image.ts';
 import type { Machine } from '../machine/machine.ts';
-import { buildRecipe, trivet } from '../trivet-command.ts';
-import { formingLimitSeconds, stageLab } from './testing/stage.ts';
-import { openUpdateSource } from './testing/update-source.ts';
+import { readBuildReport, trivet } from '../trivet-command.ts';
+import { AvailabilityWatch } from './testing/availability-watch.ts';
+import { findLost, startWrites } from './testing/numbered-writes.ts';
+import { losePower } from './testing/power-losses.ts';
+import { hasReleasedImage, needsReleasedImage, unpackReleasedImage } from './testing/released-image.ts';
+import { type ClientResult, RetryingClient } from './testing/retrying-client.ts';
+import { formingLimitSeconds, readKey, stageDirectory, stageLab } from './testing/stage.ts';
+import { openUpdateSource, type PreparedVersion } from './testing/update-source.ts';
 
-t.setTimeout(9_000_000);
+t.setTimeout(14_400_000);
 
 /** An emulated machine needs several minutes to install an update, and its restart takes some more. */
 const updateLimitSeconds = 5_400;
-const outageLimitSeconds = 15;
+const requestLimitMilliseconds = 5_000;
 const recipe = 'qemu-tests/scenarios/testing/updating.yaml';
+/** With these lines the agent does not start, because it cannot create its socket in /proc. */
+const crashing = 'update: { healthSeconds: 20 }\nagent: { admin: { socket: /proc/trivet.sock } }\n';
+const seed = Number(process.env.TRIVET_SEED ?? Date.now() % 1_000_000);
+const random = seededRandom(seed);
 
-const image = openImage(await buildRecipe(recipe, { quiet: true }));
+const directory = stageDirectory(t);
+const source = await openUpdateSource(t, directory);
+const one = await source.prepare(recipe, '1');
+const two = await source.prepare(recipe, '2');
+const three = await source.prepare(recipe, '3', crashing);
+const four = await source.prepare(recipe, '4');
+const image = hasReleasedImage ? unpackReleasedImage(directory) : openImage(one.imageFile);
 const lab = stageLab(t, image, { memoryMebibytes: 640 });
-const source = await openUpdateSource(t, lab.directory);
 const gateway = await lab.addGateway(3, source.port);
+const startedAtMs = performance.now();
 const machines = await lab.startMachines(3);
+const [first] = machines as [Machine];
 await waitForHa(machines, { limitSeconds: formingLimitSeconds });
-const keys = copyOperatorKey(lab.directory);
-const forward = await findForward(gateway, machines[0] as Machine);
-const at = ['--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys];
-const kubeconfig = await writeKubeconfig(forward, path.join(lab.directory, 'kubeconfig'), keys);
+await putKey(first, 'first', 'written before all updates');
+
+function note(t: Test, text: string): void {
+  t.comment(`${Math.round((performance.now() - startedAtMs) / 1_000)} s: ${text}`);
+}
+
+function readSystems(): Promise<readonly SystemStatus[]> {
+  return Promise.all(machines.map((machine) => machine.request('update.status') as Promise<SystemStatus>));
+}
+
+async function expectWrites(t: Test, name: string, { acknowledged, repeated }: ClientResult): Promise<void> {
+  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+  note(t, `${acknowledged.length} writes were acknowledged, and ${repeated} needed a second attempt`);
+  t.ok(acknowledged.length > 0);
+  t.same(await findLost(first, name, acknowledged), [], 'no acknowledged write is lost');
+  t.equal(await readKey(first, 'first'), 'written before all updates');
+}
+
+await t.test(
+  'the released machines are updated by disk, one after the other',
+  needsReleasedImage,
+  async (t) => {
+    const built = path.dirname(one.imageFile);
+    const writes = startWrites(machines, 'disk');
+    t.teardown(() => writes.stop());
+    for (const machine of machines) {
+      const disk = path.join(directory, `${machine.name}-update.raw`);
+      await makeUpdateDisk(path.join(built, readBuildReport(built).files.update), disk);
+      await machine.powerOff();
+      await machine.powerOn({ extraDiskFiles: [disk] });
+      const what = `${machine.name} runs the current version`;
+      const options = { what, limitSeconds: 1_800, pauseMilliseconds: 5_000, report: () => machine.report() };
+      await waitUntil(options, async () => {
+        const { version, state } = (await machine.request('update.status')) as SystemStatus;
+        return version === '1' && state === 'good' ? true : null;
+      });
+      await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+      note(t as Test, what);
+    }
+    await expectWrites(t as Test, 'disk', await writes.stop());
+  },
+);
+
+const keys = copyOperatorKey(directory);
+const forward = await findForward(gateway, first);
+const kubeconfig = await writeKubeconfig(forward, path.join(directory, 'kubeconfig'), keys);
 const pages = await findPages(gateway, machines);
-await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'nodes', '--all', '--timeout=1500s']);
-await kubectl(kubeconfig, ['apply', '-f', manifest]);
-await kubectl(kubeconfig, ['rollout', 'status', 'deployment/page', '--timeout=1500s']);
+
+/** Repeats the command, because an emulated machine sometimes answers too late. */
+function ask(...words: string[]): Promise<string> {
+  const what = `kubectl ${words.join(' ')} succeeds`;
+  return waitUntil({ what, limitSeconds: 900, pauseMilliseconds: 5_000 }, () => kubectl(kubeconfig, words));
+}
+
+await ask('apply', '-f', manifest, '-f', 'qemu-tests/scenarios/testing/page-budget.yaml');
+await ask('rollout', 'status', 'deployment/page', '--timeout=50s');
 await waitForPage(pages);
 
-async function publish(version: string, more = ''): Promise<void> {
-  await source.publish(recipe, version, more);
-  await trivet(['update', 'now', ...at]);
-}
+let step = '';
 
-async function versions(): Promise<readonly string[]> {
-  const systems = machines.map((machine) => machine.request('update.status') as Promise<SystemStatus>);
-  return (await Promise.all(systems)).map(({ version, state }) => `${version} ${state}`);
-}
-
-async function readUpdates(): Promise<RolloutAnswer> {
-  const machine = machines[0] as Machine;
-  return (await machine.request('update.rollout', { action: 'status' })) as RolloutAnswer;
-}
-
-await t.test('the cluster updates itself, and neither writes nor visitors are lost', async (t) => {
-  const acknowledged: string[] = [];
-  let isOver = false;
-  const write = async (): Promise<void> => {
-    for (let number = 1; !isOver; number += 1) {
-      for (const machine of machines) {
-        const key = `update/${number}`;
-        const isStored = await putKey(machine, key, String(number)).catch(() => null);
-        if (isStored === null) continue;
-        acknowledged.push(key);
-        break;
-      }
-      await new Promise((resolve) => setTimeout(resolve, 1_000));
-    }
+/** Notes each step of the rollout, until `isOver`. */
+async function follow(t: Test, isOver: (answer: RolloutAnswer) => boolean): Promise<RolloutAnswer> {
+  const report = (): string => `${step}\n${lab.report()}`;
+  let asked = 0;
+  const options = {
+    what: 'the update is over',
+    limitSeconds: updateLimitSeconds,
+    pauseMilliseconds: 5_000,
+    report,
   };
-  const writing = write();
-  const visitors = new PageLoad(pages, 0.5);
-  const startedAtMs = performance.now();
-  try {
-    await publish('9.0.0');
-    let last = '';
-    await waitUntil(
-      {
-        what: 'all machines run the new version',
-        limitSeconds: updateLimitSeconds,
-        pauseMilliseconds: 10_000,
-        report: () => `${last}\n${lab.report()}`,
-      },
-      async () => {
-        const { text, problems } = await readUpdates();
-        const now = [text, ...problems].join(' ');
-        if (now !== last) t.comment(`${Math.round((performance.now() - startedAtMs) / 1_000)} s: ${now}`);
-        last = now;
-        return (await versions()).every((each) => each === '9.0.0 good') ? true : null;
-      },
+  return await waitUntil(options, async () => {
+    const machine = machines[asked % machines.length] as Machine;
+    const answer = await machine.request('update.rollout', { action: 'status' }, 15_000).then(
+      (found) => found as RolloutAnswer,
+      () => null,
     );
-  } finally {
-    isOver = true;
-    await Promise.all([writing, visitors.stop()]);
-  }
-  const requests = visitors.since(pages.map(({ name }) => name));
-  const outageSeconds = longestOutageSeconds(requests);
-  t.comment(`visitors: ${JSON.stringify(summarize(requests))}; nobody answered for ${outageSeconds} s`);
-  t.ok(outageSeconds <= outageLimitSeconds, 'some machine always showed the page');
-  t.comment(`downloaded: ${JSON.stringify([...source.downloadedBytes])}; ${acknowledged.length} writes`);
-  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
-  for (const key of acknowledged)
-    if ((await getKey(machines[0] as Machine, key)) === null) t.fail(`${key} is lost`);
+    if (answer === null) {
+      asked += 1;
+      return null;
+    }
+    const now = [answer.text, ...answer.problems].join(' ');
+    if (now !== step) note(t, now);
+    step = now;
+    return isOver(answer) ? answer : null;
+  });
+}
+
+function allRun(version: string): (answer: RolloutAnswer) => boolean {
+  return ({ text, machines }) =>
+    text === 'No machine needs an update.' && machines.every((machine) => machine.version === version);
+}
+
+/** Releases the version, and tells the cluster to look for it now, not within the next hour. */
+async function releaseNow({ release }: PreparedVersion): Promise<void> {
+  release();
+  await trivet(['update', 'now', '--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys]);
+}
+
+async function expectResult(t: Test, version: string): Promise<void> {
+  const systems = (await readSystems()).map((system) => `${system.version} ${system.state}`);
+  t.same(systems, [`${version} good`, `${version} good`, `${version} good`]);
+  await ask('rollout', 'status', 'deployment/page', '--timeout=50s');
+  await waitForPage(pages);
+  t.equal(await ask('get', 'nodes', '--output=jsonpath={..unschedulable}'), '', 'no node stays cordoned');
+}
+
+/** How long the update of all three machines takes without power losses. */
+let updateSeconds = 0;
+
+await t.test('the cluster updates itself, and every request succeeds by the second attempt', async (t) => {
+  two.release();
+  await follow(t as Test, ({ text }) => text.includes('installs version 2'));
+  const beganAtMs = performance.now();
+  const availability = new AvailabilityWatch(machines);
+  const writes = startWrites(machines, 'two');
+  const visitors = new RetryingClient(pages.length, 700, async (index) => {
+    return (await requestPage({ port: pages[index]?.port ?? 0 }, requestLimitMilliseconds)) !== null;
+  });
+  t.teardown(() => Promise.all([availability.stop(), writes.stop(), visitors.stop()]));
+  await follow(t as Test, allRun('2'));
+  updateSeconds = (performance.now() - beganAtMs) / 1_000;
+  const [written, visited] = await Promise.all([writes.stop(), visitors.stop()]);
+  await expectWrites(t as Test, 'two', written);
+  note(t as Test, `high availability was missing for ${availability.stop().join(', ')} s`);
+  note(
+    t as Test,
+    `${visited.acknowledged.length} pages were shown, ${visited.repeated} at the second attempt`,
+  );
+  t.same([...written.failures, ...visited.failures], [], 'no request failed twice');
+  const downloads = [...source.downloadedBytes];
+  note(t as Test, `downloaded: ${JSON.stringify(downloads)}`);
+  const files = downloads.filter(([file]) => file.startsWith('/files/'));
+  t.same(files, [[files[0]?.[0], source.sizeOf(files[0]?.[0] ?? '')]], 'the site downloads one file, once');
+  t.match(files[0]?.[0], /\.patch$/);
+  await expectResult(t as Test, '2');
 });
 
-await t.test('only one machine installs a version whose agent does not start', async (t) => {
-  // The agent does not start, because it cannot create its socket in /proc.
-  await publish('9.1.0', 'agent:\n  admin: { socket: /proc/trivet.sock }\n');
-  const problems = await waitUntil(
-    {
-      what: 'the failure is reported',
-      limitSeconds: updateLimitSeconds,
-      pauseMilliseconds: 10_000,
-      report: () => lab.report(),
-    },
-    async () => {
-      const answer = await readUpdates();
-      return answer.problems.length > 0 ? answer.problems : null;
-    },
+/** Cuts the power while the rollout updates this many machines. The last loss comes well before the end. */
+function losePowerDuring(t: Test, count: number, machineCount: number): Promise<void> {
+  const withinSeconds = (0.6 * updateSeconds * machineCount) / machines.length;
+  const onLoss = (names: readonly string[]): void =>
+    note(t, `power loss of ${names.join(', ')} (seed ${seed})`);
+  return losePower(machines, { count, withinSeconds, random, onLoss });
+}
+
+await t.test('a version whose agent crashes stops at the first machine, despite power losses', async (t) => {
+  const writes = startWrites(machines, 'three');
+  t.teardown(() => writes.stop());
+  await releaseNow(three);
+  const failure = /Version 3 failed on .*, so no other machine installs it/;
+  await Promise.all([
+    follow(t as Test, ({ problems }) => problems.some((problem) => failure.test(problem))),
+    losePowerDuring(t as Test, 3, 1),
+  ]);
+  await expectWrites(t as Test, 'three', await writes.stop());
+  await expectResult(t as Test, '2');
+  const others = (await readSystems()).map(({ other }) => `${other?.version} ${other?.state}`);
+  t.equal(others.filter((other) => other.startsWith('3')).join(), '3 failed', 'one machine has tried it');
+  await waitUntil({ what: 'status shows the failure', limitSeconds: 120 }, async () =>
+    (await askStatus(first))?.warnings.some((warning) => failure.test(warning)) ? true : null,
   );
-  t.match(problems, [/Version 9\.1\.0 failed on .*, so no other machine installs it/]);
-  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
-  t.same(await versions(), ['9.0.0 good', '9.0.0 good', '9.0.0 good']);
+});
+
+await t.test('the cluster installs the next good version, despite power losses', async (t) => {
+  const writes = startWrites(machines, 'four');
+  t.teardown(() => writes.stop());
+  await releaseNow(four);
+  const [{ problems }] = await Promise.all([
+    follow(t as Test, allRun('4')),
+    losePowerDuring(t as Test, 7, 3),
+  ]);
+  t.same(problems, []);
+  await expectWrites(t as Test, 'four', await writes.stop());
+  await expectResult(t as Test, '4');
 });

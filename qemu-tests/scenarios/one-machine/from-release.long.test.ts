@@ -2,29 +2,16 @@
  * Tests that a machine with the first released image installs the current version from a disk, and keeps its
  * data. If the current version fails on the machine, the released version runs again with the same data.
  */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { askInfo, putKey, waitForCluster } from '../../lab/observe.ts';
-import { openImage } from '../../machine/image.ts';
 import type { Machine } from '../../machine/machine.ts';
 import { copyDisk, runCell, waitForSystem } from '../../rollback/cell.ts';
 import { addSecondVersion, imageOf, installUpdate, makeMachine } from '../../rollback/subject.ts';
-import { formingLimitSeconds, readKey, recipe } from '../testing/stage.ts';
+import { needsReleasedImage, release, unpackReleasedImage } from '../testing/released-image.ts';
+import { formingLimitSeconds, readKey, recipe, stageDirectory } from '../testing/stage.ts';
 
 t.setTimeout(3_000_000);
-
-const release = '0.1.0';
-const released = path.join(
-  process.env.TRIVET_RELEASED ?? '',
-  '6a6d59a',
-  `trivet-cloud-x86_64-${release}.raw.zst`,
-);
-const skip = existsSync(released)
-  ? {}
-  : { skip: `${release} is missing: set TRIVET_RELEASED to the folder with the released versions` };
 
 /** Lets one machine form a cluster. By default, the released image waits for three machines. */
 const firmwareStrings = [
@@ -33,17 +20,12 @@ const firmwareStrings = [
 
 t.test(
   'a released machine installs the current version, and returns to the released one after a failure',
-  skip,
+  needsReleasedImage,
   async (t) => {
-    const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
-    t.teardown(() => {
-      if (t.passing()) rmSync(directory, { recursive: true, force: true });
-      else t.comment(`disks and consoles are kept in ${directory}`);
-    });
-    const raw = path.join(directory, 'released.raw');
-    execFileSync('zstd', ['-q', '-d', released, '-o', raw]);
+    const directory = stageDirectory(t);
+    const image = unpackReleasedImage(directory);
     const subject = await addSecondVersion(
-      { name: 'cloud-x86_64', recipe, architecture: 'x86_64', image: openImage(raw), version: release },
+      { name: 'cloud-x86_64', recipe, architecture: 'x86_64', image, version: release },
       directory,
     );
 

@@ -51,8 +51,8 @@ async function update(
 }
 
 await t.test('the machine installs a new version, and downloads only a patch', async (t) => {
-  await source.publish(recipe, '0.2.0');
-  await source.publish(recipe, '9.0.0');
+  await source.prepare(recipe, '0.2.0');
+  (await source.prepare(recipe, '9.0.0')).release();
   await update(({ version, state }) => version === '9.0.0' && state === 'good');
   t.equal(await getKey(machine, 'before'), 'the update');
   const downloads = [...source.downloadedBytes].filter(([file]) => file.startsWith('/files/'));
@@ -63,7 +63,7 @@ await t.test('the machine installs a new version, and downloads only a patch', a
 
 await t.test('the machine returns from a version whose agent does not start', async (t) => {
   // The agent cannot create its socket there.
-  await source.publish(recipe, '9.1.0', 'agent:\n  admin: { socket: /proc/trivet.sock }\n');
+  (await source.prepare(recipe, '9.1.0', 'agent:\n  admin: { socket: /proc/trivet.sock }\n')).release();
   const { problems } = await update((_, cluster) => cluster.problems.length > 0);
   t.match(problems, [/Version 9\.1\.0 failed on /]);
   t.match(await machine.request('update.status'), {

@@ -3,8 +3,6 @@
  * is kept. On copies of the machine's own disk, the new version is damaged, and the old version returns by
  * itself. `npm run test:rollback` does this with every recipe and every failure.
  */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
@@ -14,15 +12,18 @@ import { startCluster } from '../../lab/saved-machines.ts';
 import type { Machine } from '../../machine/machine.ts';
 import { copyDisk, runCell, waitForSystem } from '../../rollback/cell.ts';
 import { buildSubject, imageOf, installUpdate, makeMachine } from '../../rollback/subject.ts';
-import { aloneRecipe, formingLimitSeconds, readKey, stageImage, stageLab } from '../testing/stage.ts';
+import {
+  aloneRecipe,
+  formingLimitSeconds,
+  readKey,
+  stageDirectory,
+  stageImage,
+  stageLab,
+} from '../testing/stage.ts';
 
 t.setTimeout(2_400_000);
 
-const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
-t.teardown(() => {
-  if (t.passing()) rmSync(directory, { recursive: true, force: true });
-  else t.comment(`disks and consoles are kept in ${directory}`);
-});
+const directory = stageDirectory(t);
 const image = await stageImage(aloneRecipe);
 const subject = await buildSubject(aloneRecipe, image, directory);
 const lab = stageLab(t, image, { direct: true });

@@ -88,6 +88,16 @@ export async function buildVariant(
 /** A line replacement to pass to `buildVariant`. With it, one machine forms a cluster. */
 export const alone = [/^( +expect: ).*$/m, '$11'] as const;
 
+/** Makes a directory that is removed after the test, unless the test has failed. */
+export function stageDirectory(t: Test): string {
+  const directory = mkdtempSync(path.join(tmpdir(), 'trivet-'));
+  t.teardown(() => {
+    if (t.passing()) rmSync(directory, { recursive: true, force: true });
+    else t.comment(`the test's files are kept in ${directory}`);
+  });
+  return directory;
+}
+
 /** Opens a lab that is closed after the test. If the test has failed, the machines' consoles are shown. */
 export function stageLab(t: Test, image: BootImage, options: Omit<LabOptions, 'image'>): Lab {
   const lab = Lab.open({ image, ...options });

@@ -1,5 +1,5 @@
 /** An update source on the host, from which the machines of a lab update themselves. */
-import { createReadStream, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createReadStream, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
@@ -9,26 +9,43 @@ import { buildRecipe, trivet } from '../../trivet-command.ts';
 export interface UpdateSource {
   /** The port of the host's loopback. The lab's gateway forwards the machines' requests to this port. */
   readonly port: number;
-  /** The bytes that machines have downloaded, by the path of the file. */
+  /** The bytes that machines have downloaded since the last release, by the path of the file. */
   readonly downloadedBytes: ReadonlyMap<string, number>;
+  readonly sizeOf: (file: string) => number;
   /**
-   * Builds the recipe with another version, and publishes it.
+   * Builds the recipe with another version, and publishes it. Machines see the version only after `release`,
+   * so that a test can build all versions before its machines need the processors.
    * @param more further lines of the recipe
    */
-  readonly publish: (recipe: string, version: string, more?: string) => Promise<void>;
+  readonly prepare: (recipe: string, version: string, more?: string) => Promise<PreparedVersion>;
 }
+
+export interface PreparedVersion {
+  /** The path of the raw image. Its other files are beside it. */
+  readonly imageFile: string;
+  readonly release: () => void;
+}
+
+const indexPath = '/stable.json';
 
 export async function openUpdateSource(t: Test, directory: string): Promise<UpdateSource> {
   const site = path.join(directory, 'source');
   mkdirSync(site);
   const downloadedBytes = new Map<string, number>();
+  const count = (url: string, bytes: number): void =>
+    void downloadedBytes.set(url, (downloadedBytes.get(url) ?? 0) + bytes);
+  let index: Buffer | null = null;
   const server = createServer(({ url = '', headers }, response) => {
     const file = path.join(site, path.normalize(url));
-    if (!existsSync(file)) return void response.writeHead(404).end();
+    if (index === null || !existsSync(file)) return void response.writeHead(404).end();
+    if (url === indexPath) {
+      count(url, index.length);
+      return void response.end(index);
+    }
     const start = Number(/bytes=(\d+)-/.exec(headers.range ?? '')?.[1] ?? 0);
     response.writeHead(start === 0 ? 200 : 206);
     createReadStream(file, { start })
-      .on('data', (piece) => downloadedBytes.set(url, (downloadedBytes.get(url) ?? 0) + piece.length))
+      .on('data', (piece) => count(url, piece.length))
       .pipe(response);
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -36,12 +53,19 @@ export async function openUpdateSource(t: Test, directory: string): Promise<Upda
   return {
     port: (server.address() as AddressInfo).port,
     downloadedBytes,
-    publish: async (recipe, version, more = '') => {
+    sizeOf: (file) => statSync(path.join(site, file)).size,
+    prepare: async (recipe, version, more = '') => {
       const newer = path.join(directory, `${version}.yaml`);
       writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: "${version}"\n${more}`);
       const out = path.join(directory, version);
-      await buildRecipe(newer, { outputDirectory: out, quiet: true });
+      const imageFile = await buildRecipe(newer, { outputDirectory: out, quiet: true });
       await trivet(['publish', site, out, '--channel', 'stable']);
+      const published = readFileSync(path.join(site, indexPath));
+      const release = (): void => {
+        index = published;
+        downloadedBytes.clear();
+      };
+      return { imageFile, release };
     },
   };
 }

@@ -1,6 +1,7 @@
 # The image for self-update.long.test.ts. The lab's router forwards requests to the update source on the host.
 extends: ../../demo/demo.yaml
-name: updating
+# Machines install only updates with the name of their image, and this is the name of the released one.
+name: cloud-x86_64
 update: { source: "http://10.77.0.2/" }
 agent:
-  updates: { settleMinutes: 1, drainMinutes: 5 }
+  updates: { settleMinutes: 0, drainMinutes: 5 }
