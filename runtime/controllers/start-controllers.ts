@@ -17,6 +17,7 @@ import {
   createNamespaces,
   haveDefaults,
   keepDefaults,
+  updateApiService,
 } from './bootstrap/bootstrap.ts';
 import type { ExtensionAuthentication } from './bootstrap/extension-authentication.ts';
 import type { KubernetesService } from './bootstrap/kubernetes-service.ts';
@@ -31,6 +32,7 @@ import { runFinishedJobs } from './jobs/finished-jobs.ts';
 import { type Clock, realClock } from './machinery/clock.ts';
 import { trackWrites } from './machinery/last-writes.ts';
 import { type Claim, standForLeader, type Term } from './machinery/leader.ts';
+import { letUrgentGoFirst, type UrgentFirstOptions } from './machinery/urgent-first.ts';
 import { runNamespaceDeletion } from './namespaces/delete-namespaces.ts';
 import { type Member, runNodeHealth } from './nodes/watch-nodes.ts';
 import { clientAs, masterUser, openContext } from './open-context.ts';
@@ -41,7 +43,7 @@ import { runDefaultAccounts } from './service-accounts/default-accounts.ts';
 import { type AccountTokens, runTokenSecrets } from './service-accounts/token-secrets.ts';
 import { runVolumeProtection } from './volumes/protect-volumes.ts';
 
-export interface ControllersOptions {
+export interface ControllersOptions extends UrgentFirstOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly log: Log;
   /**
@@ -107,7 +109,10 @@ export function startControllers(options: ControllersOptions): Controllers {
       // Checking all defaults takes many seconds on a slow machine. So if the defaults exist, start the node
       // controller first: the previous leader may be a lost node whose pods must be replaced.
       const isEarly = await haveDefaults(defaults.client);
-      if (isEarly) watchNodes();
+      if (isEarly) {
+        watchNodes();
+        await Promise.all([letUrgentGoFirst(options, clock, held), updateApiService(defaults, held)]);
+      }
       await createDefaults(defaults, held);
       if (!held.aborted) {
         if (!isEarly) watchNodes();

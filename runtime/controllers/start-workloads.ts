@@ -18,6 +18,7 @@ import { runJobs } from './jobs/run-jobs.ts';
 import { type Clock, pause, realClock } from './machinery/clock.ts';
 import { trackWrites } from './machinery/last-writes.ts';
 import { type Claim, standForLeader, type Term } from './machinery/leader.ts';
+import { letUrgentGoFirst, type UrgentFirstOptions } from './machinery/urgent-first.ts';
 import { type ClientOptions, clientAs, masterUser, openContext } from './open-context.ts';
 import { runPodRanges } from './pod-ranges/run-pod-ranges.ts';
 import { runReplicaSets, runReplicationControllers } from './replica-sets/run-replica-sets.ts';
@@ -27,7 +28,7 @@ import { runEvictions } from './taints/run-evictions.ts';
 import { runClaimBinding } from './volumes/bind-claims.ts';
 import { runEphemeralClaims } from './volumes/make-ephemeral-claims.ts';
 
-export interface WorkloadsOptions extends ClientOptions {
+export interface WorkloadsOptions extends ClientOptions, UrgentFirstOptions {
   readonly log: Log;
   /**
    * The datastore lease that decides which node runs the controllers. If it returns null, the Lease object
@@ -74,13 +75,13 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       // because the previous leader may be such a node.
       runEvictions(context);
       runReplicaSets(context);
+      runReplicationControllers(context);
       runMore?.(context, server);
       runEndpoints(context);
-      await informersOfUrgent(context, signal);
+      await letUrgentGoFirst(options, clock, signal);
       if (signal.aborted) return;
       runDeployments(context);
       runDaemonSets(context);
-      runReplicationControllers(context);
       runStatefulSets(context);
       runBudgets(context);
       runJobs(context);
@@ -103,15 +104,6 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       await done;
     },
   };
-}
-
-/** Resolves when the controllers that start first can work, or when `signal` aborts. */
-async function informersOfUrgent({ informers }: ControllerContext, signal: AbortSignal): Promise<void> {
-  const synced = [resources.pods, resources.nodes, resources.replicaSets].map(
-    (of) => informers.of(of).synced,
-  );
-  const aborted = new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
-  await Promise.race([Promise.all(synced), aborted]);
 }
 
 /**

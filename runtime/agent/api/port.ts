@@ -44,6 +44,9 @@ const warningsMilliseconds = 500;
 /** A request waits at most this long until the service has started. */
 const startLimitMilliseconds = 10_000;
 
+/** The time since the process began. The agent loads this file with the rest of its code, when it starts. */
+const loadMilliseconds = performance.now();
+
 export class ApiPort {
   readonly #config: ConfigInForce;
   readonly #store: Store;
@@ -243,6 +246,7 @@ export class ApiPort {
       log: this.#log,
       credentials: () => this.#credentials as Credentials,
       cluster: this.#cluster,
+      loadMilliseconds,
     });
     return this.#running;
   }

@@ -93,6 +93,8 @@ export interface ApiServiceOptions {
   /** The cluster's ranges of addresses. */
   readonly ranges: () => ClusterRanges;
   readonly cluster: ApiCluster;
+  /** How long this machine took to load the agent's code, as a measure of its speed. */
+  readonly loadMilliseconds: number;
 }
 
 /** The functions of the node's core that the API needs. */
@@ -225,6 +227,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     claim: () => (usesClaims() ? claims.controllers : null),
     kubernetesService: () => members.service(config.api.port),
     members: members.known,
+    loadMilliseconds: options.loadMilliseconds,
     clock,
     accountTokens: access.accountTokens,
     certificates: cluster.signCertificate,
@@ -257,6 +260,8 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     clock,
     identity,
     isTimeAgreed: members.isTimeAgreed,
+    members: members.known,
+    loadMilliseconds: options.loadMilliseconds,
     podRange: () => ranges().pods,
     claim: () => (usesClaims() ? claims.workloads : null),
     meterOf: queues.meterOf,

@@ -82,6 +82,11 @@ export async function createDefaults(options: BootstrapOptions, signal: AbortSig
   });
 }
 
+/** Updates the Service of the API once, so that pods no longer reach a lost member through it. */
+export function updateApiService(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
+  return untilDone(options, signal, () => installService(options));
+}
+
 /**
  * Repairs the default Services, the ConfigMap for extension API servers, the namespaces and the flow
  * control objects periodically, until `signal` aborts.
@@ -94,8 +99,11 @@ export async function keepDefaults(options: BootstrapOptions, signal: AbortSigna
       await installService(options);
       await installExtensionAuthentication(options);
       if (waitedMs % namespacesMilliseconds !== 0) return;
-      await installNamespaces(client);
-      await installFlowControl(client);
+      // In the first round, `createDefaults` has just done this.
+      if (waitedMs > 0) {
+        await installNamespaces(client);
+        await installFlowControl(client);
+      }
       // The Service `kube-dns` comes last, because its creation fails while another Service has its address.
       const dnsIp = kubernetesService()?.dnsIp;
       if (dnsIp !== undefined) await createMissing(client, resources.services, dnsService(dnsIp));
