@@ -24,6 +24,8 @@ const formingLimitSeconds = 600;
 const failoverLimitSeconds = 300;
 const key = 'demo/greeting';
 const value = 'hello from the first machine';
+/** Ask rarely, because each answer takes an emulated machine about a tenth of a second. */
+const statusPauseMilliseconds = 1_500;
 const apiLimitSeconds = 300;
 
 const steps: { readonly what: string; readonly seconds: number }[] = [];
@@ -70,7 +72,7 @@ function expect(condition: boolean, otherwise: string): void {
 async function formCluster(lab: Lab): Promise<readonly Machine[]> {
   const machines = await lab.startMachines(3);
   const view = new LiveView(process.stdout);
-  const watch = new ClusterWatch(machines, (views) => view.show(views));
+  const watch = new ClusterWatch(machines, (views) => view.show(views), statusPauseMilliseconds);
   view.show(watch.views);
   try {
     const what = 'all three machines report high availability';
@@ -87,7 +89,11 @@ async function formCluster(lab: Lab): Promise<readonly Machine[]> {
 /** Resolves with the machine of the new leader, as soon as all survivors report the same leader. */
 async function waitForNewLeader(survivors: readonly Machine[], oldLeader: string | null): Promise<Machine> {
   const status = await waitUntil(
-    { what: 'the survivors have a new leader', limitSeconds: failoverLimitSeconds, pauseMilliseconds: 100 },
+    {
+      what: 'the survivors have a new leader',
+      limitSeconds: failoverLimitSeconds,
+      pauseMilliseconds: statusPauseMilliseconds,
+    },
     async () => {
       const answers = await Promise.all(survivors.map(askStatus));
       const [first] = answers;
@@ -169,7 +175,7 @@ async function run(lab: Lab): Promise<Outage> {
       measureOutage(kubeconfig, pages, leader.name, async () => {
         await leader.cutPower();
         next = await waitForNewLeader(survivors, before.leader);
-        process.stdout.write(`${leader.name} is off, ${next.name} is the new leader\n`);
+        return `${leader.name} is off, ${next.name} is the new leader`;
       }),
   );
   process.stdout.write(formatOutage(outage));

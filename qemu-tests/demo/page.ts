@@ -64,14 +64,14 @@ export async function waitForPage(
 }
 
 /**
- * Requests the page from all machines, and calls `cut`, which must switch off the machine `lost`. Measures
- * how many requests to the other machines fail.
+ * Requests the page from all machines, and calls `cut`, which must switch off the machine `lost`, and
+ * resolve with a sentence about the result. Measures how many requests to the other machines fail.
  */
 export async function measureOutage(
   kubeconfig: string,
   machines: readonly PageMachine[],
   lost: string,
-  cut: () => Promise<void>,
+  cut: () => Promise<string>,
 ): Promise<Outage> {
   const others = machines.filter(({ name }) => name !== lost);
   const load = new PageLoad(machines, requestsPerSecond);
@@ -81,15 +81,23 @@ export async function measureOutage(
     if (before.failures > 0)
       process.stdout.write(`${before.failures} of ${before.requests} requests failed before the power cut\n`);
     const cutAtMs = performance.now();
-    await cut();
+    const tell = (text: string): void =>
+      void process.stdout.write(
+        `${((performance.now() - cutAtMs) / 1_000).toFixed(1).padStart(6)} s  ${text}\n`,
+      );
+    tell(await cut());
     const nodeNames = others.map(({ nodeName }) => nodeName);
-    await untilReplicasReady(kubeconfig, nodeNames);
+    await untilReplicasReady(kubeconfig, nodeNames, tell);
     const replicaSeconds = (performance.now() - cutAtMs) / 1_000;
     await load.stop();
     const requests = load.since(
       others.map(({ name }) => name),
       cutAtMs,
     );
+    const failed = requests.filter(({ page }) => page === null);
+    const seconds = new Set(failed.map(({ startedAtMs }) => Math.floor((startedAtMs - cutAtMs) / 1_000)));
+    if (failed.length > 0)
+      process.stdout.write(`requests failed in these seconds after the cut: ${[...seconds].join(', ')}\n`);
     return { ...summarize(requests), replicaSeconds };
   } finally {
     await load.stop();
@@ -101,9 +109,18 @@ export async function measureOutage(
  * repeated requests would take processor time from the replicas. The command ends when the node that it asks
  * has no leader, and is then started again. Rejects after `repairLimitSeconds`.
  */
-async function untilReplicasReady(kubeconfig: string, nodeNames: readonly string[]): Promise<void> {
+async function untilReplicasReady(
+  kubeconfig: string,
+  nodeNames: readonly string[],
+  tell: (text: string) => void,
+): Promise<void> {
   const limit = AbortSignal.timeout(repairLimitSeconds * 1_000);
-  while (!(await watchReplicas(kubeconfig, nodeNames, limit))) {
+  const told = new Set<string>();
+  const tellOnce = (text: string): void => {
+    if (!told.has(text)) tell(text);
+    told.add(text);
+  };
+  while (!(await watchReplicas(kubeconfig, nodeNames, limit, tellOnce))) {
     if (limit.aborted) throw new Error('three replicas did not run again in time');
     await new Promise((resolve) => setTimeout(resolve, watchPauseMilliseconds));
   }
@@ -114,6 +131,7 @@ function watchReplicas(
   kubeconfig: string,
   nodeNames: readonly string[],
   limit: AbortSignal,
+  tell: (text: string) => void,
 ): Promise<boolean> {
   const columns =
     'NAME:.metadata.name,NODE:.spec.nodeName,DELETED:.metadata.deletionTimestamp,READY:.status.conditions[?(@.type=="Ready")].status';
@@ -126,6 +144,9 @@ function watchReplicas(
     createInterface(child.stdout).on('line', (line) => {
       const [name = '', node = '', deleted, isReady] = line.trim().split(/\s+/);
       const isWorking = nodeNames.includes(node) && deleted === '<none>' && isReady === 'True';
+      if (deleted !== '<none>') tell(`${name} is evicted`);
+      else if (node === '<none>') tell(`${name} is created`);
+      else if (!isWorking && nodeNames.includes(node)) tell(`${name} starts on ${node}`);
       if (isWorking) ready.add(name);
       else ready.delete(name);
       if (ready.size >= replicas) resolve(true);

@@ -68,7 +68,10 @@ await t.test(
 );
 
 await t.test('the application survives the loss of the leader', async (t) => {
-  const outage = await measureOutage(kubeconfig, pages, leader.name, () => leader.cutPower());
+  const outage = await measureOutage(kubeconfig, pages, leader.name, async () => {
+    await leader.cutPower();
+    return `${leader.name} is off`;
+  });
   t.comment(JSON.stringify(outage));
   t.ok(outage.requests > outage.failures, 'the other machines answer');
 });
