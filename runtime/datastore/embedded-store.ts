@@ -50,7 +50,7 @@ export class EmbeddedStore implements Store {
     const limit = query.limit ?? 0;
     // Read one item more than the limit, to find out whether there are more.
     const most = isPlain(query) && limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;
-    const { items, revision, count } = await this.#readPages(query, most, serializable);
+    const { items, revision, count } = await this.#readPages(query, most, options);
     return { revision, ...selectItems(query, items, count) };
   }
 
@@ -154,35 +154,40 @@ export class EmbeddedStore implements Store {
   async #readPages(
     query: RangeQuery,
     most: number,
-    serializable: boolean,
+    { serializable = false, hint: given }: ReadOptions,
   ): Promise<{ readonly items: KeyValue[]; readonly revision: number; readonly count: number }> {
     const { key, end } = query;
     const keysOnly = !needsValues(query);
     const count = most !== Number.POSITIVE_INFINITY;
+    const hint = keysOnly ? undefined : given;
+    // With a hint, few items may match, so a small limit must not make the pages small.
+    const lengthOf = (missing: number): number =>
+      Math.min(hint === undefined ? missing : mostItemsInAPage, mostItemsInAPage);
     const first = checked(
       await this.#core.page({
         key,
         end,
         revision: query.revision ?? 0,
-        mostItems: Math.min(most, mostItemsInAPage),
+        mostItems: lengthOf(most),
         keysOnly,
         serializable,
         count,
+        hint,
       }),
     );
     const items = [...first.items];
     let { next } = first;
     while (next !== null && items.length < most) {
-      const mostItems = Math.min(most - items.length, mostItemsInAPage);
       const page = checked(
         await this.#core.page({
           key: next,
           end,
           revision: first.readAt,
-          mostItems,
+          mostItems: lengthOf(most - items.length),
           keysOnly,
           serializable: true,
           count: false,
+          hint,
         }),
       );
       items.push(...page.items);

@@ -7,12 +7,15 @@ import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import { type Change, changeOf } from './state-machine/model.ts';
 import { readKeyValue, writeKeyValue } from './state-machine/result-codec.ts';
 import type { CorePage, CorePageQuery, LiveChanges } from './store-core.ts';
+import { readHint, writeHint } from './value-hint.ts';
 
 export function writePageQuery(writer: ByteWriter, query: CorePageQuery): void {
-  const { key, end, revision, mostItems, keysOnly, serializable, count } = query;
+  const { key, end, revision, mostItems, keysOnly, serializable, count, hint } = query;
   writer.bytes(key).flag(end !== undefined);
   if (end !== undefined) writer.bytes(end);
   writer.whole(revision).whole(mostItems).flag(keysOnly).flag(serializable).flag(count);
+  writer.flag(hint !== undefined);
+  if (hint !== undefined) writeHint(writer, hint);
 }
 
 export function readPageQuery(reader: ByteReader): CorePageQuery {
@@ -26,6 +29,7 @@ export function readPageQuery(reader: ByteReader): CorePageQuery {
     keysOnly: reader.flag(),
     serializable: reader.flag(),
     count: reader.flag(),
+    hint: reader.flag() ? readHint(reader) : undefined,
   };
 }
 

@@ -313,7 +313,11 @@ export class ReplicatedCore implements StoreCore {
     else await this.#live.reached(result.revision, appliedHereMilliseconds);
   }
 
-  #pageAtLeader({ serializable: _serializable, ...query }: CorePageQuery): Promise<CorePage | null> {
+  #pageAtLeader({
+    serializable: _serializable,
+    hint: _hint,
+    ...query
+  }: CorePageQuery): Promise<CorePage | null> {
     return this.#leader.ask<CorePage>('store.page', query, attemptMilliseconds);
   }
 

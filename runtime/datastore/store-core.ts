@@ -9,11 +9,14 @@ import type { Change, KeyRange } from './state-machine/model.ts';
 import type { ChangesPage, Page, PageQuery } from './state-machine/reading.ts';
 import type { CopyFacts } from './state-storage.ts';
 import type { Store } from './store.ts';
+import type { ValueHint } from './value-hint.ts';
 
 export interface CorePageQuery extends PageQuery {
   readonly serializable: boolean;
   /** Also count the keys in the range. */
   readonly count: boolean;
+  /** The page may lack the items that the hint does not want. */
+  readonly hint?: ValueHint | undefined;
 }
 
 export type CorePage = Page & { readonly count?: number };

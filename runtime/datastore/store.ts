@@ -12,6 +12,7 @@ import type {
   OperationResult,
   RangeQuery,
 } from './state-machine/model.ts';
+import type { ValueHint } from './value-hint.ts';
 
 export type StoreErrorCode =
   /** The request is invalid in any state of the store: do not repeat it. */
@@ -80,6 +81,11 @@ export interface ReadOptions {
    * Read this node's data without asking the leader. The data may be outdated. Default: false (linearizable).
    */
   readonly serializable?: boolean;
+  /**
+   * The store may leave out items that the hint does not want. `limit` then counts the other items. Without a
+   * limit, `count` may be too low.
+   */
+  readonly hint?: ValueHint | undefined;
 }
 
 export interface WatchRequest extends KeyRange {

@@ -3,6 +3,7 @@
  * assembled from the bytes in the store without decoding them.
  */
 import { stringify as stringifyYaml } from 'yaml';
+import { joinItems } from '../objects/join-items.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { decodeFromStore, type ObjectHead, objectHead, servedPieces } from '../objects/object-bytes.ts';
 import type { AnswerForm } from '../request/accept.ts';
@@ -52,7 +53,7 @@ export function answerList(kind: ServedKind, list: StoredList, options: AnswerOp
   const listKind = `${kind.resource.kind}List`;
   if (isPlain(form)) {
     const head = `{"kind":${JSON.stringify(listKind)},"apiVersion":${JSON.stringify(kind.apiVersion)},"metadata":${JSON.stringify(metadata)},"items":[`;
-    return [Buffer.from(head), ...joinItems(kind, list.items), Buffer.from(']}\n')];
+    return [Buffer.from(head), ...itemsOf(kind, list.items), Buffer.from(']}\n')];
   }
   const objects = list.items.map(decode);
   switch (form.as) {
@@ -80,12 +81,11 @@ function isPlain({ encoding, as, pretty }: AnswerForm): boolean {
 
 const [comma, newline] = [Buffer.from(','), Buffer.from('\n')];
 
-function* joinItems(kind: ServedKind, items: readonly StoredObject[]): Generator<Uint8Array> {
-  const head = headOf(kind);
-  for (const [index, item] of items.entries()) {
-    if (index > 0) yield comma;
-    yield* jsonOf(head, item, !isCustom(kind));
-  }
+function itemsOf(kind: ServedKind, items: readonly StoredObject[]): Pieces {
+  const [head, inTypedList] = [headOf(kind), !isCustom(kind)];
+  const joined = joinItems(items, head, { inTypedList });
+  if (joined !== null) return [joined];
+  return items.flatMap((item, index) => [...(index > 0 ? [comma] : []), ...jsonOf(head, item, inTypedList)]);
 }
 
 function isCustom({ type }: ServedKind): boolean {

@@ -1,7 +1,8 @@
 /** Lists the objects that match a namespace and selectors, completely or in pages. */
+import type { ValueHint } from '../../datastore/value-hint.ts';
 import { checkFields, hasFields } from '../fields/select-fields.ts';
 import { decodeFromStore } from '../objects/object-bytes.ts';
-import { jsonOfWord, labelsTextOf, mayContain } from '../objects/search-stored.ts';
+import { jsonOfWord, labelsTextOf, mayContain, unicodeEscape } from '../objects/search-stored.ts';
 import { type FieldSelector, parseFieldSelector } from '../selectors/field-selector.ts';
 import {
   type LabelSelector,
@@ -58,11 +59,12 @@ export async function listSelected(
 ): Promise<StoredList> {
   const selects = selectsOf(kind, selection);
   if (selects === null) return await kind.objects.list(below, plan);
+  const hint = hintOf(selection);
   const items: StoredObject[] = [];
   let next: ListPlan = plan;
   let length = Math.min(plan.limit, pageLength);
   for (;;) {
-    const page = await kind.objects.list(below, { ...next, limit: length });
+    const page = await kind.objects.list(below, { ...next, limit: length }, hint);
     // The number of remaining matches is unknown, because counting them would mean reading all remaining
     // objects.
     const list = { ...page, items, remaining: null };
@@ -97,7 +99,7 @@ export function selectsOf(
     known.set(text, matches);
     return matches;
   };
-  const words = fields.flatMap(({ equal, value }) => (equal ? (jsonOfWord(value) ?? []) : []));
+  const words = wordsOf(fields);
   return (bytes) => {
     for (const word of words) if (!mayContain(bytes, word)) return false;
     const text = labels.length === 0 ? '{}' : labelsTextOf(bytes);
@@ -106,4 +108,21 @@ export function selectsOf(
     const object = decodeFromStore(bytes, 0);
     return matchesLabels(labels, object.metadata.labels ?? {}) && hasFields(fieldRules, fields, object);
   };
+}
+
+/** Returns the strings that every selected object contains. Undefined if none is known. */
+function hintOf({ labels, fields }: Selection): ValueHint | undefined {
+  // JSON escapes none of the characters that a label's value may have.
+  const values = labels.flatMap(({ operator, values }) =>
+    operator === 'in' && values.length === 1 && values[0] !== '' ? Buffer.from(`"${values[0]}"`) : [],
+  );
+  const required = [...values, ...wordsOf(fields)].slice(0, maxHintedWords);
+  return required.length === 0 ? undefined : { required, unless: [unicodeEscape] };
+}
+
+/** A hint has at most this many strings, because the datastore's thread must not search for long. */
+const maxHintedWords = 4;
+
+function wordsOf(fields: FieldSelector): readonly Buffer[] {
+  return fields.flatMap(({ equal, value }) => (equal ? (jsonOfWord(value) ?? []) : []));
 }

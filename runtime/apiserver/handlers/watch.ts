@@ -8,7 +8,7 @@ import { watchObjects } from '../storage/object-watch.ts';
 import type { Selects } from '../storage/watch-events.ts';
 import { planWatch, type WatchPlan } from '../storage/watch-plan.ts';
 import { type ApiRequest, answerOptionsOf, belowOf, formOf, type Service } from './api-request.ts';
-import { readSelection, selectsOf } from './select.ts';
+import { listSelected, readSelection, type Selection, selectsOf } from './select.ts';
 import type { ServedKind } from './served-kind.ts';
 import { type WatchFrames, watchFrames } from './watch-frames.ts';
 
@@ -51,7 +51,8 @@ export function openWatch(
   const answered = plan.kind === 'fromState' && plan.marksEnd ? { type: kind.type, hasTable: false } : kind;
   // An event must be a single line, so it is never indented.
   const form = { ...formOf(request, answered), pretty: false };
-  const selects = selectsOf(kind, readSelection(kind, request.query));
+  const selection = readSelection(kind, request.query);
+  const selects = selectsOf(kind, selection);
   const seconds = readTimeout(request.query.get('timeoutSeconds') ?? '', random);
   const frames = watchFrames(kind, answerOptionsOf(service, request, form));
   const bookmarks =
@@ -65,7 +66,7 @@ export function openWatch(
     for (const one of endings) one.addEventListener('abort', end, { once: true });
     if (endings.some((one) => one.aborted)) end();
     const ended = over.signal;
-    const watch = { kind, below, selects, plan, frames, bookmarks, sink, store: service.store };
+    const watch = { kind, below, selection, selects, plan, frames, bookmarks, sink, store: service.store };
     try {
       await follow(watch, ended);
     } catch (error) {
@@ -83,6 +84,7 @@ interface Watch {
   readonly kind: ServedKind;
   readonly store: Store;
   readonly below: string;
+  readonly selection: Selection;
   readonly selects: Selects | null;
   readonly plan: WatchPlan;
   readonly frames: WatchFrames;
@@ -130,7 +132,7 @@ async function follow(watch: Watch, signal: AbortSignal): Promise<void> {
  * @returns the revision at which the objects were read
  */
 async function sendState(
-  { kind, below, selects, frames, sink }: Watch,
+  { kind, below, selection, frames, sink }: Watch,
   plan: Extract<WatchPlan, { kind: 'fromState' }>,
 ): Promise<number> {
   const { least } = plan;
@@ -140,11 +142,9 @@ async function sendState(
       : least === 0
         ? ({ kind: 'any', limit: 0 } as const)
         : ({ kind: 'notOlderThan', revision: least, limit: 0 } as const);
-  const { items, revision } = await kind.objects.list(below, list);
-  for (const item of items) {
-    if (selects !== null && !selects(item.bytes)) continue;
+  const { items, revision } = await listSelected(kind, below, list, selection);
+  for (const item of items)
     await sink(frames.event({ type: 'ADDED', bytes: item.bytes, revision: item.revision }));
-  }
   if (plan.marksEnd) await sink(frames.bookmark(revision, true));
   return revision;
 }

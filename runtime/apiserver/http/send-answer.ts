@@ -27,12 +27,15 @@ export async function sendAnswer(outgoing: Outgoing, answer: HttpAnswer, gone: A
   const { code, headers, body } = answer;
   const fields = headers as Record<string, string | string[]>;
   if (typeof body !== 'function') {
-    const whole = body.length === 1 ? (body[0] as Uint8Array) : Buffer.concat(body);
-    outgoing.writeHead(code, { ...fields, 'content-length': String(whole.length) });
-    if (whole.length > pieceBytes) {
-      await sendBytes(outgoing, whole, gone);
+    const length = body.reduce((sum, piece) => sum + piece.length, 0);
+    outgoing.writeHead(code, { ...fields, 'content-length': String(length) });
+    // Join the pieces unless there are only a few large ones, because each write has a cost.
+    const isKept = body.length === 1 || length > body.length * pieceBytes;
+    const pieces = isKept ? body : [Buffer.concat(body, length)];
+    if (length > pieceBytes) {
+      for (const piece of pieces) await sendBytes(outgoing, piece, gone);
       outgoing.end();
-    } else outgoing.end(whole);
+    } else outgoing.end(pieces[0] as Uint8Array);
     return;
   }
   outgoing.writeHead(code, fields);

@@ -81,4 +81,5 @@ export function servedPieces(
 }
 
 const closingBrace = '}'.charCodeAt(0);
-const listItemHead = Buffer.from(`{${metadataStart}`);
+/** The first bytes of an item in a list of its kind. */
+export const listItemHead = Buffer.from(`{${metadataStart}`);

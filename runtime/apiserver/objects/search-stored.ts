@@ -24,7 +24,9 @@ export function labelsTextOf(stored: Uint8Array): string | null {
   return found ?? (mayContain(stored, labelsWord) ? null : '{}');
 }
 
-const [labelsWord, unicodeEscape] = [Buffer.from('"labels"'), Buffer.from('\\u')];
+const labelsWord = Buffer.from('"labels"');
+/** JSON can write any letter as `\u…`, so an object with such an escape may contain every string. */
+export const unicodeEscape = Buffer.from('\\u');
 
 /**
  * Returns the JSON that an object must contain if one of its fields has this value. Null if the value can be
@@ -37,7 +39,6 @@ export function jsonOfWord(value: string): Buffer | null {
 /** Returns false only if the object certainly does not contain this JSON string. */
 export function mayContain(stored: Uint8Array, json: Buffer): boolean {
   const bytes = asBuffer(stored);
-  // JSON can write any letter as `\u…`, so an object with such an escape may contain the string too.
   return bytes.includes(json) || bytes.includes(unicodeEscape);
 }
 

@@ -6,7 +6,8 @@
  */
 import { OutcomeUnknownError } from '../../datastore/commands-in-flight.ts';
 import { type KeyValue, prefixEnd } from '../../datastore/state-machine/model.ts';
-import { type Store, StoreError } from '../../datastore/store.ts';
+import { type ReadOptions, type Store, StoreError } from '../../datastore/store.ts';
+import type { ValueHint } from '../../datastore/value-hint.ts';
 import { type ApiObject, decodeFromStore, encodeForStore } from '../objects/object-bytes.ts';
 import { ApiError } from '../status.ts';
 import { continueAfter, encodeContinue } from './continue-token.ts';
@@ -94,6 +95,7 @@ export interface ObjectStoreOptions {
 export class ObjectStore {
   readonly #datastore: Store;
   readonly #prefix: string;
+  readonly #prefixBytes: number;
   readonly #claimsOf: ClaimsOf;
   readonly #conversion: Conversion | null;
   readonly #leaseOf: (() => Promise<number>) | undefined;
@@ -104,6 +106,7 @@ export class ObjectStore {
     this.#claimsOf = claimsOf ?? (() => []);
     this.#datastore = store;
     this.#prefix = prefix;
+    this.#prefixBytes = Buffer.byteLength(prefix);
   }
 
   /** @returns null if the object exists already */
@@ -126,9 +129,15 @@ export class ObjectStore {
     return (await this.#toStored(items.slice(0, 1)))[0] ?? null;
   }
 
-  /** @param below the namespace and a slash, or '' for all namespaces */
-  async list(below: string, plan: ListPlan): Promise<StoredList> {
-    const { revision, items: found, more, count } = await this.#range(below, plan);
+  /**
+   * @param below the namespace and a slash, or '' for all namespaces
+   * @param hint about the served bytes. With it, the list may lack unwanted objects, and `remaining` includes
+   * them
+   */
+  async list(below: string, plan: ListPlan, hint?: ValueHint): Promise<StoredList> {
+    // The datastore can search only the stored version.
+    const options = this.#conversion === null ? { hint } : {};
+    const { revision, items: found, more, count } = await this.#range(below, plan, options);
     const items = await this.#toStored(found);
     const last = items.at(-1);
     if (!more || last === undefined) return { items, revision, continue: '', remaining: null };
@@ -264,7 +273,7 @@ export class ObjectStore {
     if (taken.length > 0) throw new ClaimsTakenError(taken);
   }
 
-  async #range(below: string, plan: ListPlan) {
+  async #range(below: string, plan: ListPlan, options: ReadOptions) {
     const start = plan.kind === 'continue' ? plan.start : '';
     const query = {
       key: this.#key(below + start),
@@ -273,21 +282,21 @@ export class ObjectStore {
     };
     switch (plan.kind) {
       case 'newest':
-        return await asked(this.#datastore.range(query));
+        return await asked(this.#datastore.range(query, options));
       case 'any':
-        return await asked(this.#datastore.range(query, { serializable: true }));
+        return await asked(this.#datastore.range(query, { ...options, serializable: true }));
       case 'notOlderThan': {
-        const result = await asked(this.#datastore.range(query));
+        const result = await asked(this.#datastore.range(query, options));
         if (result.revision < plan.revision) throw tooLarge(plan.revision, result.revision);
         return result;
       }
       case 'exact': {
-        const result = await asked(this.#datastore.range({ ...query, revision: plan.revision }));
+        const result = await asked(this.#datastore.range({ ...query, revision: plan.revision }, options));
         return { ...result, revision: plan.revision };
       }
       case 'continue': {
-        if (plan.revision === -1) return await asked(this.#datastore.range(query));
-        const result = await this.#atOldRevision({ ...query, revision: plan.revision }, plan.start);
+        if (plan.revision === -1) return await asked(this.#datastore.range(query, options));
+        const result = await this.#atOldRevision({ ...query, revision: plan.revision }, options, plan.start);
         return { ...result, revision: plan.revision };
       }
     }
@@ -297,9 +306,9 @@ export class ObjectStore {
    * If the revision has been compacted, the error has a token by which the client can get the remaining
    * objects at the newest revision.
    */
-  async #atOldRevision(query: Parameters<Store['range']>[0], start: string) {
+  async #atOldRevision(query: Parameters<Store['range']>[0], options: ReadOptions, start: string) {
     try {
-      return await this.#datastore.range(query);
+      return await this.#datastore.range(query, options);
     } catch (error) {
       if (error instanceof StoreError && error.code === 'compacted') {
         throw new ApiError('Expired', expiredContinue, undefined, {
@@ -320,8 +329,8 @@ export class ObjectStore {
       this.#conversion,
     );
     return found.map(({ key, modifyRevision }, index) => {
-      const whole = Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString();
-      const place = whole.slice(this.#prefix.length);
+      const whole = Buffer.isBuffer(key) ? key : Buffer.from(key.buffer, key.byteOffset, key.byteLength);
+      const place = whole.toString('utf8', this.#prefixBytes);
       return { place, bytes: bytes[index] as Uint8Array, revision: modifyRevision };
     });
   }

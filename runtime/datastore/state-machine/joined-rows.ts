@@ -19,9 +19,14 @@ export type VersionRow = Omit<KeyValue, 'value'> & { readonly value: Uint8Array 
  */
 export const mostPageBytes = 512 * 1024;
 
+type SmallRows =
+  | { readonly kind: 'rows'; readonly rows: VersionRow[] }
+  | { readonly kind: 'tooLarge'; readonly sizes: readonly number[] };
+
 /** Reads the rows of a query that has the columns key, value, createRevision, id, version, lease. */
 export class JoinedRows<Parameters extends readonly unknown[]> {
   readonly #rows;
+  readonly #smallRows;
   readonly #weight;
 
   /**
@@ -29,14 +34,17 @@ export class JoinedRows<Parameters extends readonly unknown[]> {
    * ignore the order.
    */
   constructor(connection: Database.Database, query: string) {
-    this.#rows = connection
-      .prepare<unknown[], JoinedRow>(
-        `SELECT CAST(group_concat(key || coalesce(value, ''), '') AS BLOB),
-           json_group_array(length(key)), json_group_array(length(value)), json_group_array(createRevision),
-           json_group_array(id), json_group_array(version), json_group_array(lease)
-         FROM (${query})`,
-      )
-      .raw();
+    const join = (value: string) =>
+      connection
+        .prepare<unknown[], JoinedRow>(
+          `SELECT CAST(group_concat(key || coalesce(${value}, ''), '') AS BLOB),
+             json_group_array(length(key)), json_group_array(length(value)), json_group_array(createRevision),
+             json_group_array(id), json_group_array(version), json_group_array(lease)
+           FROM (${query})`,
+        )
+        .raw();
+    this.#rows = join('value');
+    this.#smallRows = join('CASE WHEN length(value) <= ? THEN value END');
     this.#weight = connection
       .prepare<unknown[], number>(`SELECT total(length(value)) FROM (${query})`)
       .pluck();
@@ -50,6 +58,18 @@ export class JoinedRows<Parameters extends readonly unknown[]> {
   /** Returns the rows in order. Their keys and values are views of one buffer. */
   read(...parameters: Parameters): VersionRow[] {
     return split(this.#rows.get(...parameters) as JoinedRow);
+  }
+
+  /**
+   * Like `read`, if no value has more than `maxValueBytes`. Otherwise returns only the sizes of the values.
+   * For small values, this is faster than `weight` and then `read`.
+   */
+  readIfSmall(maxValueBytes: number, ...parameters: Parameters): SmallRows {
+    const row = this.#smallRows.get(maxValueBytes, ...parameters) as JoinedRow;
+    const sizes = (JSON.parse(row[2]) as (number | null)[]).map((size) => size ?? 0);
+    return sizes.every((size) => size <= maxValueBytes)
+      ? { kind: 'rows', rows: split(row) }
+      : { kind: 'tooLarge', sizes };
   }
 }
 

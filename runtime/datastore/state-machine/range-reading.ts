@@ -1,6 +1,6 @@
 /** Reads ranges of keys, one page at a time, and counts the keys in them. */
 import type Database from 'better-sqlite3';
-import { JoinedRows, mostPageBytes } from './joined-rows.ts';
+import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type KeyRange, type KeyValue } from './model.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
 
@@ -88,19 +88,32 @@ class PageReader<Bounds extends readonly unknown[]> {
     this.#keys = new JoinedRows(connection, keys);
   }
 
+  /** Each query reads one item more than the page has, because its key is where the next page begins. */
   read(bounds: Bounds, mostItems: number, keysOnly: boolean): Rows {
-    const most = keysOnly ? mostItems : this.#lightEnough(bounds, mostItems);
-    // Read one more item, because its key is where the next page begins.
-    const items = (keysOnly ? this.#keys : this.#items).read(...bounds, most + 1) as KeyValue[];
-    if (items.length <= most) return { items, next: null };
-    return { items: items.slice(0, most), next: items[most]!.key };
+    if (keysOnly) return pageOf(this.#keys.read(...bounds, mostItems + 1), mostItems);
+    const maxValueBytes = Math.floor(mostPageBytes / Math.max(1, mostItems));
+    const small = this.#items.readIfSmall(maxValueBytes, ...bounds, mostItems + 1);
+    if (small.kind === 'rows') return pageOf(small.rows, mostItems);
+    const most = Math.min(mostItems, countFitting(small.sizes));
+    return pageOf(this.#items.read(...bounds, most + 1), most);
   }
+}
 
-  #lightEnough(bounds: Bounds, mostItems: number): number {
-    let most = mostItems;
-    while (most > 1 && this.#items.weight(...bounds, most) > mostPageBytes) most = Math.ceil(most / 2);
-    return most;
-  }
+function pageOf(rows: readonly VersionRow[], most: number): Rows {
+  const items = rows as readonly KeyValue[];
+  return items.length <= most
+    ? { items, next: null }
+    : { items: items.slice(0, most), next: items[most]!.key };
+}
+
+/** How many of these values fit into a page. The first one always does. */
+function countFitting(sizes: readonly number[]): number {
+  let bytes = 0;
+  const tooMany = sizes.findIndex((size) => {
+    bytes += size;
+    return bytes > mostPageBytes;
+  });
+  return tooMany === -1 ? sizes.length : Math.max(1, tooMany);
 }
 
 function boundsOf({ key, end }: KeyRange): { readonly key: Uint8Array; readonly end: Uint8Array } {

@@ -17,6 +17,7 @@ import { type Store, StoreError, type Transaction } from '../../../datastore/sto
 import {
   beginsWith,
   type EncryptionKey,
+  encryptedMarker,
   isEncrypted,
   SealedValueError,
   ValueCipher,
@@ -48,9 +49,11 @@ export function encryptingStore(options: EncryptionOptions): Store {
   const { store } = options;
   const work = new Encryption(options);
   return {
-    range: async (query, how) => {
+    range: async (query, how = {}) => {
       work.refuseOrder(query);
-      const found = await store.range(query, how);
+      // The store cannot search an encrypted value.
+      const hint = how.hint && { ...how.hint, unless: [...how.hint.unless, encryptedMarker] };
+      const found = await store.range(query, hint === undefined ? how : { ...how, hint });
       return { ...found, items: work.openItems(found.items) };
     },
     transact: async (transaction) => {

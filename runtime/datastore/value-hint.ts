@@ -1,0 +1,30 @@
+/**
+ * A reader's hint about the values that it wants. The core's thread drops the other items of a range, because
+ * passing an item to the reader's thread costs more than searching it. Pure.
+ */
+import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+
+/** A value is unwanted if it lacks one of `required`, and contains none of `unless`. */
+export interface ValueHint {
+  readonly required: readonly Uint8Array[];
+  readonly unless: readonly Uint8Array[];
+}
+
+export function mayBeWanted(value: Uint8Array, { required, unless }: ValueHint): boolean {
+  const bytes = Buffer.isBuffer(value)
+    ? value
+    : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
+  return (
+    required.every((part) => bytes.includes(part as Buffer)) ||
+    unless.some((part) => bytes.includes(part as Buffer))
+  );
+}
+
+export function writeHint(writer: ByteWriter, { required, unless }: ValueHint): void {
+  for (const parts of [required, unless]) writer.list(parts, (part) => writer.bytes(part));
+}
+
+export function readHint(reader: ByteReader): ValueHint {
+  const readParts = (): readonly Uint8Array[] => reader.list(() => reader.bytes());
+  return { required: readParts(), unless: readParts() };
+}
