@@ -8,8 +8,7 @@ import { Outbox, type RecordType, receive } from './port-outbox.ts';
 import { encodeBody } from './state-machine/command-codec.ts';
 import { readResult, writeResult } from './state-machine/result-codec.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
-import type { CorePage, CorePageQuery, LiveChanges, StoreCore } from './store-core.ts';
-import { mayBeWanted, type ValueHint } from './value-hint.ts';
+import type { CorePageQuery, LiveChanges, StoreCore } from './store-core.ts';
 
 /** Methods that are called rarely. Their arguments and results are sent as objects, not as bytes. */
 type Method = Exclude<keyof StoreCore, 'listen' | 'execute' | 'executeEncoded' | 'page'>;
@@ -64,8 +63,8 @@ export function serveCore(port: MessagePort, find: () => StoreCore): void {
     const result = await find().executeEncoded(body);
     outbox.sendRecord('execution', id, (writer) => writeResult(writer, result));
   };
-  const servePage = async (id: number, { hint, ...query }: CorePageQuery): Promise<void> => {
-    const page = withoutUnwanted(await find().page(query), hint);
+  const servePage = async (id: number, query: CorePageQuery): Promise<void> => {
+    const page = await find().page(query);
     outbox.sendRecord('page', id, (writer) => writePage(writer, page));
   };
   const onMessage = (message: ToCore): void => {
@@ -86,11 +85,6 @@ export function serveCore(port: MessagePort, find: () => StoreCore): void {
     }
   };
   receive(port, { onMessage, onRecord });
-}
-
-function withoutUnwanted(page: CorePage, hint: ValueHint | undefined): CorePage {
-  if (hint === undefined || page.kind !== 'page') return page;
-  return { ...page, items: page.items.filter(({ value }) => mayBeWanted(value, hint)) };
 }
 
 async function call(

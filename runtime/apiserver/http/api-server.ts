@@ -29,9 +29,9 @@ import { inTime } from './deadline.ts';
 import { discover } from './discovery-routes.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './exchange.ts';
 import { type HealthCheck, healthPaths, serveHealth } from './health-routes.ts';
-import type { MayUpgrade } from './listener.ts';
 import { serveOpenApi } from './openapi-routes.ts';
 import { compressed, errorAnswer, rawJsonAnswer, textAnswer } from './plain-answers.ts';
+import type { MayUpgrade } from './serve-http1.ts';
 
 export interface Access {
   readonly authenticate: (request: HttpRequest) => Promise<Identity>;

@@ -75,8 +75,7 @@ const unfinished = new WeakMap<Http2Session, number>();
  * Counts a request until the returned function is called. Closes a connection with more than `maxUnfinished`
  * requests.
  */
-export function countRequest(session: Http2Session | undefined): () => void {
-  if (session === undefined) return () => {};
+export function countRequest(session: Http2Session): () => void {
   const count = (unfinished.get(session) ?? 0) + 1;
   unfinished.set(session, count);
   if (count > maxUnfinished) session.destroy(undefined, constants.NGHTTP2_ENHANCE_YOUR_CALM);

@@ -1,20 +1,24 @@
 /** Reads the body of a request, with limits for its size and time. */
 import type { Readable } from 'node:stream';
 import { ApiError } from '../status.ts';
+import type { RequestHeaders } from './exchange.ts';
 
 /** The limit of kube-apiserver. */
 export const bodyLimitBytes = 3 * 1024 * 1024;
 const bodyMilliseconds = 60_000;
 
-type Source = Readable & { readonly headers: { readonly 'content-length'?: string | undefined } };
-
 /**
  * @param signal aborted when the client has disconnected.
  * @throws ApiError (400, 413, 504) if the body is incomplete, too long, or does not arrive in time
  */
-export async function readBody(source: Readable, signal: AbortSignal): Promise<Uint8Array> {
-  const announced = Number((source as Source).headers['content-length'] ?? 0);
+export async function readBody(
+  source: Readable,
+  headers: RequestHeaders,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const announced = Number(headers['content-length'] ?? 0);
   if (announced > bodyLimitBytes) throw tooLong();
+  if (signal.aborted) throw cutOff();
   return await collect(source, signal);
 }
 

@@ -1,6 +1,9 @@
 /** Sends an answer as fast as the client reads it. */
 import type { HttpAnswer } from './exchange.ts';
 
+/** The reason for all aborted requests. Without a reason, `abort` creates a new error, which is slow. */
+export const clientIsGone = new Error('the client is gone');
+
 /**
  * The methods that the HTTP/1.1 and HTTP/2 responses of Node.js share. Node.js has no common type for them.
  */

@@ -1,6 +1,6 @@
 /**
- * Writes the items of a list as JSON into one buffer, directly from their stored bytes. Making buffers for the
- * parts of each item would take longer than everything else in a long list. Pure.
+ * Writes the items of a list as JSON into one buffer, directly from their stored bytes. In a long list, a
+ * buffer for each part of each item would take longer than everything else. Pure.
  */
 import { listItemHead, type ObjectHead } from './object-bytes.ts';
 

@@ -289,3 +289,11 @@ t.test('leases, maintenance, and watches of deletions work as in the underlying 
   await ended;
   t.match(deletions, [{ type: 'delete' }]);
 });
+
+t.test('a hint about the wanted values does not hide encrypted ones', async (t) => {
+  const { store } = await open(t as Test);
+  await put(store, `${prefix}shop/a`, 'hunter2');
+  const hint = { required: [bytes('hunter2')], unless: [] };
+  const { items } = await store.range({ key: bytes(prefix), end: bytes(`${prefix}z`) }, { hint });
+  t.equal(text(items[0]?.value), 'hunter2');
+});

@@ -1,0 +1,31 @@
+import t from 'tap';
+import { openSoloStore } from './testing/solo-store.ts';
+
+const bytes = (text: string): Uint8Array => Buffer.from(text);
+const range = { key: bytes('k'), end: bytes('l') };
+const hint = { required: [bytes('red'), bytes('round')], unless: [bytes('?')] };
+
+t.test('a range with a hint leaves out only unwanted values, on all pages', async (t) => {
+  const { store } = await openSoloStore(t, t.testdir(), { overPort: true });
+  const special: Readonly<Record<number, string>> = {
+    5: 'round, red',
+    300: 'red',
+    301: '?',
+    699: 'red, round',
+  };
+  for (let first = 0; first < 700; first += 100) {
+    const success = Array.from({ length: 100 }, (_, index) => {
+      const [key, value] = [bytes(`k${1000 + first + index}`), bytes(special[first + index] ?? 'blue')];
+      return { operation: 'put', key, value } as const;
+    });
+    await store.transact({ success });
+  }
+  const read = async (limit: number) => {
+    const { items, more } = await store.range({ ...range, limit }, { hint });
+    return [items.map(({ key }) => Buffer.from(key).toString()).join(' '), more];
+  };
+  t.same(await read(0), ['k1005 k1301 k1699', false]);
+  t.same(await read(2), ['k1005 k1301', true]);
+  t.same(await read(3), ['k1005 k1301 k1699', false]);
+  t.equal((await store.range({ ...range, keysOnly: true }, { hint })).items.length, 700);
+});
