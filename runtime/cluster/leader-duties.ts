@@ -3,12 +3,10 @@
  * roster, assigns the roles, and collects the reports of all members.
  */
 
-import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus, NodeStatus } from '../admin/protocol.ts';
+import type { ApiKeysAnswer, AuthorityAnswer, ClusterStatus } from '../admin/protocol.ts';
 import type { Store } from '../datastore/store.ts';
-import { defaultPeerPort, isLinkLocal, parseEndpoint } from '../peers/address-book.ts';
 import { RpcError } from '../peers/rpc.ts';
-import type { LogIndex, NodeId, RaftStatus } from '../raft/types.ts';
-import { agreedTime, clockWarning } from './agreed-time.ts';
+import type { NodeId, RaftStatus } from '../raft/types.ts';
 import { type CertificateAuthority, hashOfBundle, sealText } from './certificates/authority.ts';
 import {
   type AuthorityParams,
@@ -19,8 +17,6 @@ import {
 } from './certificates/authority-rotation.ts';
 import { type Duty, DutyRound } from './duty-round.ts';
 import { closeInTime } from './enrolment/desk.ts';
-import { readApplicants } from './enrolment/records.ts';
-import { chooseHeir } from './heir.ts';
 import {
   type ApiKeysParams,
   advanceApiKeys,
@@ -29,26 +25,21 @@ import {
 } from './keys/api-key-rotation.ts';
 import { makeApiKeys, proxyName } from './keys/api-keys.ts';
 import type { MemberContext } from './member-context.ts';
-import { knowsAll, readFeatures, switchFeaturesOn } from './members/features.ts';
+import { readFeatures, switchFeaturesOn } from './members/features.ts';
 import { Liveness } from './members/liveness.ts';
 import { beginRemoval, finishRemovals, type RemoveParams } from './members/removal.ts';
 import { type Report, type ReportAnswer, ReportBook, roleIn } from './members/reports.ts';
+import { RoleKeeper } from './members/role-keeper.ts';
 import { RoleObserver } from './members/role-observer.ts';
 import {
   authorityKey,
   authoritySealedKey,
-  encodeMember,
-  type Member,
-  nodeKey,
   type RemovedMember,
-  readMember,
   readRemoved,
-  readRemoving,
-  readRoster,
   readTrustBundle,
-  removedKey,
 } from './members/roster.ts';
-import { composeStatus } from './members/status.ts';
+import { RosterKeeper } from './members/roster-keeper.ts';
+import { StatusObserver } from './members/status-observer.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
 import { readSettings } from './settings.ts';
 import { adoptKeys, foundingRecords } from './vouchers/desk.ts';
@@ -82,6 +73,9 @@ export class LeaderDuties {
   readonly #book = new ReportBook();
   readonly #liveness: Liveness;
   readonly #observer: RoleObserver;
+  readonly #roster: RosterKeeper;
+  readonly #roleKeeper: RoleKeeper;
+  readonly #status: StatusObserver;
   readonly #ranges: RangesDuty;
   readonly #duties: DutyRound;
   /**
@@ -107,10 +101,21 @@ export class LeaderDuties {
     };
     this.#liveness = new Liveness({ self: identity.id, unreachableMilliseconds, ...timing }, this.#book);
     this.#observer = new RoleObserver(context, options.ownReport, this.#book, this.#liveness);
+    this.#roster = new RosterKeeper(context, this.#book, options);
+    this.#roleKeeper = new RoleKeeper(context, this.#book, this.#observer);
+    this.#status = new StatusObserver(context, {
+      book: this.#book,
+      liveness: this.#liveness,
+      observer: this.#observer,
+      roster: () => this.#roster.members(),
+    });
     const { ownReport, objects } = options;
     this.#ranges = new RangesDuty({ context, book: this.#book, ownReport, objects });
     this.#duties = new DutyRound(this.#listDuties(), context.log);
-    this.#roles = new DutyRound([{ name: 'assign the roles', run: () => this.#keepRoles() }], context.log);
+    this.#roles = new DutyRound(
+      [{ name: 'assign the roles', run: () => this.#roleKeeper.keep() }],
+      context.log,
+    );
     this.#timer = setInterval(() => void this.#round(), everyMilliseconds);
   }
 
@@ -126,7 +131,7 @@ export class LeaderDuties {
     const status = this.#context.replica.status();
     const leading = status.role === 'leader';
     if (leading) this.#book.receive(id, report, address, performance.now());
-    if (leading && report.leaving) this.#keepRoles();
+    if (leading && report.leaving) this.#roleKeeper.keep();
     return {
       leading,
       leader: status.leader,
@@ -134,7 +139,9 @@ export class LeaderDuties {
       role: roleIn(status.configuration, id),
       settled: !status.changing,
       mayLeave: leading && report.leaving && this.mayLeave(id),
-      members: leading ? this.#roster().map((member) => ({ id: member.id, address: member.address })) : [],
+      members: leading
+        ? this.#roster.members().map((member) => ({ id: member.id, address: member.address }))
+        : [],
       removed: [...this.#context.removed.denied.ids],
       bundleHash: this.#bundleHash(),
       clock: this.#context.clock.now(),
@@ -199,80 +206,10 @@ export class LeaderDuties {
 
   /** The cluster's status as far as this node knows it. It is complete on the leader. */
   status(): ClusterStatus {
-    const { replica, clusterName, clusterId, identity, settings } = this.#context;
-    const status = replica.status();
-    const clocks = this.#wallClocks(status);
-    const time = clocks.size === 0 ? null : agreedTime([...clocks.values()]);
-    return composeStatus({
-      clusterName,
-      clusterId,
-      self: { id: identity.id, name: identity.name },
-      leader: status.leader,
-      revision: replica.machine.view.number('revision'),
-      nodes: this.#roster().map((member) => this.#describe(member, status)),
-      roles: settings.now.roles,
-      mayVote: this.#observer.candidates().length,
-      time,
-      features: readFeatures(replica.machine.view),
-      warnings: [
-        ...this.#options.warnings(),
-        ...(status.role === 'leader'
-          ? [
-              ...this.#duties.problems,
-              ...this.#roles.problems,
-              ...this.#memberProblems(),
-              ...this.#ranges.warnings(),
-            ]
-          : []),
-        ...this.#membershipWarnings(),
-        ...(time === null ? [] : this.#clockWarnings(time, clocks)),
-      ],
+    return this.#status.status({
+      ofNode: this.#options.warnings(),
+      ofLeader: () => [...this.#duties.problems, ...this.#roles.problems, ...this.#ranges.warnings()],
     });
-  }
-
-  /** The wall clocks of the members, on the leader. Empty on other nodes. */
-  #wallClocks(status: RaftStatus): ReadonlyMap<NodeId, number> {
-    if (status.role !== 'leader') return new Map();
-    const others = this.#book.wallClocks(performance.now());
-    return new Map([...others, [this.#context.identity.id, Date.now()]]);
-  }
-
-  #clockWarnings(time: number, clocks: ReadonlyMap<NodeId, number>): readonly string[] {
-    return this.#roster().flatMap(({ id, name }) => {
-      const own = clocks.get(id);
-      return own === undefined ? [] : (clockWarning(name, time, own) ?? []);
-    });
-  }
-
-  /**
-   * The problems that the other members have reported. Those of the leader itself are in `options.warnings`.
-   */
-  #memberProblems(): string[] {
-    const features = readFeatures(this.#context.replica.machine.view);
-    return this.#roster().flatMap(({ id, name, version }) => {
-      const report = this.#observer.reportOf(id);
-      if (id === this.#context.identity.id || report === null) return [];
-      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data until it is updated.`;
-      return [
-        ...(report.problem === null ? [] : [`${name}: ${report.problem}`]),
-        ...(knowsAll(features, report) ? [] : [outdated]),
-      ];
-    });
-  }
-
-  #membershipWarnings(): string[] {
-    const { view } = this.#context.replica.machine;
-    return [
-      ...readRemoving(view).map(
-        ({ name }) => `${name} is being removed: it stays a member until its seat has been handed over.`,
-      ),
-      ...readApplicants(view)
-        .filter(({ approved }) => !approved)
-        .map(
-          ({ id, name, address }) =>
-            `${name} (${id}) at ${address} knows the enrolment secret and wants to join, but needs your approval: trivet nodes approve ${id}, or trivet nodes refuse ${id}.`,
-        ),
-    ];
   }
 
   async #round(): Promise<void> {
@@ -283,7 +220,7 @@ export class LeaderDuties {
     const leading = status.role === 'leader';
     if (leading) this.#context.settings.hear(readSettings(replica.machine.view).text);
     if (leading) this.#context.ranges.hear(this.#ranges.ranges);
-    const ids = leading ? this.#roster().map((member) => member.id) : [];
+    const ids = leading ? this.#roster.members().map((member) => member.id) : [];
     this.#liveness.update(ids, leading ? status : null, performance.now());
     // Forget reports and failures, because they would be stale when this node leads again.
     if (!leading) {
@@ -318,7 +255,7 @@ export class LeaderDuties {
     return [
       { name: 'store the certificate authority', run: () => this.#storeAuthority() },
       { name: 'store the key of the enrolment secret', run: () => context.enrolmentKey.store() },
-      { name: 'update the list of members', run: () => this.#updateRoster() },
+      { name: 'update the list of members', run: () => this.#roster.update() },
       { name: 'finish the removal of a node', run: () => finishRemovals(context) },
       { name: 'replace the certificate authority', run: () => rotateIfDue(context) },
       { name: 'store the time of the cluster clock', run: () => context.clock.keep() },
@@ -370,129 +307,4 @@ export class LeaderDuties {
     this.#authority = null;
     this.#options.authorityStored();
   }
-
-  /** Updates the roster with what the members report about themselves, such as their names and addresses. */
-  async #updateRoster(): Promise<void> {
-    const { identity, store, replica } = this.#context;
-    const view = replica.machine.view;
-    const own = this.#memberOf(identity.id, this.#options.ownReport(), this.#options.ownAddress());
-    const others = readRoster(view).flatMap((member) => {
-      const received = this.#book.get(member.id);
-      return received && member.id !== identity.id
-        ? [this.#memberOf(member.id, received.report, received.address)]
-        : [];
-    });
-    for (const member of [own, ...others]) {
-      const known = readMember(view, member.id);
-      if (known && JSON.stringify(known) === JSON.stringify(member)) continue;
-      await store.transact({
-        // The member may have been removed meanwhile.
-        compare: [{ target: 'modifyRevision', key: removedKey(member.id), is: 0 }],
-        success: [{ operation: 'put', key: nodeKey(member.id), value: encodeMember(member) }],
-      });
-    }
-  }
-
-  #memberOf(id: NodeId, report: Report, address: string): Member {
-    const { name, version, failureDomain, weight } = report;
-    const known = readMember(this.#context.replica.machine.view, id);
-    const spareOnly = known?.spareOnly ?? false;
-    return {
-      id,
-      name,
-      address: betterForOthers(known?.address, address, report.hosts),
-      version,
-      failureDomain,
-      weight,
-      spareOnly,
-    };
-  }
-
-  #keepRoles(): void {
-    const { replica, sealing, log } = this.#context;
-    const status = replica.status();
-    if (status.changing || status.transferTarget !== null) return;
-    if (this.#givesLeadershipUp(status)) return;
-    const plan = this.#observer.plan(status);
-    if (plan === null) return;
-    const newVoters = plan.voters.filter((id) => !status.configuration.voters.includes(id));
-    if (!sealing.hasGiven(newVoters)) {
-      void sealing.give(newVoters).then((given) => {
-        if (given && replica.status().role === 'leader') this.#keepRoles();
-      });
-      return;
-    }
-    const outcome = replica.proposeConfiguration(plan);
-    if (outcome.kind === 'accepted')
-      log.info({ voters: plan.voters, standbys: plan.learners }, 'changing roles');
-  }
-
-  /**
-   * Hands the leadership over if this leader is being removed or has a bad disk. Returns false if neither is
-   * the case. Also returns false if no other voter can lead; the roles must then change first.
-   */
-  #givesLeadershipUp(status: RaftStatus): boolean {
-    const { replica, identity } = this.#context;
-    const isRemoved = readRemoving(replica.machine.view).some(({ id }) => id === identity.id);
-    const isUnfit = replica.diskProblem !== null;
-    if (!isRemoved && !isUnfit) return false;
-    const ticks = replica.electionMilliseconds / replica.tickMilliseconds;
-    // Skip voters that report a problem or have not reported. Otherwise two voters with bad disks would pass
-    // the leadership back and forth for ever.
-    const isWorse = (id: NodeId): boolean => isUnfit && this.#book.get(id)?.report.problem !== null;
-    const heir = chooseHeir(status, ticks, (id) => this.isLeaving(id) || isWorse(id));
-    if (heir !== null) replica.transferLeadership(heir);
-    return heir !== null;
-  }
-
-  /** The roster. Before it is written, the founder is the only member. */
-  #roster(): readonly Member[] {
-    const { replica, identity } = this.#context;
-    const members = readRoster(replica.machine.view);
-    if (members.length > 0) return members;
-    return [this.#memberOf(identity.id, this.#options.ownReport(), this.#options.ownAddress())];
-  }
-
-  #describe(member: Member, status: RaftStatus): NodeStatus {
-    const isSelf = member.id === this.#context.identity.id;
-    const leading = status.role === 'leader';
-    const report = this.#observer.reportOf(member.id);
-    const { appliedIndex: applied = 0, hosts = [] } = report ?? {};
-    return {
-      id: member.id,
-      name: member.name,
-      address: member.address,
-      hosts,
-      role: roleIn(status.configuration, member.id),
-      // Only the leader gets reports from all members. Another node is sure only of itself and of the leader
-      // that it knows.
-      online: leading
-        ? this.#liveness.isOnline(member.id, status, performance.now())
-        : isSelf || member.id === status.leader,
-      problem: report?.problem ?? null,
-      stores: report?.stores ?? true,
-      appliedIndex: applied,
-      lag: Math.max(0, (status.commit as LogIndex) - applied),
-      version: member.version,
-      failureDomain: member.failureDomain,
-      weight: member.weight,
-    };
-  }
-}
-
-/**
- * Chooses the address for the roster. Machines on other links, and machines with several links, cannot use a
- * link-local IPv6 address. So the roster keeps any other kind of address for as long as the machine has that
- * address, even if the machine last connected from a link-local address.
- */
-function betterForOthers(known: string | undefined, seen: string, hosts: readonly string[]): string {
-  const knownHost = parseEndpoint(known ?? '', defaultPeerPort)?.host;
-  const seenHost = parseEndpoint(seen, defaultPeerPort)?.host ?? '';
-  const isKept =
-    known !== undefined &&
-    knownHost !== undefined &&
-    isLinkLocal(seenHost) &&
-    !isLinkLocal(knownHost) &&
-    hosts.includes(knownHost);
-  return isKept ? known : seen;
 }

@@ -25,7 +25,7 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
   },
   core: async (port) => {
     raisePriority();
-    const { runCore } = await import('./core.ts');
+    const { runCore } = await import('./run-core.ts');
     runCore(port, workerData.config, workerData.storePort);
     const { settleAfterStart } = await import('../settle.ts');
     void settleAfterStart();

@@ -4,7 +4,6 @@
  * a restart.
  */
 
-import type { MessagePort } from 'node:worker_threads';
 import type { ClusterStatus, OperatorHello } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
@@ -14,7 +13,6 @@ import { startDiscovery } from '../../cluster/discovery/discovery.ts';
 import type { HintSource } from '../../cluster/discovery/hints.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
 import { loadEnrolmentKey } from '../../cluster/enrolment/key.ts';
-import { readMachineSerial } from '../../cluster/enrolment/machine-serial.ts';
 import { Forming } from '../../cluster/forming/forming.ts';
 import { type Identity, loadIdentity } from '../../cluster/identity.ts';
 import { loadMembership, type Membership, saveMembership } from '../../cluster/members/membership.ts';
@@ -22,42 +20,39 @@ import type { RemoveParams } from '../../cluster/members/removal.ts';
 import { readPredecessors } from '../../cluster/members/roster.ts';
 import { composeBlankStatus } from '../../cluster/members/status.ts';
 import { isOfMember } from '../../cluster/vouchers/admission.ts';
-import { VoucherGuard } from '../../cluster/vouchers/guard.ts';
+import type { VoucherGuard } from '../../cluster/vouchers/guard.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { sourcesSetIn } from '../../config/manifests-schema.ts';
-import type { Config } from '../../config/schema.ts';
-import { serveCore } from '../../datastore/core-port.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
 import { type Store, StoreError } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
 import { makeDirectoryDurably } from '../../files/durable.ts';
-import { createLog, type Log } from '../../logging/log.ts';
-import { messageOf } from '../../message-of.ts';
+import type { Log } from '../../logging/log.ts';
 import { addressForOthers, plainAddress } from '../../peers/address-book.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { openPeerPort, type PeerPort } from '../../peers/listener.ts';
 import { RpcError, serveRpc } from '../../peers/rpc.ts';
 import { deriveSecretKeys, type SecretKeys } from '../../peers/secret.ts';
-import { parseToken, tokenIdOf, tokenKeys } from '../../peers/token.ts';
+import { parseToken, tokenIdOf } from '../../peers/token.ts';
 import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
 import { version } from '../../version.ts';
-import { type AdminTarget, answerAdmin, type Formation } from '../administration/admin-methods.ts';
+import type { AdminTarget, Formation } from '../administration/admin-methods.ts';
 import { openOperatorDoor } from '../administration/operator-door.ts';
-import { followSuccessor, mayFound, startAgainBlank } from '../damaged-data.ts';
+import { followSuccessor, startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
 import type { ClusterRequest } from '../member/member-requests.ts';
 import { RefusalLog } from '../member/refusal-log.ts';
 import { completeRenewal } from '../member/renewal.ts';
 import { Upkeep } from '../member/upkeep.ts';
-import type { FromCore, ToCore } from './core-protocol.ts';
+import { enrolmentKeys, objectToFounding, openGuard } from './admission-settings.ts';
+import type { FromCore } from './core-protocol.ts';
 import { openExternalStore } from './data-store.ts';
-import { MainAsker } from './main-asker.ts';
+import type { MainAsker } from './main-asker.ts';
 import { startWorker } from './start-worker.ts';
+import { StatusText } from './status-text.ts';
 
 const statusTextMilliseconds = 2_000;
-/** While a member's leader and status text stay the same, the text is composed only this often. */
-const steadyTextMilliseconds = 10_000;
 /** The agent waits this long before it stops, so that its last answer can still be sent. */
 const restartMilliseconds = 300;
 /**
@@ -65,66 +60,6 @@ const restartMilliseconds = 300;
  * (the successor).
  */
 const withoutLeaderMilliseconds = 8_000;
-
-/** Runs the core until it is stopped. Call it once, in the core thread. */
-export function runCore(port: MessagePort, config: ConfigInForce, storePort: MessagePort): void {
-  const send = (message: FromCore): void => port.postMessage(message);
-  const main = new MainAsker(send);
-  const log = createLog((line) => send({ type: 'log', line }));
-  const fail = (error: unknown): void => {
-    send({ type: 'fatal', message: messageOf(error) });
-  };
-  const started = Core.start(config, log, { send, main }, fail);
-  started.catch(fail);
-  void started.then(
-    (core) => serveCore(storePort, () => core.storeCore()),
-    () => {},
-  );
-  const streams = new Map<number, AbortController>();
-  port.on('message', (message: ToCore) => {
-    switch (message.type) {
-      case 'request':
-        void started.then(
-          (core) => answer(core, message, streams, send),
-          () => {},
-        );
-        break;
-      case 'answer':
-        main.answered(message);
-        break;
-      case 'cancel':
-        streams.get(message.id)?.abort();
-        break;
-      case 'stop':
-        void started
-          .then((core) => core.stop())
-          .then(
-            () => send({ type: 'stopped' }),
-            () => send({ type: 'stopped' }),
-          );
-        break;
-    }
-  });
-}
-
-async function answer(
-  core: Core,
-  { id, method, params }: Extract<ToCore, { type: 'request' }>,
-  streams: Map<number, AbortController>,
-  send: (message: FromCore) => void,
-): Promise<void> {
-  const cancel = new AbortController();
-  streams.set(id, cancel);
-  try {
-    const emit = (event: unknown): void => send({ type: 'event', id, event });
-    send({ type: 'result', id, result: await answerAdmin(core, method, params, emit, cancel.signal) });
-  } catch (error) {
-    const code =
-      error instanceof AdminRefusal ? error.code : ((error as { code?: string }).code ?? 'internal');
-    send({ type: 'error', id, code, message: messageOf(error) });
-  }
-  streams.delete(id);
-}
 
 /** The objects that are opened before the core exists. */
 interface Opened {
@@ -134,7 +69,7 @@ interface Opened {
   readonly send: (message: FromCore) => void;
 }
 
-class Core implements AdminTarget {
+export class Core implements AdminTarget {
   readonly identity: Identity;
   readonly #config: ConfigInForce;
   readonly #log: Log;
@@ -160,15 +95,13 @@ class Core implements AdminTarget {
   #member: MemberNode | null = null;
   /** The cluster's CAs in PEM, if this node is a member. */
   #authorities = '';
+  readonly #statusText = new StatusText((text) => this.#send({ type: 'statusText', text }));
   #statusTimer: NodeJS.Timeout | undefined;
-  #lastStatusText = '';
   /** Whether the cluster has stored the key that is derived from the enrolment secret. */
   #isSecretKept = false;
   #toldEnrolled = false;
   #isOpeningMember = false;
   #lastLed = performance.now();
-  /** The leader and the time when the status text was last found unchanged. */
-  #composed: { readonly leader: string | null; readonly at: number } = { leader: null, at: 0 };
   readonly upkeep: Upkeep;
 
   /** Starts a node. Rejects with an error whose message is for a person. */
@@ -509,17 +442,10 @@ class Core implements AdminTarget {
     return [...this.#forming.warnings(), ...this.#refusals.warnings(), ...problems];
   }
 
-  /** Sends the status text only if it has changed, because each message to systemd starts a process. */
   #tellStatus(): void {
-    const [leader, now] = [this.#member?.leader() ?? null, performance.now()];
-    if (leader !== null) this.#lastLed = now;
+    if ((this.#member?.leader() ?? null) !== null) this.#lastLed = performance.now();
     this.#tellEnrolled();
-    const isSteady = leader !== null && leader === this.#composed.leader;
-    if (isSteady && now - this.#composed.at < steadyTextMilliseconds) return;
-    const text = this.#statusText();
-    if (text === this.#lastStatusText) this.#composed = { leader, at: now };
-    else this.#send({ type: 'statusText', text });
-    this.#lastStatusText = text;
+    this.#statusText.refresh(this.#member, () => this.reason());
   }
 
   /**
@@ -531,33 +457,4 @@ class Core implements AdminTarget {
     if (isDone && !this.#toldEnrolled) this.#send({ type: 'enrolled' });
     this.#toldEnrolled ||= isDone;
   }
-
-  #statusText(): string {
-    if (!this.#member) return this.reason();
-    const status = this.#member.localStatus();
-    const online = status.nodes.filter((node) => node.online).length;
-    const role = status.leader === this.identity.id ? 'leader' : 'member';
-    return `${role} of ${status.clusterName}, ${online} of ${status.nodes.length} nodes online`;
-  }
-}
-
-/** Returns the keys from the configuration's secret or token; null if it has neither. */
-function enrolmentKeys({ name, secret, token }: Config['cluster']): SecretKeys | null {
-  const parsed = parseToken(token ?? '');
-  if (parsed !== null) return tokenKeys(parsed);
-  return secret === undefined ? null : deriveSecretKeys(name, secret);
-}
-
-function openGuard(cluster: Config['cluster'], identity: Identity): VoucherGuard | null {
-  const { name: clusterName, token, voucher, enrolment } = cluster;
-  if (token !== undefined) return null;
-  const serial = readMachineSerial();
-  return new VoucherGuard({ clusterName, identity, voucher, keys: enrolment.vouchers ?? [], serial });
-}
-
-/** Returns why this machine must not start a cluster; null if it may. */
-function objectToFounding(hasToken: boolean, dataDirectory: string): string | null {
-  if (hasToken) return 'This machine has a token, and waits for a member of the token’s cluster.';
-  if (mayFound(dataDirectory)) return null;
-  return 'This node lost its data and waits for a member of its cluster, to join it as a new node.';
 }

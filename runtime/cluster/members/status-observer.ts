@@ -1,0 +1,138 @@
+/** Collects what this node knows about its cluster and its members, for `trivet status`. */
+import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
+import { agreedTime, clockWarning } from '../agreed-time.ts';
+import { readApplicants } from '../enrolment/records.ts';
+import type { MemberContext } from '../member-context.ts';
+import { knowsAll, readFeatures } from './features.ts';
+import type { Liveness } from './liveness.ts';
+import { type ReportBook, roleIn } from './reports.ts';
+import type { RoleObserver } from './role-observer.ts';
+import { type Member, readRemoving } from './roster.ts';
+import { composeStatus } from './status.ts';
+
+export interface StatusSources {
+  readonly book: ReportBook;
+  readonly liveness: Liveness;
+  readonly observer: RoleObserver;
+  readonly roster: () => readonly Member[];
+}
+
+export interface OwnWarnings {
+  readonly ofNode: readonly string[];
+  /** Returns the problems of the leader's duties. Called only if this node leads. */
+  readonly ofLeader: () => readonly string[];
+}
+
+export class StatusObserver {
+  readonly #context: MemberContext;
+  readonly #book: ReportBook;
+  readonly #liveness: Liveness;
+  readonly #observer: RoleObserver;
+  readonly #roster: () => readonly Member[];
+
+  constructor(context: MemberContext, { book, liveness, observer, roster }: StatusSources) {
+    this.#context = context;
+    this.#book = book;
+    this.#liveness = liveness;
+    this.#observer = observer;
+    this.#roster = roster;
+  }
+
+  /** The cluster's status as far as this node knows it. It is complete on the leader. */
+  status(warnings: OwnWarnings): ClusterStatus {
+    const { replica, clusterName, clusterId, identity, settings } = this.#context;
+    const status = replica.status();
+    const clocks = this.#wallClocks(status);
+    const time = clocks.size === 0 ? null : agreedTime([...clocks.values()]);
+    return composeStatus({
+      clusterName,
+      clusterId,
+      self: { id: identity.id, name: identity.name },
+      leader: status.leader,
+      revision: replica.machine.view.number('revision'),
+      nodes: this.#roster().map((member) => this.#describe(member, status)),
+      roles: settings.now.roles,
+      mayVote: this.#observer.candidates().length,
+      time,
+      features: readFeatures(replica.machine.view),
+      warnings: [
+        ...warnings.ofNode,
+        ...(status.role === 'leader' ? [...warnings.ofLeader(), ...this.#memberProblems()] : []),
+        ...this.#membershipWarnings(),
+        ...(time === null ? [] : this.#clockWarnings(time, clocks)),
+      ],
+    });
+  }
+
+  /** The wall clocks of the members, on the leader. Empty on other nodes. */
+  #wallClocks(status: RaftStatus): ReadonlyMap<NodeId, number> {
+    if (status.role !== 'leader') return new Map();
+    const others = this.#book.wallClocks(performance.now());
+    return new Map([...others, [this.#context.identity.id, Date.now()]]);
+  }
+
+  #clockWarnings(time: number, clocks: ReadonlyMap<NodeId, number>): readonly string[] {
+    return this.#roster().flatMap(({ id, name }) => {
+      const own = clocks.get(id);
+      return own === undefined ? [] : (clockWarning(name, time, own) ?? []);
+    });
+  }
+
+  /**
+   * The problems that the other members have reported. Those of the leader itself are in `OwnWarnings`.
+   */
+  #memberProblems(): string[] {
+    const features = readFeatures(this.#context.replica.machine.view);
+    return this.#roster().flatMap(({ id, name, version }) => {
+      const report = this.#observer.reportOf(id);
+      if (id === this.#context.identity.id || report === null) return [];
+      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data until it is updated.`;
+      return [
+        ...(report.problem === null ? [] : [`${name}: ${report.problem}`]),
+        ...(knowsAll(features, report) ? [] : [outdated]),
+      ];
+    });
+  }
+
+  #membershipWarnings(): string[] {
+    const { view } = this.#context.replica.machine;
+    return [
+      ...readRemoving(view).map(
+        ({ name }) => `${name} is being removed: it stays a member until its seat has been handed over.`,
+      ),
+      ...readApplicants(view)
+        .filter(({ approved }) => !approved)
+        .map(
+          ({ id, name, address }) =>
+            `${name} (${id}) at ${address} knows the enrolment secret and wants to join, but needs your approval: trivet nodes approve ${id}, or trivet nodes refuse ${id}.`,
+        ),
+    ];
+  }
+
+  #describe(member: Member, status: RaftStatus): NodeStatus {
+    const isSelf = member.id === this.#context.identity.id;
+    const leading = status.role === 'leader';
+    const report = this.#observer.reportOf(member.id);
+    const { appliedIndex: applied = 0, hosts = [] } = report ?? {};
+    return {
+      id: member.id,
+      name: member.name,
+      address: member.address,
+      hosts,
+      role: roleIn(status.configuration, member.id),
+      // Only the leader gets reports from all members. Another node is sure only of itself and of the leader
+      // that it knows.
+      online: leading
+        ? this.#liveness.isOnline(member.id, status, performance.now())
+        : isSelf || member.id === status.leader,
+      problem: report?.problem ?? null,
+      stores: report?.stores ?? true,
+      appliedIndex: applied,
+      lag: Math.max(0, (status.commit as LogIndex) - applied),
+      version: member.version,
+      failureDomain: member.failureDomain,
+      weight: member.weight,
+    };
+  }
+}
