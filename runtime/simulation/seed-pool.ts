@@ -4,6 +4,7 @@
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import path from 'node:path';
+import { limitRun } from './run-limit.ts';
 import type { RunFailure, RunResult } from './run-result.ts';
 import type { SeedOrder } from './seed-process.ts';
 
@@ -21,8 +22,8 @@ export interface PoolOptions<Result extends RunResult> extends Omit<SeedOrder, '
 }
 
 /**
- * A run that takes longer than this in real time is ended and counts as failed. Such a run probably has an
- * endless loop.
+ * A run that takes longer than this is ended and counts as failed, because it probably has an endless loop.
+ * Time in which the run waits for a processor does not count.
  */
 const maxRunMilliseconds = 120_000;
 const program = path.join(import.meta.dirname, 'seed-process.ts');
@@ -63,7 +64,7 @@ class Worker<Result extends RunResult> {
         errors = (errors + text).slice(-4_000);
       };
       const finish = (result: Result | FailedRun): void => {
-        clearTimeout(timer);
+        cancelLimit();
         this.#child.removeAllListeners();
         this.#child.stderr?.removeAllListeners();
         resolve(result);
@@ -73,9 +74,8 @@ class Worker<Result extends RunResult> {
         this.end();
         finish(failedResult(order, rule, message));
       };
-      const timer = setTimeout(
-        () => broken('no standstill', `the run did not end within ${maxRunMilliseconds / 1000} s`),
-        maxRunMilliseconds,
+      const cancelLimit = limitRun(this.#child.pid, maxRunMilliseconds, () =>
+        broken('no standstill', `the run did not end within ${maxRunMilliseconds / 1000} s`),
       );
       this.#child.stderr?.on('data', onErrors);
       this.#child.once('message', (result) => finish(result as Result));
