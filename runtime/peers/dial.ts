@@ -61,9 +61,7 @@ export async function dialMember(
   instance: string,
 ): Promise<{ socket: tls.TLSSocket; nodeId: NodeId }> {
   const socket = await connect(endpoint, protocol, {
-    key: own.privateKey,
-    cert: own.certificate,
-    minVersion: 'TLSv1.3',
+    secureContext: contextOf(own),
     servername: serverNameOf(instance),
   });
   const outcome = judgeCertificate(socket.getPeerX509Certificate(), own);
@@ -81,6 +79,22 @@ export async function dialMember(
     );
   }
   return { socket, nodeId: outcome.peer.nodeId };
+}
+
+/** The last context of each node, because making one costs more than an attempt to reach a lost member. */
+const contexts = new WeakMap<
+  Credentials,
+  { readonly certificate: string; readonly context: tls.SecureContext }
+>();
+
+function contextOf(own: Credentials): tls.SecureContext {
+  const { privateKey: key, certificate } = own;
+  const known = contexts.get(own);
+  // The same credentials return another certificate after a renewal.
+  if (known?.certificate === certificate) return known.context;
+  const context = tls.createSecureContext({ key, cert: certificate, minVersion: 'TLSv1.3' });
+  contexts.set(own, { certificate, context });
+  return context;
 }
 
 /**
