@@ -26,7 +26,6 @@ const key = 'demo/greeting';
 const value = 'hello from the first machine';
 /** Ask rarely, because each answer takes an emulated machine about a tenth of a second. */
 const statusPauseMilliseconds = 1_500;
-const firstStatusMilliseconds = 5_000;
 const apiLimitSeconds = 300;
 
 const steps: { readonly what: string; readonly seconds: number }[] = [];
@@ -89,8 +88,6 @@ async function formCluster(lab: Lab): Promise<readonly Machine[]> {
 
 /** Resolves with the machine of the new leader, as soon as all survivors report the same leader. */
 async function waitForNewLeader(survivors: readonly Machine[], oldLeader: string | null): Promise<Machine> {
-  // Let the survivors first remove the lost machine from their Services.
-  await new Promise((resolve) => setTimeout(resolve, firstStatusMilliseconds));
   const status = await waitUntil(
     {
       what: 'the survivors have a new leader',

@@ -5,7 +5,6 @@ echo "<!doctype html><title>Trivet</title><h1>Hello from $NODE_NAME</h1>" >/run/
 echo 'server.port = 8080
 server.document-root = "/run/page"
 server.upload-dirs = ("/run")
-server.defer-accept = "enable"
 index-file.names = ("index.html")' >/run/page.conf
 # BusyBox's web server starts a process for each request, which is too slow on an emulated machine.
 # lighttpd does not. It exits at once on SIGTERM, without finishing its requests.

@@ -12,9 +12,7 @@ spec:
         - name: page
           image: trivet.local/page:1
           env: [{ name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }]
-          # A new pod is probed often, and a running one rarely, because each probe takes an emulated machine long.
-          startupProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1, timeoutSeconds: 5, failureThreshold: 600 }
-          readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 20, timeoutSeconds: 10 }
+          readinessProbe: { httpGet: { path: /, port: 8080 }, periodSeconds: 2, timeoutSeconds: 5 }
           resources: { requests: { cpu: 10m, memory: 8Mi } }
 ---
 apiVersion: v1

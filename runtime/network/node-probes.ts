@@ -1,5 +1,5 @@
 /**
- * Detects in about 2 seconds that another machine has stopped answering. This does not wait for the
+ * Detects within 2.5 seconds that another machine has stopped answering. This does not wait for the
  * cluster's leader, because the leader itself may be lost, and an election takes longer on slow machines.
  *
  * A probe opens a connection to a closed port of the other node's address in the pod network. The other
@@ -26,7 +26,7 @@ const maxProbesPerSecond = 40;
  * Time limit of a probe. It is longer than one second, because the kernel repeats a lost first packet after
  * that time.
  */
-const answerMilliseconds = 1_250;
+const answerMilliseconds = 1_500;
 /**
  * A node counts as silent when a probe fails, and at least this many probes were sent since its last answer.
  * The later probes may still be under way.
