@@ -1,6 +1,6 @@
 /**
- * Serves the requests of an HTTP/2 connection directly from their streams. The request and response objects
- * of Node.js would add a tenth to the time of a simple request.
+ * Serves the requests of an HTTP/2 connection directly from their streams. This saves the time that Node.js
+ * would need to make a request object and a response object for each stream.
  */
 import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import { PassThrough } from 'node:stream';

@@ -1,11 +1,11 @@
 /**
  * Delays the less urgent controllers of a new leader while the pods of a lost machine are being replaced.
- * Starting all controllers takes twice as much processor time as replacing a pod. On a slow machine, that
- * would delay the new pods by up to a minute.
+ * Starting all controllers takes twice as much processor time as replacing a pod. On a slow machine, the
+ * new pods need that time.
  */
 import { type Clock, pause } from './clock.ts';
 
-/** Replacing a pod takes about this many times as long as loading the agent's code. */
+/** We assume that replacing a pod takes at most this many times as long as loading the agent's code. */
 const replacementFactor = 5;
 const longestMilliseconds = 60_000;
 
