@@ -162,7 +162,7 @@ export class EmbeddedStore implements Store {
     const hint = keysOnly ? undefined : given;
     // With a hint, few items may match, so a small limit must not make the pages small.
     const lengthOf = (missing: number): number =>
-      Math.min(hint === undefined ? missing : mostItemsInAPage, mostItemsInAPage);
+      hint === undefined ? Math.min(missing, mostItemsInAPage) : mostItemsInAPage;
     const first = checked(
       await this.#core.page({
         key,

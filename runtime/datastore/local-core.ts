@@ -16,7 +16,7 @@ import type { KeyRange } from './state-machine/model.ts';
 import type { ChangesPage, StoredLease } from './state-machine/reading.ts';
 import { type LeaseInfo, StoreError } from './store.ts';
 import type { CorePage, CorePageQuery } from './store-core.ts';
-import { mayBeWanted } from './value-hint.ts';
+import { withoutUnwanted } from './value-hint.ts';
 
 /** Time limit of one attempt of any operation. */
 export const attemptMilliseconds = 3_000;
@@ -78,16 +78,10 @@ export class LocalCore {
     if (!(await this.#isReadable(query.serializable))) return null;
     const { view } = this.#replica.machine;
     const page = view.page(query);
-    const { hint } = query;
-    if (page.kind !== 'page' || (!query.count && hint === undefined)) return page;
-    const items =
-      hint === undefined ? page.items : page.items.filter(({ value }) => mayBeWanted(value, hint));
-    if (!query.count) return { ...page, items };
-    return {
-      ...page,
-      items,
-      count: page.next === null ? page.items.length : view.count(query, query.revision),
-    };
+    if (page.kind !== 'page') return page;
+    const wanted = withoutUnwanted(page, query.hint);
+    if (!query.count) return wanted;
+    return { ...wanted, count: page.next === null ? page.items.length : view.count(query, query.revision) };
   }
 
   async revision(serializable: boolean): Promise<number | null> {

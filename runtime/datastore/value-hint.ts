@@ -3,6 +3,7 @@
  * passing an item to the reader's thread costs more than searching it. Pure.
  */
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import type { KeyValue } from './state-machine/model.ts';
 
 /** A value is unwanted if it lacks one of `required`, and contains none of `unless`. */
 export interface ValueHint {
@@ -10,7 +11,15 @@ export interface ValueHint {
   readonly unless: readonly Uint8Array[];
 }
 
-export function mayBeWanted(value: Uint8Array, { required, unless }: ValueHint): boolean {
+export function withoutUnwanted<Page extends { readonly items: readonly KeyValue[] }>(
+  page: Page,
+  hint: ValueHint | undefined,
+): Page {
+  if (hint === undefined) return page;
+  return { ...page, items: page.items.filter(({ value }) => mayBeWanted(value, hint)) };
+}
+
+function mayBeWanted(value: Uint8Array, { required, unless }: ValueHint): boolean {
   const bytes = Buffer.isBuffer(value)
     ? value
     : Buffer.from(value.buffer, value.byteOffset, value.byteLength);
