@@ -1,7 +1,7 @@
 import t from 'tap';
 import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import { until } from '../../testing/until.ts';
-import { resources } from '../client/places.ts';
+import { placeIn, resources } from '../client/places.ts';
 import { fakeClock } from '../testing/fake-clock.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
 import { findOutages } from './find-outages.ts';
@@ -45,10 +45,21 @@ t.test('lost nodes keep their pods during an outage, and an event says why', asy
   await tainted({ a: 'NoSchedule NoExecute' });
   offline = ['a', 'b', 'c'];
   await tainted({ a: 'NoSchedule', b: 'NoSchedule', c: 'NoSchedule' });
-  await until('each lost node has an event', async () => {
+  const readEvents = async () => {
     const { items } = await client.list({ ...resources.events, namespace: 'default' });
-    return items.filter(({ reason }) => reason === 'EvictionPaused').length === 3;
-  });
+    return items.filter(({ reason }) => reason === 'EvictionPaused');
+  };
+  const explained = () =>
+    until('each lost node has an event', async () => {
+      await clock.advance(5_000);
+      return (
+        new Set((await readEvents()).map((event) => stringAt(event, 'involvedObject', 'name'))).size === 3
+      );
+    });
+  await explained();
+  // The events return after they have expired.
+  for (const { metadata } of await readEvents()) await client.remove(placeIn(resources.events, metadata));
+  await explained();
   offline = ['a', 'b'];
   await client.patch(
     { ...resources.nodes, namespace: '', name: 'c', subresource: 'status' },

@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { keyOf, resources } from '../client/places.ts';
-import { perform } from '../client/writes.ts';
+import { perform, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { timeOf } from '../machinery/clock.ts';
 import { runController } from '../machinery/controller.ts';
@@ -32,6 +32,14 @@ const pausedEvent: EventText = {
     'Most nodes seem lost, so their pods are not replaced. If a machine is really gone, remove it with "trivet remove-node".',
 };
 
+/** The event is repeated at this interval, because a write may fail, and events expire after an hour. */
+const reminderMilliseconds = 600_000;
+
+interface PausedNode {
+  readonly kind: 'paused';
+  readonly node: ApiObject;
+}
+
 /** @param members returns null while the list of members is not available */
 export function runNodeHealth(context: ControllerContext, members: () => readonly Member[] | null): void {
   const { clock, informers, log } = context;
@@ -45,6 +53,7 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
     if (all === null) return 'unknown';
     return all.find((member) => member.name === name) ?? 'none';
   };
+  const isReminderDue = reminders(clock.now);
   const hasOutage = outages(nodes.lister, members, clock.now);
   runController(
     {
@@ -61,11 +70,15 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
         const isPaused = node !== null && isSilent(node) && hasOutage(node);
         return { node, member: memberOf(name), silentMs, hasOutage: isPaused, now: timeOf(clock.wallNow()) };
       },
-      plan: (observed) => planNodeHealth(observed).map((write) => ({ write, observed })),
-      act: async ({ write, observed }) => {
-        await perform(client, write);
-        if (observed.hasOutage && observed.node !== null && write.kind === 'patch')
-          await record(observed.node, pausedEvent);
+      plan: (observed): readonly (Write | PausedNode)[] => [
+        ...planNodeHealth(observed),
+        ...(observed.hasOutage && observed.node !== null
+          ? [{ kind: 'paused', node: observed.node } as const]
+          : []),
+      ],
+      act: async (action) => {
+        if (action.kind !== 'paused') await perform(client, action);
+        else if (isReminderDue(keyOf(action.node))) await record(action.node, pausedEvent);
       },
       regularly: { keys: () => nodes.lister.all().map(keyOf), everyMilliseconds },
     },
@@ -92,6 +105,20 @@ function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: 
       };
     }
     return last.zones.has(zoneOf(node));
+  };
+}
+
+/** Returns a function that is true once for each name in each `reminderMilliseconds`. */
+function reminders(nowMs: () => number) {
+  let round = -1;
+  const reminded = new Set<string>();
+  return (name: string): boolean => {
+    const current = Math.floor(nowMs() / reminderMilliseconds);
+    if (current !== round) reminded.clear();
+    round = current;
+    const isDue = !reminded.has(name);
+    reminded.add(name);
+    return isDue;
   };
 }
 
