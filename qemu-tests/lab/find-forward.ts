@@ -2,14 +2,21 @@
 import type { Machine } from '../machine/machine.ts';
 import type { Forward, Gateway } from './gateway.ts';
 import { askStatus } from './observe.ts';
+import { waitUntil } from './wait.ts';
 
-export async function findForward(gateway: Gateway, machine: Machine): Promise<Forward> {
-  const status = await askStatus(machine);
-  const own = status?.nodes.find(({ id }) => id === status.self.id)?.hosts ?? [];
-  const forward = gateway.forwards.find(({ address }) => own.includes(address));
-  if (forward === undefined)
-    throw new Error(
-      `the router forwards no port to ${machine.name}, which has the addresses ${own.join(', ')}`,
-    );
-  return forward;
+const limitSeconds = 120;
+
+/**
+ * Asks repeatedly, because a status has the machine's addresses only if the leader has answered in time.
+ * Rejects with `WaitError`.
+ */
+export function findForward(gateway: Gateway, machine: Machine): Promise<Forward> {
+  let own: readonly string[] = [];
+  const what = `the router forwards a port to ${machine.name}`;
+  const report = (): string => `The machine has these addresses: ${own.join(', ') || 'none'}`;
+  return waitUntil({ what, limitSeconds, pauseMilliseconds: 2_000, report }, async () => {
+    const status = await askStatus(machine);
+    own = status?.nodes.find(({ id }) => id === status.self.id)?.hosts ?? [];
+    return gateway.forwards.find(({ address }) => own.includes(address)) ?? null;
+  });
 }
