@@ -22,7 +22,9 @@ import type { Credentials } from '../../peers/trust.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
+import { LatestWarnings } from './latest-warnings.ts';
 import type { ApiCluster, ApiService } from './service.ts';
+import { within } from './within.ts';
 
 const tryAgainMilliseconds = 5_000;
 /**
@@ -65,6 +67,10 @@ export class ApiPort {
   readonly #cluster: ApiCluster;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
   readonly #certificate: ApiCertificate;
+  readonly #warnings = new LatestWarnings(
+    async () => (await this.#running?.warnings()) ?? [],
+    warningsMilliseconds,
+  );
   #isClosed = false;
   #closing: Promise<void> | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -161,10 +167,9 @@ export class ApiPort {
     });
   }
 
-  /** Returns the warnings for `trivet status`, or an empty list if the API does not answer in time. */
-  async warnings(): Promise<readonly string[]> {
-    const warnings = this.#running?.warnings().catch(() => []) ?? Promise.resolve([]);
-    return (await within(warningsMilliseconds, warnings)) ?? [];
+  /** Returns the warnings for `trivet status`. */
+  warnings(): Promise<readonly string[]> {
+    return this.#warnings.get();
   }
 
   close(): Promise<void> {
@@ -249,18 +254,5 @@ export class ApiPort {
       loadMilliseconds,
     });
     return this.#running;
-  }
-}
-
-/** Resolves with null if `result` takes longer than `milliseconds`. */
-async function within<Result>(milliseconds: number, result: Promise<Result>): Promise<Result | null> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<null>((resolve) => {
-    timer = setTimeout(() => resolve(null), milliseconds);
-  });
-  try {
-    return await Promise.race([result, late]);
-  } finally {
-    clearTimeout(timer);
   }
 }
