@@ -27,6 +27,8 @@ import { formingLimitSeconds, readKey, stageDirectory, stageLab } from './testin
 import { openUpdateSource, type PreparedVersion } from './testing/update-source.ts';
 
 t.setTimeout(14_400_000);
+// Without a plan, tap would end this file and switch the machines off during the steps between two tests.
+t.plan(4);
 
 /** An emulated machine needs several minutes to install an update, and its restart takes some more. */
 const updateLimitSeconds = 5_400;
