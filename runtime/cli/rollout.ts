@@ -66,7 +66,7 @@ export function formatRollout(answer: RolloutAnswer): readonly string[] {
     ...machines.map(({ name, version, state }) => {
       return `  ${name.padEnd(width)}  ${version ?? 'unknown'}${state === 'trial' ? ' (on trial)' : ''}`;
     }),
-    ...(text === '' ? [] : [text]),
+    ...(text === '' || problems.includes(text) ? [] : [text]),
     ...(paused && !text.includes('paused') ? ['Updates are paused (trivet update resume).'] : []),
     ...(pin === null ? [] : [`No version above ${pin} is installed (trivet update unpin).`]),
     ...problems.map((problem) => `Problem: ${problem}`),
