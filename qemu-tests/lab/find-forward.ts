@@ -6,10 +6,7 @@ import { waitUntil } from './wait.ts';
 
 const limitSeconds = 120;
 
-/**
- * Asks repeatedly, because a status has the machine's addresses only if the leader has answered in time.
- * Rejects with `WaitError`.
- */
+/** Asks repeatedly, because a busy machine may not answer in time. Rejects with `WaitError`. */
 export function findForward(gateway: Gateway, machine: Machine): Promise<Forward> {
   let own: readonly string[] = [];
   const what = `the router forwards a port to ${machine.name}`;
