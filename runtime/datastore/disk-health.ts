@@ -36,14 +36,16 @@ export function judgeDisk(disk: DiskObservation): DiskProblem | null {
   }
   if (disk.waitingMilliseconds >= silentMilliseconds)
     return { text: 'The disk does not answer: replace it if this continues.', stores: false };
-  if (disk.syncMilliseconds.length < fewestSyncs || medianOf(disk.syncMilliseconds) < slowMilliseconds)
-    return null;
+  if (!isMostlySlow(disk.syncMilliseconds)) return null;
   return {
     text: 'The disk is very slow: a write takes more than a second. Replace the disk if this continues.',
     stores: true,
   };
 }
 
-function medianOf(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? 0;
+/** Whether the median is slow. Counts instead of sorting, because this is checked for every write. */
+function isMostlySlow(syncs: readonly number[]): boolean {
+  let slow = 0;
+  for (const milliseconds of syncs) if (milliseconds >= slowMilliseconds) slow += 1;
+  return syncs.length >= fewestSyncs && 2 * slow >= syncs.length;
 }

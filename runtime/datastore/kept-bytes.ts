@@ -1,6 +1,6 @@
 /**
  * An allocator for long-lived byte arrays that are released oldest first, such as log entries. Node's own
- * pool would mix them with short-lived arrays, so that one small entry could keep 8 KiB alive.
+ * pool would mix them with short-lived arrays, so that one small entry could keep 64 KiB alive.
  */
 const slabBytes = 64 * 1024;
 

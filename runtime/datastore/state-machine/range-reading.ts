@@ -20,15 +20,17 @@ type OneRow = readonly [
   lease: number,
 ];
 
+// SQLite compiles a statement again for every call if its plan could depend on a parameter's value
+// (sqlite.org/c3ref/prepare.html). That takes ten times as long as reading a key. `+?` hides the value.
 const current = `SELECT c.key, r.value, c.createRevision, c.id, c.version, c.lease
-  FROM current c JOIN revisions r ON r.id = c.id WHERE c.key >= ? AND c.key < ? ORDER BY c.key LIMIT ?`;
+  FROM current c JOIN revisions r ON r.id = c.id WHERE c.key >= ? AND c.key < ? ORDER BY c.key LIMIT +?`;
 const currentKeys = `SELECT key, x'' AS value, createRevision, id, version, lease
-  FROM current WHERE key >= ? AND key < ? ORDER BY key LIMIT ?`;
+  FROM current WHERE key >= ? AND key < ? ORDER BY key LIMIT +?`;
 // With a single max(), SQLite takes the other columns from the row that has the maximum
 // (sqlite.org/lang_select.html, "Bare columns in an aggregate query").
 const newestBefore = `SELECT key, value, createRevision, max(id) AS id, version, lease
   FROM revisions WHERE key >= ? AND key < ? AND id < ? GROUP BY key`;
-const past = `SELECT * FROM (${newestBefore}) WHERE value IS NOT NULL ORDER BY key LIMIT ?`;
+const past = `SELECT * FROM (${newestBefore}) WHERE value IS NOT NULL ORDER BY key LIMIT +?`;
 const pastKeys = `SELECT key, x'' AS value, createRevision, id, version, lease FROM (${past})`;
 
 export class RangeReader {
@@ -42,7 +44,7 @@ export class RangeReader {
     this.#one = connection
       .prepare<[Uint8Array], OneRow>(
         `SELECT r.value, c.createRevision, c.id, c.version, c.lease
-         FROM current c JOIN revisions r ON r.id = c.id WHERE c.key = ?`,
+         FROM current c JOIN revisions r ON r.id = c.id WHERE c.key = +?`,
       )
       .raw();
     this.#current = new PageReader(connection, current, currentKeys);

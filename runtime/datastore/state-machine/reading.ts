@@ -103,10 +103,11 @@ export class StateView {
       `SELECT key, value, createRevision, id, version, lease FROM revisions
        WHERE id >= ? AND id < ? ORDER BY id LIMIT -1`,
     );
+    // `range-reading.ts` explains `+?`.
     this.#before = connection
       .prepare<[Uint8Array, number], Row>(
         `SELECT value, createRevision, id, version, lease FROM revisions
-       WHERE key = ? AND id < ? ORDER BY id DESC LIMIT 1`,
+       WHERE key = +? AND id < +? ORDER BY id DESC LIMIT 1`,
       )
       .raw();
     this.#lease = connection.prepare<[number], StoredLease>('SELECT * FROM leases WHERE id = ?');

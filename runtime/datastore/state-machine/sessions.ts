@@ -97,7 +97,8 @@ export class Sessions {
   answer(id: CommandId, result: CommandResult): void {
     const session = this.#sessions.get(id.session);
     const bytes = encodeResult(result);
-    session?.answers.set(id.sequence, bytes.length <= largestKeptAnswer ? bytes : new Uint8Array());
+    // Copy the bytes out of Node's pool. The answers would keep all its buffers alive until the next commit.
+    session?.answers.set(id.sequence, new Uint8Array(bytes.length <= largestKeptAnswer ? bytes : []));
     session?.unsaved.push(id.sequence);
   }
 
