@@ -93,13 +93,22 @@ interface NodeOptions {
   ) => Promise<unknown>;
   readonly obstacle?: string;
   readonly linearize?: () => Promise<boolean>;
+  /** The result with which the replica applies a forwarded command. Default: it applies none. */
+  readonly applied?: Promise<CommandResult>;
 }
 
 /**
  * Creates a core with a fake replica and fake peers, and a store that calls this core through a message port,
  * as in the agent.
  */
-function nodeWith({ leader, propose, request, obstacle, linearize = async () => true }: NodeOptions) {
+function nodeWith({
+  leader,
+  propose,
+  request,
+  obstacle,
+  applied,
+  linearize = async () => true,
+}: NodeOptions) {
   const configuration = { voters: [self, other], outgoing: [], learners: [] };
   const role = leader === self ? 'leader' : 'follower';
   const replica = {
@@ -108,6 +117,7 @@ function nodeWith({ leader, propose, request, obstacle, linearize = async () => 
     propose,
     linearize,
     hurry: () => {},
+    expectCommand: () => ({ result: applied ?? new Promise(() => {}), cancel: () => {} }),
     refusalOf: () => obstacle ?? null,
     obstacle: obstacle ?? null,
   } as unknown as Replica;
@@ -179,6 +189,12 @@ t.test('a write through a follower waits, and the leader proposes it only once',
   t.same(await following.store.compact(1), { revision: 7 });
   t.equal(proposals, 1);
   t.ok(asked.length > 5, 'the follower repeats its request');
+});
+
+t.test("a follower that has applied a write does not need the leader's answer", async (t) => {
+  const request = () => new Promise(() => {});
+  const { store } = nodeWith({ leader: other, request, applied: later(0.1, { kind: 'done', revision: 7 }) });
+  t.same(await store.compact(1), { revision: 7 });
 });
 
 t.test('a follower answers a compaction after it has applied the compaction itself', async (t) => {

@@ -4,9 +4,8 @@
  * the results of commands that this leader has proposed, so that a repeated request waits for the first
  * proposal.
  */
-import { ByteReader } from '../encoding/bytes.ts';
 import type { Term } from '../raft/types.ts';
-import { joinCommand } from './state-machine/command-codec.ts';
+import { joinCommand, nameOfCommand } from './state-machine/command-codec.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 import { StoreError } from './store.ts';
 
@@ -94,7 +93,7 @@ export class Proposals {
     term: Term,
     propose: () => Promise<CommandResult> | null,
   ): Promise<CommandResult> | null {
-    const name = nameOf(data);
+    const name = nameOfCommand(data);
     const known = this.#pending.get(name);
     // In a later term, propose the command again: its entry may have been removed from the log without
     // notice.
@@ -109,11 +108,4 @@ export class Proposals {
     result.then(forget, forget);
     return result;
   }
-}
-
-/** The session and the sequence number of an encoded command. */
-function nameOf(data: Uint8Array): string {
-  const reader = new ByteReader(data);
-  reader.byte();
-  return `${reader.whole()}.${reader.whole()}`;
 }

@@ -2,6 +2,7 @@ import t from 'tap';
 import type { Entry, LogIndex, Term } from '../raft/types.ts';
 import { realSurroundings } from './clock.ts';
 import { LostError, PendingWork } from './pending-work.ts';
+import { joinCommand } from './state-machine/command-codec.ts';
 
 function entry(index: number, term: number): Entry {
   return { index: index as LogIndex, term: term as Term, kind: 'empty', data: new Uint8Array() };
@@ -40,3 +41,17 @@ t.test(
     t.equal(await unanswered.done, false);
   },
 );
+
+t.test('expectCommand resolves with the result of its own command, at any index', async (t) => {
+  const pending = new PendingWork(realSurroundings);
+  const command = (session: number, sequence: number) =>
+    joinCommand({ session, sequence, acknowledged: 1 }, new Uint8Array());
+  const [ours, cancelled] = [pending.expectCommand(command(1, 23)), pending.expectCommand(command(1, 24))];
+  cancelled.cancel();
+  const commands = [new Uint8Array([1]), command(12, 3), command(1, 24), command(1, 23), command(1, 23)];
+  const entries = commands.map((data, index) => ({ ...entry(index + 1, 1), kind: 'command', data }) as const);
+  const results = new Map(entries.map(({ index }) => [index, { kind: 'done', revision: index } as const]));
+  pending.applied(5 as LogIndex, results, entries);
+  t.same(await ours.result, { kind: 'done', revision: 4 });
+  t.equal(await Promise.race([cancelled.result, 'still waiting']), 'still waiting');
+});

@@ -1,6 +1,7 @@
 /** Callers that wait until their command is applied, or until the state is new enough for their read. */
 import type { Entry, LogIndex, Term } from '../raft/types.ts';
 import type { Surroundings } from './clock.ts';
+import { nameOfCommand } from './state-machine/command-codec.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 
 /**
@@ -17,6 +18,13 @@ interface ExpectedResult {
   readonly reject: (error: LostError) => void;
 }
 
+export interface ExpectedCommand {
+  /** Stays pending if the command is never committed, or reaches this node as part of a snapshot. */
+  readonly result: Promise<CommandResult>;
+  /** Must be called when the caller stops waiting. */
+  readonly cancel: () => void;
+}
+
 interface ExpectedRead {
   /** The index that the state must reach. Null until `readConfirmed` sets it. */
   index: LogIndex | null;
@@ -25,6 +33,7 @@ interface ExpectedRead {
 
 export class PendingWork {
   readonly #results = new Map<LogIndex, ExpectedResult>();
+  readonly #commands = new Map<string, (result: CommandResult) => void>();
   readonly #reads = new Map<string, ExpectedRead>();
   readonly #surroundings: Surroundings;
   /**
@@ -45,6 +54,18 @@ export class PendingWork {
   expectResult(index: LogIndex, term: Term): Promise<CommandResult> {
     this.#results.get(index)?.reject(new LostError('another entry took its place'));
     return new Promise((resolve, reject) => this.#results.set(index, { term, resolve, reject }));
+  }
+
+  /**
+   * Waits until this node applies a command that another node proposes, at whatever index. The result is the
+   * same as the leader's, because the state machine is deterministic.
+   * @param data an encoded command
+   */
+  expectCommand(data: Uint8Array): ExpectedCommand {
+    const name = nameOfCommand(data);
+    const { promise, resolve } = Promise.withResolvers<CommandResult>();
+    this.#commands.set(name, resolve);
+    return { result: promise, cancel: () => void this.#commands.delete(name) };
   }
 
   /**
@@ -101,7 +122,15 @@ export class PendingWork {
       if (result && terms.get(at) === expected.term) expected.resolve(result);
       else expected.reject(new LostError('another entry took its place'));
     }
+    if (this.#commands.size > 0) this.#resolveCommands(results, entries);
     this.servable(index);
+  }
+
+  #resolveCommands(results: ReadonlyMap<LogIndex, CommandResult>, entries: readonly Entry[]): void {
+    for (const { index, data } of entries) {
+      const result = results.get(index);
+      if (result !== undefined) this.#commands.get(nameOfCommand(data))?.(result);
+    }
   }
 
   failAll(): void {

@@ -29,7 +29,7 @@ import { HeldMessages } from './held-messages.ts';
 import { KeptBytes } from './kept-bytes.ts';
 import type { LogStorage, LogStorageOptions } from './log/log-storage.ts';
 import { type CompactionBounds, LogCompaction } from './log-compaction.ts';
-import { PendingWork } from './pending-work.ts';
+import { type ExpectedCommand, PendingWork } from './pending-work.ts';
 import { PersistQueue } from './persist-queue.ts';
 import { blankBase, type RecoveredStorage, recoverStorage } from './recovery.ts';
 import { type MadeSnapshot, OutgoingSnapshots, SnapshotReceiver } from './snapshots.ts';
@@ -289,7 +289,12 @@ export class Replica {
     return outcome;
   }
 
-  /** Sends the newest entries and commit index to a follower now, because that follower waits for them. */
+  /** Waits for a command that this node has forwarded to the leader; see `PendingWork.expectCommand`. */
+  expectCommand(data: Uint8Array): ExpectedCommand {
+    return this.#pending.expectCommand(data);
+  }
+
+  /** Sends the newest entry and its commit to a follower without delay; see `Raft.hurry`. */
   hurry(follower: NodeId): void {
     this.#raft.hurry(follower);
     this.#actSoon();

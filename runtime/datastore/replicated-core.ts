@@ -288,12 +288,17 @@ export class ReplicatedCore implements StoreCore {
     return this.#snapshots.end(id);
   }
 
+  /**
+   * Sends a command to the leader. This node usually applies the command before the leader's answer arrives,
+   * and then does not wait for that answer.
+   */
   async #forward(data: Uint8Array): Promise<WriteAttempt<CommandResult>> {
-    const answer = await this.#leader.askToWrite<Uint8Array>(
-      'store.propose',
-      { command: data },
-      forwardMilliseconds,
-    );
+    const here = this.#replica.expectCommand(data);
+    const answer = await Promise.race([
+      this.#leader.askToWrite<Uint8Array>('store.propose', { command: data }, forwardMilliseconds),
+      here.result.then((result) => ({ kind: 'appliedHere', result }) as const),
+    ]).finally(here.cancel);
+    if (answer.kind === 'appliedHere') return { kind: 'done', result: answer.result };
     if (answer.kind !== 'done') return answer;
     const result = decodeResult(answer.result);
     await this.#untilAppliedHere(result);

@@ -15,8 +15,8 @@ export interface StoreServiceParts {
   readonly live: LiveStream;
   readonly snapshots: SnapshotReaders;
   /**
-   * Sends the newest entries and commit index to a follower now. The follower that forwarded a command
-   * answers its client only after it has applied the command.
+   * Makes the leader send the newest entry and its commit to a follower without delay. The follower that
+   * forwarded a command answers its client only after it has applied the command.
    */
   readonly hurry: (follower: NodeId) => void;
 }
@@ -83,10 +83,10 @@ export class StoreService {
     const problem = findProblem(command.body);
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     if (!local.leads) throw new StoreError('notLeader', 'This node does not lead.');
+    const proposed = local.propose(data as Uint8Array);
     hurry(from);
-    const result = await local.propose(data as Uint8Array);
+    const result = await proposed;
     if (result === null) throw new StoreError('unavailable', 'The leader could not commit the command now.');
-    hurry(from);
     return encodeResult(result);
   }
 

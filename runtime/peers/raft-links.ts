@@ -89,7 +89,9 @@ export class RaftLinks {
     } else if (link.socket.writableLength < maxBufferedBytes) {
       link.waiting.push(encodeMessage(message));
       link.unansweredSince ??= now;
-      this.#flushSoon();
+      // The follower's client may wait for this commit index. Send it before this node applies entries.
+      if (message.type === 'appendRequest' && message.entries.length === 0) flush(link);
+      else this.#flushSoon();
     }
   }
 
@@ -102,10 +104,7 @@ export class RaftLinks {
     this.#flushing = true;
     setImmediate(() => {
       this.#flushing = false;
-      for (const link of this.#links.values()) {
-        if (link.socket !== null && link.waiting.length > 0) writeFrames(link.socket, link.waiting);
-        link.waiting = [];
-      }
+      for (const link of this.#links.values()) flush(link);
     });
   }
 
@@ -188,6 +187,11 @@ export class RaftLinks {
       },
     );
   }
+}
+
+function flush(link: Link): void {
+  if (link.socket !== null && link.waiting.length > 0) writeFrames(link.socket, link.waiting);
+  link.waiting = [];
 }
 
 function giveUp(link: Link): void {

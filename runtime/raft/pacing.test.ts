@@ -92,6 +92,17 @@ t.test('no follower rests if every follower forwards writes', async (t) => {
   t.same(lags(network), [0, 4]);
 });
 
+t.test('only the follower that has forwarded a write learns of its commit at once', async (t) => {
+  const network = paced('abc');
+  const commitOf = (name: string) => network.raft(name).status().commit;
+  network.propose('a', 'x');
+  network.raft('a').hurry(network.node('c').id);
+  network.settle();
+  t.same([commitOf('b') < commitOf('a'), commitOf('c')], [true, commitOf('a')]);
+  write(network, 1);
+  t.equal(commitOf('c'), commitOf('a') - 1, 'the commit of a later write waits for the next entries');
+});
+
 t.test('a leadership transfer does not wait for the end of a rest', async (t) => {
   const network = paced('abc');
   write(network, 5);

@@ -34,9 +34,10 @@ export class FollowerProgress {
   /** The highest commit index that was sent to the follower with an append request. */
   commitSent: LogIndex = NO_INDEX;
   /**
-   * True if the follower waits for the commit index. The index is then sent at once, even without entries.
+   * A client of the follower waits until this index is committed. Until `commitSent` has reached it, each new
+   * commit index is sent at once, even without entries.
    */
-  awaitsCommit = false;
+  awaitedIndex: LogIndex = NO_INDEX;
   /** While this is above 0, the follower does not rest (`pacing.ts`). */
   hurriedTicks = 0;
   resting = false;
@@ -86,10 +87,10 @@ export class FollowerProgress {
     this.waiting = false;
   }
 
-  /** Records that a client of this follower waits, so that entries and commit index are sent at once. */
-  hurry(): void {
+  /** Records that a client of this follower waits for this index. Entries are then sent at once too. */
+  hurry(index: LogIndex): void {
     this.hurriedTicks = HURRIED_TICKS;
-    this.awaitsCommit = true;
+    if (index > this.awaitedIndex) this.awaitedIndex = index;
   }
 
   becomeProbe(next: LogIndex): void {

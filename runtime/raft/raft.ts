@@ -149,9 +149,12 @@ export class Raft {
     this.#node.commitNewsReleased = true;
   }
 
-  /** Sends entries and the commit index to this follower at once, because it has forwarded a write. */
+  /**
+   * Must be called after a write of this follower was proposed. The follower then gets entries without delay,
+   * and learns at once when the write is committed.
+   */
   hurry(follower: NodeId): void {
-    this.#node.progress.get(follower)?.hurry();
+    this.#node.progress.get(follower)?.hurry(this.#node.log.lastIndex);
   }
 
   /** Whether any follower rests, which means that it gets no further entries until `endRests` is called. */

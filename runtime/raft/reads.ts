@@ -137,6 +137,6 @@ function answer(node: RaftNode, read: WaitingRead, index: LogIndex | null): void
     return;
   }
   // The follower can serve the read only when it knows that the index is committed.
-  if (index !== null) node.progress.get(read.from)?.hurry();
+  if (index !== null) node.progress.get(read.from)?.hurry(index);
   send(node, read.from, { type: 'readIndexResponse', term: node.term, context: read.context, index });
 }

@@ -196,11 +196,11 @@ function sendTo(node: RaftNode, progress: FollowerProgress): void {
   if (sent) progress.resting = mayRest(node, progress);
   // If there are no entries to send, send an empty append request to announce a new commit index, or to check
   // that all entries arrived. Nodes that seem to be offline get only heartbeats.
-  const mayTell = !node.holdCommitNews || node.commitNewsReleased || progress.awaitsCommit;
+  const isAwaited = progress.commitSent < progress.awaitedIndex;
+  const mayTell = !node.holdCommitNews || node.commitNewsReleased || isAwaited;
   const news = progress.verify || (mayTell && isBehindOnCommit(node, progress));
   if (!sent && news) sendAppend(node, progress, 0);
   progress.verify = false;
-  progress.awaitsCommit = false;
 }
 
 /**

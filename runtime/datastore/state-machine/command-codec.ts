@@ -49,6 +49,17 @@ export function joinCommand({ session, sequence, acknowledged }: CommandId, body
   return writer.raw(body).finish();
 }
 
+/** The session and the sequence number of an encoded command; '' if it is not a command of this format. */
+export function nameOfCommand(data: Uint8Array): string {
+  try {
+    const reader = new ByteReader(data);
+    return reader.byte() === commandFormat ? `${reader.whole()}.${reader.whole()}` : '';
+  } catch (error) {
+    if (error instanceof BytesError) return '';
+    throw error;
+  }
+}
+
 /**
  * Decodes the data of an entry. Returns null if it is not a command of this format; all replicas decide this
  * in the same way.
