@@ -159,6 +159,8 @@ export class RemoteCore implements StoreCore {
     const id = this.#nextId();
     return new Promise<Result>((resolve, reject) => {
       this.#outbox.sendRecord(type, id, write);
+      // If the core has no other request, it can begin while this thread finishes its turn.
+      if (this.#waiting.size === 0) this.#outbox.flush();
       this.#waiting.set(id, { resolve, reject });
     });
   }

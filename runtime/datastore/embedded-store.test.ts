@@ -1,7 +1,7 @@
 import t, { type Test } from 'tap';
 import { until } from '../testing/until.ts';
 import type { Change, Operation } from './state-machine/model.ts';
-import type { Store } from './store.ts';
+import type { ReadOptions, Store } from './store.ts';
 import { openSoloStore } from './testing/solo-store.ts';
 
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
@@ -216,4 +216,28 @@ t.test('snapshot delivers a complete copy in pieces', async (t) => {
   });
   t.equal(remaining, 0);
   t.equal(Buffer.concat(pieces).subarray(0, 15).toString(), 'SQLite format 3');
+});
+
+t.test('a guess shows the same as any other read, with and without a watch', async (t) => {
+  const { store } = await openSoloStore(t, t.testdir(), { overPort: true });
+  const key = bytes('k');
+  const compare = async (operation: Operation): Promise<void> => {
+    await store.transact({ success: [operation] });
+    const shown = async (options: ReadOptions) => {
+      const { items, ...rest } = await store.range({ key }, options);
+      return {
+        ...rest,
+        items: items.map((item) => ({ ...item, key: [...item.key], value: item.value.length })),
+      };
+    };
+    t.same(await shown({ serializable: true, isGuess: true }), await shown({}));
+  };
+  const watch = watching(t, store, 0);
+  await watch.started;
+  for (const length of [1, 2, 100_000, 3]) await compare(put('k', 'x'.repeat(length)));
+  await compare({ operation: 'delete', key });
+  await compare(put('k', 'four'));
+  watch.stop();
+  await watch.ended;
+  await compare(put('k', 'no watch'));
 });

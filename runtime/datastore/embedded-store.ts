@@ -35,6 +35,8 @@ export class EmbeddedStore implements Store {
   readonly #core: StoreCore;
   readonly #random: () => number;
   readonly #hub: WatchHub;
+  /** The highest revision that a write of this store has returned. */
+  #written = 0;
 
   constructor(core: StoreCore, random: () => number) {
     this.#core = core;
@@ -47,6 +49,8 @@ export class EmbeddedStore implements Store {
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     const serializable = options.serializable === true;
     if (query.countOnly) return this.#countOnly(query, serializable);
+    const guessed = options.isGuess === true ? this.#guess(query) : null;
+    if (guessed !== null) return guessed;
     const limit = query.limit ?? 0;
     // Read one item more than the limit, to find out whether there are more.
     const most = isPlain(query) && limit > 0 ? limit + 1 : Number.POSITIVE_INFINITY;
@@ -134,9 +138,15 @@ export class EmbeddedStore implements Store {
     const problem = findProblem(body);
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     const result = await this.#core.execute(body);
+    this.#written = Math.max(this.#written, result.revision);
     if (result.kind !== 'refused') return result;
     if (result.code === 'sessionExpired') throw new OutcomeUnknownError(result.reason);
     throw new StoreError(result.code, result.reason, result.at > 0 ? result.at : undefined);
+  }
+
+  /** On a spare, the live changes are late. A guess that lacks this store's own writes would be useless. */
+  #guess({ key, ...others }: RangeQuery): RangeResult | null {
+    return Object.keys(others).length === 0 ? this.#hub.lastChanges.read(key, this.#written) : null;
   }
 
   async #countOnly(query: RangeQuery, serializable: boolean): Promise<RangeResult> {
@@ -177,6 +187,8 @@ export class EmbeddedStore implements Store {
     );
     const items = [...first.items];
     let { next } = first;
+    // If the hint has removed nothing from a full page, searching the other pages is probably useless too.
+    const isHintUseful = first.items.length < mostItemsInAPage;
     while (next !== null && items.length < most) {
       const page = checked(
         await this.#core.page({
@@ -187,7 +199,7 @@ export class EmbeddedStore implements Store {
           keysOnly,
           serializable: true,
           count: false,
-          hint,
+          hint: isHintUseful ? hint : undefined,
         }),
       );
       items.push(...page.items);

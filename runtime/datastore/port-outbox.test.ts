@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { MessageChannel } from 'node:worker_threads';
+import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import t from 'tap';
 import { Outbox, receive } from './port-outbox.ts';
 
@@ -27,3 +27,15 @@ t.test(
     }
   },
 );
+
+t.test('`flush` sends at once, and nothing twice', async (t) => {
+  const { port1, port2 } = new MessageChannel();
+  t.teardown(() => port1.close());
+  const outbox = new Outbox<string>(port1);
+  outbox.send('now');
+  outbox.flush();
+  outbox.flush();
+  t.match(receiveMessageOnPort(port2)?.message, [['now']]);
+  await new Promise((resolve) => setImmediate(resolve));
+  t.equal(receiveMessageOnPort(port2), undefined);
+});

@@ -19,7 +19,7 @@ export class Outbox<Message> {
   readonly #port: MessagePort;
   #objects: Message[] = [];
   #records = new ByteWriter();
-  #scheduled = false;
+  #scheduled: NodeJS.Immediate | null = null;
 
   constructor(port: MessagePort) {
     this.#port = port;
@@ -43,13 +43,14 @@ export class Outbox<Message> {
   }
 
   #schedule(): void {
-    if (this.#scheduled) return;
-    this.#scheduled = true;
-    setImmediate(() => this.#flush());
+    this.#scheduled ??= setImmediate(() => this.flush());
   }
 
-  #flush(): void {
-    this.#scheduled = false;
+  /** Sends the message now, instead of at the end of this turn. */
+  flush(): void {
+    if (this.#scheduled === null) return;
+    clearImmediate(this.#scheduled);
+    this.#scheduled = null;
     const records = this.#records.toArrayBuffer();
     if (records.byteLength > maxKeptBytes) this.#records = new ByteWriter();
     else this.#records.truncate(0);

@@ -82,6 +82,11 @@ export interface ReadOptions {
    */
   readonly serializable?: boolean;
   /**
+   * For a serializable read whose result a later transaction verifies. The store may answer from a cache,
+   * which can be older than the result of an earlier read.
+   */
+  readonly isGuess?: boolean;
+  /**
    * The store may leave out items that the hint does not want. `limit` then counts the other items. Without a
    * limit, `count` may be too low.
    */

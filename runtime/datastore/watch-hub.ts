@@ -4,6 +4,7 @@
  * had a gap. Nothing is queued for slow watchers, so they cannot fill the memory. No change is missed or
  * repeated.
  */
+import { LastChanges } from './last-changes.ts';
 import { after, type Change, type KeyRange, textOfKey } from './state-machine/model.ts';
 import { StoreError, type WatchHandlers, type WatchRequest } from './store.ts';
 import type { LiveChanges, StoreCore } from './store-core.ts';
@@ -26,6 +27,8 @@ interface Watcher {
 }
 
 export class WatchHub {
+  /** Has keys only while there are watchers. */
+  readonly lastChanges = new LastChanges();
   readonly #core: StoreCore;
   readonly #watchers = new Set<Watcher>();
   #stop: (() => void) | null = null;
@@ -122,7 +125,9 @@ export class WatchHub {
     return watcher.onBatch({ changes: seen, revision: through });
   }
 
-  #onLive({ changes, since, through, gap }: LiveChanges): void {
+  #onLive(live: LiveChanges): void {
+    this.lastChanges.hear(live);
+    const { changes, since, through, gap } = live;
     const followsOn = !gap && (this.#through === null || this.#through === since);
     // After a gap, the stream may continue from an older state.
     this.#through = gap ? through : Math.max(this.#through ?? 0, through);
@@ -163,6 +168,7 @@ export class WatchHub {
     if (this.#watchers.size > 0) return;
     this.#stop?.();
     this.#stop = null;
+    this.lastChanges.clear();
     this.#through = null;
     this.#firstWord = Promise.withResolvers();
     this.#previous = false;

@@ -158,7 +158,7 @@ export class ObjectStore {
     // Begin with this node's copy, which avoids a round trip to the leader. A successful write proves that
     // the copy was current, because the write compares the revision. After any other result, a linearizable
     // read must show whether the copy was current.
-    const copy = await this.get(place, '0');
+    const copy = await this.#guess(place);
     const guess = copy === null ? null : this.#decideOn(copy, decide);
     const step = (await guess?.catch(() => null)) ?? null;
     let outcome =
@@ -179,6 +179,12 @@ export class ObjectStore {
     const decision = await decide(decodeFromStore(current.bytes, current.revision));
     if (decision.kind === 'delete') return { kind: 'deleted', object: current };
     return { kind: 'stored', object: { ...current, bytes: encodeForStore(decision.object) } };
+  }
+
+  async #guess(place: string): Promise<StoredObject | null> {
+    const how = { serializable: true, isGuess: true };
+    const { items } = await asked(this.#datastore.range({ key: this.#key(place) }, how));
+    return (await this.#toStored(items))[0] ?? null;
   }
 
   async #decideOn(current: StoredObject, decide: Decide): Promise<Step> {

@@ -47,6 +47,10 @@ export class NewestVersions {
     this.#add(name, { newest, before: this.#keys.get(name)?.newest });
   }
 
+  forget(key: Uint8Array): void {
+    this.#keys.delete(textOfKey(key));
+  }
+
   /** Must be called after the database was rolled back. */
   clear(): void {
     this.#keys.clear();
