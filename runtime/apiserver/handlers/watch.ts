@@ -107,10 +107,14 @@ async function follow(watch: Watch, signal: AbortSignal): Promise<void> {
     }, bookmarkMilliseconds);
   };
   const onEvents: Parameters<typeof watchObjects>[1]['onEvents'] = (events) => {
-    const busy = events
-      .map((event) => sink(frames.sharedEvent(event)))
-      .filter((promise) => promise !== undefined);
-    if (busy.length === 0) return;
+    let busy: Promise<void>[] | null = null;
+    for (const event of events) {
+      const sent = sink(frames.sharedEvent(event));
+      if (sent === undefined) continue;
+      busy ??= [];
+      busy.push(sent);
+    }
+    if (busy === null) return;
     sending = Promise.all(busy).then(() => {});
     return sending;
   };

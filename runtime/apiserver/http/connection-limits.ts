@@ -17,7 +17,7 @@ const streamWindowBytes = 64 * 1024;
 const maxUnfinished = 5 * maxStreams;
 /**
  * Node.js refuses new requests on a connection that takes more memory than this. The limit is high enough for
- * the maximum of 250 streams, including their windows, headers and buffers of `pieceBytes` (send-answer.ts).
+ * the maximum of 250 streams, including their windows, headers and buffers of `pieceBytes` (send-bytes.ts).
  */
 const sessionMegabytes = 1_000;
 
@@ -52,19 +52,15 @@ export function limitSession(session: ServerHttp2Session, idle = idleMillisecond
   // do not block other requests.
   session.setLocalWindowSize(maxStreams * streamWindowBytes);
   let open = 0;
-  let timer: NodeJS.Timeout | undefined;
-  const startIdleTimer = (): void => {
-    timer = setTimeout(() => session.close(), idle);
-    timer.unref();
+  // All requests share one timer and one listener, because making them for each request would take time.
+  const timer = setTimeout(() => open === 0 && session.close(), idle).unref();
+  const onClosed = (): void => {
+    open -= 1;
+    if (open === 0 && !session.closed) timer.refresh();
   };
-  startIdleTimer();
   session.on('stream', (stream) => {
     open += 1;
-    clearTimeout(timer);
-    stream.once('close', () => {
-      open -= 1;
-      if (open === 0 && !session.closed) startIdleTimer();
-    });
+    stream.on('close', onClosed);
   });
   session.once('close', () => clearTimeout(timer));
 }

@@ -1,5 +1,7 @@
 /** Sends an answer as fast as the client reads it. */
 import type { HttpAnswer } from './exchange.ts';
+import { pieceBytes, sendBytes, type Writable } from './send-bytes.ts';
+import { StreamWriter } from './stream-writer.ts';
 
 /** The reason for all aborted requests. Without a reason, `abort` creates a new error, which is slow. */
 export const clientIsGone = new Error('the client is gone');
@@ -7,18 +9,15 @@ export const clientIsGone = new Error('the client is gone');
 /**
  * The methods that the HTTP/1.1 and HTTP/2 responses of Node.js share. Node.js has no common type for them.
  */
-export interface Outgoing {
+export interface Outgoing extends Writable {
   writeHead(code: number, headers: Record<string, string | string[]>): unknown;
   /**
    * Sends the headers at once. Over HTTP/1.1, Node.js otherwise sends them together with the first bytes of
    * the body. Optional, because the type of HTTP/2 responses does not declare this method.
    */
   flushHeaders?(): void;
-  write(bytes: Uint8Array): boolean;
   end(): unknown;
   end(bytes: Uint8Array): unknown;
-  once(event: 'drain', listener: () => void): unknown;
-  off(event: 'drain', listener: () => void): unknown;
 }
 
 /**
@@ -43,41 +42,13 @@ export async function sendAnswer(outgoing: Outgoing, answer: HttpAnswer, gone: A
   }
   outgoing.writeHead(code, fields);
   outgoing.flushHeaders?.();
-  await body((bytes) => sendBytes(outgoing, bytes, gone), gone);
+  const writer = new StreamWriter(outgoing, gone);
+  try {
+    await body((bytes) => writer.write(bytes), gone);
+  } finally {
+    // Even a stream that fails sends what it has produced.
+    writer.flush();
+  }
+  await writer.finish();
   outgoing.end();
-}
-
-/**
- * A long answer is written in pieces of this size, only as fast as the client reads. Unsent data must stay
- * small, because Node.js refuses new requests on a connection that has too much unsent data.
- */
-const pieceBytes = 64 * 1024;
-
-type Writable = Pick<Outgoing, 'write' | 'once' | 'off'>;
-
-/** If the client is slow, returns a promise that resolves when more can be sent. */
-export function sendBytes(outgoing: Writable, bytes: Uint8Array, gone: AbortSignal): void | Promise<void> {
-  return bytes.length <= pieceBytes ? writePiece(outgoing, bytes, gone) : writePieces(outgoing, bytes, gone);
-}
-
-async function writePieces(outgoing: Writable, bytes: Uint8Array, gone: AbortSignal): Promise<void> {
-  for (let at = 0; at < bytes.length; at += pieceBytes)
-    await writePiece(outgoing, bytes.subarray(at, at + pieceBytes), gone);
-}
-
-function writePiece(outgoing: Writable, bytes: Uint8Array, gone: AbortSignal): void | Promise<void> {
-  if (gone.aborted) throw new Error('the client is gone');
-  if (outgoing.write(bytes)) return;
-  return new Promise((resolve, reject) => {
-    const drained = (): void => {
-      gone.removeEventListener('abort', left);
-      resolve();
-    };
-    const left = (): void => {
-      outgoing.off('drain', drained);
-      reject(new Error('the client is gone'));
-    };
-    outgoing.once('drain', drained);
-    gone.addEventListener('abort', left, { once: true });
-  });
 }

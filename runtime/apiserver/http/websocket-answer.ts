@@ -16,7 +16,7 @@ import {
 import { protocolsWithoutToken } from '../authentication/bearer-token.ts';
 import { readHeaders } from '../authentication/headers.ts';
 import type { HttpAnswer, Stream } from './exchange.ts';
-import { sendBytes } from './send-answer.ts';
+import { sendBytes } from './send-bytes.ts';
 
 /** With this protocol, the messages of a log are Base64 text. */
 const base64Protocol = 'base64.binary.k8s.io';
