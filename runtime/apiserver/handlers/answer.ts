@@ -84,7 +84,7 @@ const [comma, newline] = [Buffer.from(','), Buffer.from('\n')];
 function itemsOf(kind: ServedKind, items: readonly StoredObject[]): Pieces {
   const [head, inTypedList] = [headOf(kind), !isCustom(kind)];
   const joined = joinItems(items, head, { inTypedList });
-  if (joined !== null) return [joined];
+  if (joined !== null) return joined;
   return items.flatMap((item, index) => [...(index > 0 ? [comma] : []), ...jsonOf(head, item, inTypedList)]);
 }
 

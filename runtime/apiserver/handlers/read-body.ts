@@ -133,7 +133,8 @@ function readJson(text: string, bytes: Uint8Array): BodyText {
     throw new ApiError('BadRequest', `the body is nested more than ${deepestNesting} levels deep`);
   }
   try {
-    return { value: parseJson(text), duplicates: duplicateFields(text), repeated: '' };
+    const value = parseJson(text);
+    return { value, duplicates: duplicateFields(text, value), repeated: '' };
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     throw new ApiError('BadRequest', `the body is not JSON: ${error.message}`);

@@ -3,7 +3,13 @@
  * (k8s.io/apimachinery/pkg/apis/meta/v1, WatchEvent)
  */
 
-import { type ApiObject, decodeFromStore, objectHead, servedPieces } from '../objects/object-bytes.ts';
+import {
+  type ApiObject,
+  decodeFromStore,
+  metadataPieces,
+  objectHead,
+  servedPieces,
+} from '../objects/object-bytes.ts';
 import { stringifyJson } from '../schemas/json-text.ts';
 import type { JsonObject } from '../schemas/protobuf/json-value.ts';
 import { encodeWatchFrame } from '../schemas/protobuf/watch-frame.ts';
@@ -58,8 +64,8 @@ function shared(form: string, encode: WatchFrames['event']): WatchFrames['event'
   return (event) => {
     const { type, bytes, revision } = event;
     const frames = sharedFrames.get(bytes) ?? [];
-    const known = frames.find((one) => one.form === form && one.type === type && one.revision === revision);
-    if (known !== undefined) return known.frame;
+    for (const one of frames)
+      if (one.form === form && one.type === type && one.revision === revision) return one.frame;
     const frame = encode(event);
     sharedFrames.set(bytes, [...frames, { form, type, revision, frame }]);
     return frame;
@@ -69,8 +75,12 @@ function shared(form: string, encode: WatchFrames['event']): WatchFrames['event'
 export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFrames {
   const { form } = options;
   const frame = form.encoding === 'protobuf' ? protobufFrame(options) : jsonFrame;
-  const isPlain = form.encoding === 'json' && form.as === null;
   const head = objectHead(kind.resource.kind, kind.apiVersion);
+  const undecoded = (bytes: Uint8Array, revision: number): readonly Uint8Array[] | null => {
+    if (form.encoding !== 'json' || form.as === 'Table') return null;
+    if (form.as !== null) return metadataPieces(bytes, head, revision);
+    return servedPieces(bytes, head, revision, { inTypedList: false });
+  };
   let withColumns = true;
   const inForm = (object: ApiObject): JsonObject => {
     if (form.as === null) return object as JsonObject;
@@ -87,7 +97,7 @@ export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFram
     return table as JsonObject;
   };
   const event: WatchFrames['event'] = ({ type, bytes, revision }) => {
-    const pieces = isPlain ? servedPieces(bytes, head, revision, { inTypedList: false }) : null;
+    const pieces = undecoded(bytes, revision);
     if (pieces !== null) return joinLine(type, pieces);
     return frame(type, inForm(decodeFromStore(bytes, revision)));
   };

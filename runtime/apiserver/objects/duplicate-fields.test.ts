@@ -2,6 +2,8 @@ import fc from 'fast-check';
 import t from 'tap';
 import { duplicateFields } from './duplicate-fields.ts';
 
+const duplicatesIn = (text: string) => duplicateFields(text, JSON.parse(text));
+
 t.test('duplicateFields lists the paths of duplicate fields', async (t) => {
   for (const [text, wanted] of [
     ['{}', []],
@@ -14,18 +16,21 @@ t.test('duplicateFields lists the paths of duplicate fields', async (t) => {
     ['{"a":"a","b":"a\\":{,","c":["a","a"]}', []],
     ['{"\\u0061":1,"a":2}', ['a']],
     ['"x"', []],
+    ['{"a":":","b":" :"}', []],
+    ['{"a":{"x":1,"y":2},"a":{"z":":"}}', ['a']],
+    ['{"__proto__":1,"__proto__":2}', ['__proto__']],
   ] as const) {
-    t.same(duplicateFields(text), wanted, text);
+    t.same(duplicatesIn(text), wanted, text);
   }
   const long = '\\"'.repeat(1_500_000);
-  t.same(duplicateFields(`{"a":"${long}","b":"${long}","a":1}`), ['a']);
-  t.equal(duplicateFields(`{${'"a":1,'.repeat(5000)}"a":1}`).length, 1);
+  t.same(duplicatesIn(`{"a":"${long}","b":"${long}","a":1}`), ['a']);
+  t.equal(duplicatesIn(`{${'"a":1,'.repeat(5000)}"a":1}`).length, 1);
 });
 
 t.test('duplicateFields finds none in the output of JSON.stringify', async (t) => {
   fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(undefined, 2), (value, indent) => {
-      t.same(duplicateFields(JSON.stringify(JSON.parse(JSON.stringify(value)), null, indent)), []);
+      t.same(duplicatesIn(JSON.stringify(JSON.parse(JSON.stringify(value)), null, indent)), []);
     }),
   );
 });

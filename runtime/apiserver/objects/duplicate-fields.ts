@@ -18,9 +18,35 @@ interface Frame {
 
 /**
  * @param text JSON that `JSON.parse` has accepted
+ * @param value the result of parsing it
  * @returns paths, for example `spec.template.metadata`
  */
-export function duplicateFields(text: string): readonly string[] {
+export function duplicateFields(text: string, value: unknown): readonly string[] {
+  return countNameEnds(text) === countFields(value) ? [] : searchDuplicates(text);
+}
+
+/** At least the number of field names in the text. It is higher if strings contain similar text. */
+function countNameEnds(text: string): number {
+  let count = 0;
+  for (let colon = text.indexOf(':'); colon >= 0; colon = text.indexOf(':', colon + 1)) {
+    let before = colon - 1;
+    while (text.charCodeAt(before) <= space) before -= 1;
+    if (text.charCodeAt(before) === quote) count += 1;
+  }
+  return count;
+}
+
+const [space, quote] = [' '.charCodeAt(0), '"'.charCodeAt(0)];
+
+function countFields(value: unknown): number {
+  if (typeof value !== 'object' || value === null) return 0;
+  const items = Array.isArray(value) ? value : Object.values(value);
+  let count = items === value ? 0 : items.length;
+  for (const item of items) count += countFields(item);
+  return count;
+}
+
+function searchDuplicates(text: string): readonly string[] {
   const found = new Set<string>();
   const frames: Frame[] = [];
   // Matches strings, brackets, braces and commas. Numbers and literals are skipped.

@@ -9,8 +9,8 @@ const items = [
   { bytes: encodeForStore({ ...type, metadata: {} }), revision: Number.MAX_SAFE_INTEGER },
 ];
 
-function parse(joined: Uint8Array | null): unknown {
-  return joined === null ? null : JSON.parse(`[${Buffer.from(joined).toString()}]`);
+function parse(joined: readonly Uint8Array[] | null): unknown {
+  return joined === null ? null : JSON.parse(`[${Buffer.concat(joined).toString()}]`);
 }
 
 t.test('joinItems gives each item its resource version, and a kind only if asked', async (t) => {
@@ -32,4 +32,19 @@ t.test('joinItems leaves the list to its caller if another program has stored an
     revision: 8,
   };
   t.equal(joinItems([...items, foreign], head, { inTypedList: true }), null);
+});
+
+t.test('joinItems splits a long list into pieces, whatever size its items have', async (t) => {
+  const sizes = [300_000, 10, 100_000, 100_000, 196_500, 0, ...Array.from({ length: 500 }, () => 1_000)];
+  const objects = sizes.map((size, index) => ({
+    metadata: { name: `n${index}` },
+    data: { a: 'x'.repeat(size) },
+  }));
+  const stored = objects.map((object) => ({ bytes: encodeForStore({ ...type, ...object }), revision: 3 }));
+  const joined = joinItems(stored, head, { inTypedList: true });
+  t.ok((joined?.length ?? 0) > 4, 'there are several pieces');
+  t.strictSame(
+    parse(joined),
+    objects.map(({ metadata, data }) => ({ metadata: { resourceVersion: '3', ...metadata }, data })),
+  );
 });

@@ -1,4 +1,4 @@
-/** Checks how deeply JSON is nested, before it reaches recursive functions. Pure. */
+/** Follows the nesting of JSON without parsing it. Pure. */
 
 /**
  * The maximum number of levels. No Kubernetes object needs more. The kube-apiserver accepts 10,000 levels,
@@ -24,6 +24,20 @@ export function isNestedDeeper(json: Uint8Array, limit = deepestNesting): boolea
     } else if (byte === closeBrace || byte === closeBracket) depth -= 1;
   }
   return false;
+}
+
+/**
+ * The position after the brace that closes an object; -1 if there is none.
+ * @param inside the position after the object's opening brace
+ */
+export function endOfObject(json: Uint8Array, inside: number): number {
+  for (let at = inside, depth = 1; at < json.length; at += 1) {
+    const byte = json[at];
+    if (byte === quote) at = endOfString(json, at);
+    else if (byte === openBrace) depth += 1;
+    else if (byte === closeBrace && --depth === 0) return at + 1;
+  }
+  return -1;
 }
 
 function endOfString(json: Uint8Array, start: number): number {

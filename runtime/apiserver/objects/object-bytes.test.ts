@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import t from 'tap';
-import { type ApiObject, decodeFromStore, encodeForStore, objectHead, servedPieces } from './object-bytes.ts';
+import {
+  type ApiObject,
+  decodeFromStore,
+  encodeForStore,
+  metadataPieces,
+  objectHead,
+  servedPieces,
+} from './object-bytes.ts';
 
 const head = objectHead('ConfigMap', 'v1');
 const object: ApiObject = {
@@ -63,4 +70,23 @@ t.test('servedPieces reproduces any object that encodeForStore has written', asy
       t.strictSame(served(stored, false), JSON.parse(JSON.stringify(answer)));
     }),
   );
+});
+
+t.test('metadataPieces returns the metadata that a JSON parser finds, and nothing else', async (t) => {
+  const texts = fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', 'a', 'ä') });
+  const maps = fc.dictionary(texts, fc.oneof(texts, fc.array(fc.dictionary(texts, texts))), {
+    noNullPrototype: true,
+  });
+  fc.assert(
+    fc.property(maps, maps, (metadata, data) => {
+      const pieces = metadataPieces(encodeForStore({ ...object, metadata, data }), head, 17) ?? [];
+      t.same(JSON.parse(Buffer.concat(pieces).toString()), {
+        kind: 'PartialObjectMetadata',
+        apiVersion: 'meta.k8s.io/v1',
+        metadata: { ...metadata, resourceVersion: '17' },
+      });
+    }),
+  );
+  for (const text of [JSON.stringify(object), `${head.whole}"name":"cut off`, '{}'])
+    t.equal(metadataPieces(Buffer.from(text), head, 17), null, text);
 });

@@ -6,6 +6,7 @@
  */
 
 import { parseJson, stringifyJson } from '../schemas/json-text.ts';
+import { endOfObject } from './nesting.ts';
 
 /** The first bytes of every stored object of one kind. */
 export interface ObjectHead {
@@ -80,6 +81,23 @@ export function servedPieces(
   return inTypedList ? [listItemHead, version, rest] : [whole, version, rest];
 }
 
+/**
+ * Like `servedPieces`, for the object's `PartialObjectMetadata`. The garbage collector watches every object
+ * in this form.
+ */
+export function metadataPieces(
+  stored: Uint8Array,
+  head: ObjectHead,
+  revision: number,
+): readonly Uint8Array[] | null {
+  const end = endOfObject(stored, head.whole.length);
+  const pieces =
+    end < 0 ? null : servedPieces(stored.subarray(0, end), head, revision, { inTypedList: false });
+  return pieces === null ? null : [partialHead.whole, ...pieces.slice(1), objectEnd];
+}
+
+const partialHead = objectHead('PartialObjectMetadata', 'meta.k8s.io/v1');
+const objectEnd = Buffer.from('}');
 const closingBrace = '}'.charCodeAt(0);
 /** The first bytes of an item in a list of its kind. */
 export const listItemHead = Buffer.from(`{${metadataStart}`);

@@ -42,3 +42,10 @@ t.test('an object is ruled out only if none of its fields can have the value', a
   for (const value of ['', 'false', 'true', '0', '-1', 'a/b', 'a"b', 'ü'])
     t.equal(jsonOfWord(value), null, value);
 });
+
+t.test('labelsTextOf finds labels wherever they end in the first two kilobytes', async (t) => {
+  const found = Array.from({ length: 400 }, (_, length) =>
+    labelsTextOf(encodeForStore({ ...head, metadata: { name: 'n'.repeat(length), labels } })),
+  );
+  t.same([...new Set(found)], [JSON.stringify(labels)]);
+});

@@ -4,9 +4,10 @@
  */
 
 /**
- * Only this many bytes at the start of an object are searched. Names and labels nearly always fit in them.
+ * Only the start of an object is searched. Names and labels often fit in the first of these lengths, and
+ * nearly always in the second.
  */
-const searchedBytes = 2048;
+const [fewBytes, searchedBytes] = [320, 2048];
 
 /**
  * These patterns rely on the order in which `encodeForStore` writes an object: the labels follow the plain
@@ -20,8 +21,12 @@ const start = new RegExp(
 
 /** Returns the JSON of `metadata.labels`. Null if the object must be parsed to find its labels. */
 export function labelsTextOf(stored: Uint8Array): string | null {
-  const found = start.exec(asBuffer(stored).toString('latin1', 0, searchedBytes))?.[1];
+  const found = searchLabels(stored, fewBytes) ?? searchLabels(stored, searchedBytes);
   return found ?? (mayContain(stored, labelsWord) ? null : '{}');
+}
+
+function searchLabels(stored: Uint8Array, length: number): string | undefined {
+  return start.exec(asBuffer(stored).toString('latin1', 0, length))?.[1];
 }
 
 const labelsWord = Buffer.from('"labels"');
