@@ -29,6 +29,8 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     runCore(port, workerData.config, workerData.storePort);
     const { settleAfterStart } = await import('../settle.ts');
     void settleAfterStart();
+    const { adaptHeapGrowth } = await import('./heap-growth.ts');
+    adaptHeapGrowth();
   },
 };
 
