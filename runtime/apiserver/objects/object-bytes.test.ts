@@ -72,7 +72,7 @@ t.test('servedPieces reproduces any object that encodeForStore has written', asy
   );
 });
 
-t.test('metadataPieces returns the metadata that a JSON parser finds, and nothing else', async (t) => {
+t.test('metadataPieces returns only the metadata, whatever its strings contain', async (t) => {
   const texts = fc.string({ unit: fc.constantFrom('{', '}', '"', '\\', 'a', 'ä') });
   const maps = fc.dictionary(texts, fc.oneof(texts, fc.array(fc.dictionary(texts, texts))), {
     noNullPrototype: true,
@@ -80,11 +80,10 @@ t.test('metadataPieces returns the metadata that a JSON parser finds, and nothin
   fc.assert(
     fc.property(maps, maps, (metadata, data) => {
       const pieces = metadataPieces(encodeForStore({ ...object, metadata, data }), head, 17) ?? [];
-      t.same(JSON.parse(Buffer.concat(pieces).toString()), {
-        kind: 'PartialObjectMetadata',
-        apiVersion: 'meta.k8s.io/v1',
-        metadata: { ...metadata, resourceVersion: '17' },
-      });
+      // Compare texts, because `JSON.parse` can confuse names with backslashes (docs/limits.md).
+      const whole = { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' };
+      const expected = { ...whole, metadata: { resourceVersion: '17', ...metadata } };
+      t.equal(Buffer.concat(pieces).toString(), JSON.stringify(expected));
     }),
   );
   for (const text of [JSON.stringify(object), `${head.whole}"name":"cut off`, '{}'])
