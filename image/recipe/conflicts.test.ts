@@ -96,6 +96,7 @@ t.test('parseRecipe gives only the most useful message if a value breaks several
   t.match(faultsOf('hostname: edge.example.net'), [
     /hostname: must be lower-case letters, digits and hyphens/,
   ]);
+  t.equal(faultsOf('hostname: edge.example.net').length, 1);
   t.match(faultsOf('hostname: "a{id}{id}"'), [/hostname: may contain \{id\} once/]);
   t.same(faultsOf('hostname: "{id}-edge"'), []);
   t.match(faultsOf('agent: { roles: { voters: 8 } }'), [/agent\.roles\.voters: must be at most 7/]);

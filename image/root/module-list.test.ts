@@ -83,6 +83,9 @@ t.test('readModuleList includes drivers for the disks and cards that docs/instal
   const { names, stages } = await readModuleList(place, []);
   for (const disk of ['vmw_pvscsi', 'nvme', 'virtio_scsi']) t.ok(stages.disks.includes(disk), disk);
   for (const card of ['vmxnet3', 'virtio_net']) t.ok(names.includes(card), card);
+  const generic = await readModuleList({ ...place, target: targetOf('generic') }, []);
+  for (const disk of ['mptspi', 'mptsas', 'sym53c8xx']) t.ok(generic.stages.disks.includes(disk), disk);
+  for (const card of ['e1000', 'e1000e']) t.ok(generic.names.includes(card), card);
 });
 
 t.test('readModuleList includes the drivers that clouds need', async (t) => {

@@ -34,6 +34,16 @@ t.test('the metadata service of every cloud stays reachable with the network set
   }
 });
 
+t.test("EC2's servers for time and names are reached through the router", async (t) => {
+  // Their addresses are 169.254.169.123 and 169.254.169.253.
+  t.match(read('network/20-ethernet.network'), /^Destination=169\.254\.169\.0\/24\nGateway=_dhcp4$/m);
+});
+
+t.test("every boot starts the report to Azure, which may reach Azure's wire server", async (t) => {
+  t.match(read('wants.txt'), /^multi-user\.target:.* trivet-ready\.service\b/m);
+  t.match(read('system/trivet-ready.service'), /^IPAddressAllow=168\.63\.129\.16\/32$/m);
+});
+
 t.test('the kernel waits at least 300 s for a virtual disk that stalls', async (t) => {
   const [, vendors = '', seconds] =
     /ATTRS\{vendor\}=="([^"]+)", ATTR\{device\/timeout\}="(\d+)"/.exec(

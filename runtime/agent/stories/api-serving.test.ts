@@ -23,6 +23,7 @@ t.test(
     const raw = (path: string) => operator.kubectl(left, ['get', '--raw', path]);
     await until('the node is ready', async () => (await raw('/readyz')).out === 'ok');
     t.match(await raw('/healthz/etcd'), { code: 0, out: 'ok' });
+    t.match(await raw('/healthz/log'), { code: 0, out: 'ok' });
     t.match(await raw('/metrics/slis'), { out: /^kubernetes_healthcheck\{name="etcd",type="readyz"\} 1$/m });
     t.match(await raw('/readyz?verbose'), { out: /^\[\+\]poststarthook\/rbac\/bootstrap-roles ok$/m });
     const watch = await operator.follow(left, ['get', '--raw', '/api/v1/configmaps?watch=1']);

@@ -44,6 +44,15 @@ t.test('composeStatus names an offline voter, and tells the operator what to do'
   t.match(status, { highAvailability: false, survives: 0, reason: /c is offline.*Switch it on again/ });
 });
 
+t.test('composeStatus does not count a voter that is online but cannot store', async (t) => {
+  const full = { ...node('c', 'voter'), stores: false, problem: 'The disk is full.' };
+  t.match(composeStatus(observe([node('a', 'voter'), node('b', 'voter'), full])), {
+    highAvailability: false,
+    survives: 0,
+    reason: /^c cannot store: The disk is full\. No standby can take the seat.*repair the disk\.$/,
+  });
+});
+
 t.test('composeStatus explains why two nodes are not highly available', async (t) => {
   const status = composeStatus(observe([node('a', 'voter'), node('b', 'standby')]));
   t.match(status, {

@@ -4,7 +4,10 @@ import { connect } from 'node:http2';
 import { createConnection } from 'node:net';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { StoreError } from '../store.ts';
+import { Authority } from '../testing/certificates.ts';
 import { shortDirectory } from '../testing/etcd-face.ts';
+import { freePorts } from '../testing/etcd-process.ts';
 import { etcdctl } from '../testing/etcdctl.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { startEtcdServer } from './server.ts';
@@ -73,6 +76,30 @@ t.test('health, version and metrics are served over HTTP/1.1 and HTTP/2', async 
     await status('/nothing'),
     404,
     'an unknown path gets the status 404, and not a gRPC error with status 200',
+  );
+});
+
+t.test('the health check fails while linearizable reads fail', async (t) => {
+  const { socket, store } = await startServer(t as Test);
+  store.range = () => Promise.reject(new StoreError('unavailable', 'there is no leader'));
+  t.same(await ask(socket, '/health'), { code: 503, text: '{"health":"false","reason":"RAFT NO LEADER"}' });
+});
+
+t.test('the member list has the URL of the TLS port for every member', async (t) => {
+  const directory = shortDirectory(t as Test);
+  const { store } = await openSoloStore(t as Test, path.join(directory, 'data'));
+  const status = await store.status();
+  const other = { id: '00000000000000bb', name: 'other', address: '[2001:db8::2]:7443', learner: false };
+  store.status = async () => ({ ...status, members: [...status.members, other] });
+  const tls = await (await Authority.make(directory, 'ca')).issue('server');
+  const socket = path.join(directory, 'etcd.sock');
+  const [port] = await freePorts(1);
+  const server = await startEtcdServer({ store, socket, port, address: '127.0.0.1', tls });
+  t.teardown(() => server.close());
+  const { members } = JSON.parse((await ask(socket, '/v3/cluster/member/list', {})).text);
+  t.same(
+    members.map(({ clientURLs }: { clientURLs: string[] }) => clientURLs),
+    [[`unix://${socket}`, `https://127.0.0.1:${port}`], [`https://[2001:db8::2]:${port}`]],
   );
 });
 

@@ -137,7 +137,7 @@ function answers(port: number): Promise<boolean> {
 }
 
 /** Returns different ports that were free a moment ago. */
-async function freePorts(count: number): Promise<number[]> {
+export async function freePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(
     Array.from({ length: count }, () => {
       const server = createServer();
