@@ -12,7 +12,8 @@ import {
 } from '../config/cluster-settings.ts';
 import { settingsFile } from '../config/member-file.ts';
 import type { Config } from '../config/schema.ts';
-import { readTextIfPresent, writeFileDurably } from '../files/durable.ts';
+import type { BackgroundFiles } from '../files/background-files.ts';
+import { readTextIfPresent } from '../files/durable.ts';
 import type { Log } from '../logging/log.ts';
 
 /** The sections with settings that can change while the node runs. */
@@ -26,19 +27,26 @@ export interface SettingsKeeper {
    * leader.
    */
   hear(text: string): void;
+  /** Resolves when the settings that were heard last are on the disk, or could not be saved. */
+  readonly saved: Promise<void>;
 }
 
 export function openSettingsKeeper(
   { dataDirectory, base, roles, cluster, updates, scheduler }: ConfigInForce,
+  files: BackgroundFiles,
   log: Log,
   onChange: (now: LiveSettings, settings: Settings) => void,
 ): SettingsKeeper {
   const file = settingsFile(dataDirectory);
   let known = readTextIfPresent(file) ?? '{}';
   let now: LiveSettings = { roles, cluster, updates, scheduler };
+  let saved = Promise.resolve();
   return {
     get now() {
       return now;
+    },
+    get saved() {
+      return saved;
     },
     hear: (text) => {
       if (text === known) return;
@@ -50,13 +58,11 @@ export function openSettingsKeeper(
       log.info({ settings }, 'the cluster’s settings have changed');
       for (const problem of judgeSettings(settings).problems)
         log.warn(`a setting of the cluster: ${problem}`);
-      try {
-        writeFileDurably(file, text);
-      } catch (error) {
+      saved = files.write(file, text).catch((error: unknown) => {
         // The disk may be full. The settings take effect all the same, and after a restart the leader reports
         // them again.
         log.warn(`The cluster’s settings could not be kept for the next start: ${(error as Error).message}`);
-      }
+      });
     },
   };
 }

@@ -3,6 +3,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import { configSchema } from '../config/schema.ts';
+import { BackgroundFiles } from '../files/background-files.ts';
 import { createLog } from '../logging/log.ts';
 import type { MemberContext } from './member-context.ts';
 import { type SettingsParams, serveSettings } from './settings.ts';
@@ -95,6 +96,7 @@ function keep(t: Test, directory = t.testdir({})) {
     evictAfterSeconds,
     keeper: openSettingsKeeper(
       config,
+      new BackgroundFiles(),
       createLog(() => {}),
       (now) => evictAfterSeconds.push(now.cluster.evictAfterSeconds),
     ),
@@ -109,11 +111,14 @@ t.test('openSettingsKeeper applies valid settings, saves their text, and ignores
   const text = '{"of.a.newer.version":1,"roles.standbys":1,"roles.voters":8}';
   keeper.hear(text);
   t.same(keeper.now.roles, { voters: 3, standbys: 1 });
+  t.notOk(existsSync(file), 'the thread does not wait for the disk');
+  await keeper.saved;
   t.equal(readFileSync(file, 'utf8'), text);
   for (const nonsense of ['', '[]', '{', 'null']) keeper.hear(nonsense);
   t.same(keeper.now.roles, { voters: 3, standbys: 1 });
   keeper.hear('{}');
   t.same(keeper.now.roles, { voters: 3, standbys: 0 });
+  await keeper.saved;
   t.equal(readFileSync(file, 'utf8'), '{}');
 });
 
@@ -122,6 +127,7 @@ t.test('openSettingsKeeper calls onChange after each change', async (t) => {
   for (const text of ['{"cluster.evictAfterSeconds":60}', '{"cluster.evictAfterSeconds":60}', '[]', '{}'])
     keeper.hear(text);
   t.same(evictAfterSeconds, [60, 30]);
+  await keeper.saved;
 });
 
 t.test('openSettingsKeeper applies settings even if it cannot save them', async (t) => {
@@ -129,5 +135,6 @@ t.test('openSettingsKeeper applies settings even if it cannot save them', async 
   const { keeper, file } = keep(t, directory);
   mkdirSync(`${file}.new`);
   keeper.hear('{"roles.standbys":1}');
+  await keeper.saved;
   t.equal(keeper.now.roles.standbys, 1);
 });

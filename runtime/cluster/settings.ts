@@ -49,8 +49,10 @@ export async function serveSettings(context: MemberContext, params: SettingsPara
     throw new RpcError('notLeader', 'This node does not lead: try again.');
   if (params.action !== 'list') await change(context, params);
   const view = context.replica.machine.view;
-  context.settings.hear(readSettings(view).text);
-  return describe(parseSettings(readSettings(view).text) ?? {});
+  const { text } = readSettings(view);
+  context.settings.hear(text);
+  if (params.action !== 'list') await context.settings.saved;
+  return describe(parseSettings(text) ?? {});
 }
 
 async function change(

@@ -57,8 +57,8 @@ export function openMemberContext(
   const { replica, rpc, raftLinks, addresses, removed, credentials } = parts;
   const view = (): StateView => replica.machine.view;
   const store = new EmbeddedStore(parts.core, realSurroundings.random);
-  const settings = openSettingsKeeper(config, log, options.onSettings);
-  const ranges = openRangesKeeper(config.dataDirectory, log, options.onRanges);
+  const settings = openSettingsKeeper(config, parts.files, log, options.onSettings);
+  const ranges = openRangesKeeper(config.dataDirectory, parts.files, log, options.onRanges);
   const sealing = new SealingKeeper({
     dataDirectory: config.dataDirectory,
     files: parts.files,

@@ -4,7 +4,8 @@
  */
 import path from 'node:path';
 import { usualRanges } from '../../cluster-network.ts';
-import { readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
+import type { BackgroundFiles } from '../../files/background-files.ts';
+import { readTextIfPresent } from '../../files/durable.ts';
 import type { Log } from '../../logging/log.ts';
 import { parseJson } from '../members/roster.ts';
 import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
@@ -28,6 +29,7 @@ const underEarlierVersion: ClusterRanges = {
 /** @param onChange called at once if the ranges are known from disk, and after each change */
 export function openRangesKeeper(
   dataDirectory: string,
+  files: Pick<BackgroundFiles, 'write'>,
   log: Log,
   onChange: (ranges: ClusterRanges) => void,
 ): RangesKeeper {
@@ -49,12 +51,10 @@ export function openRangesKeeper(
       if (text === JSON.stringify(latest)) return;
       latest = ranges;
       onChange(ranges);
-      try {
-        writeFileDurably(file, text);
-      } catch (error) {
+      files.write(file, text).catch((error: unknown) => {
         // The disk may be full. After a restart, the leader reports the ranges again.
         log.warn(`The cluster’s ranges of addresses could not be saved: ${(error as Error).message}`);
-      }
+      });
     },
   };
 }
