@@ -83,6 +83,7 @@ export class StoreService {
     const problem = findProblem(command.body);
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     if (!local.leads) throw new StoreError('notLeader', 'This node does not lead.');
+    // `propose` appends the entry before it returns, so `hurry` refers to this entry.
     const proposed = local.propose(data as Uint8Array);
     hurry(from);
     const result = await proposed;

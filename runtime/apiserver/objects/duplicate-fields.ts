@@ -22,10 +22,11 @@ interface Frame {
  * @returns paths, for example `spec.template.metadata`
  */
 export function duplicateFields(text: string, value: unknown): readonly string[] {
+  // Parsing drops duplicates. So there are none if the text has no more names than the value has fields.
   return countNameEnds(text) === countFields(value) ? [] : searchDuplicates(text);
 }
 
-/** At least the number of field names in the text. It is higher if strings contain similar text. */
+/** Counts the colons that follow a quote. Every field name has one, and strings may contain more. */
 function countNameEnds(text: string): number {
   let count = 0;
   for (let colon = text.indexOf(':'); colon >= 0; colon = text.indexOf(':', colon + 1)) {
