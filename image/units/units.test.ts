@@ -11,6 +11,11 @@ const read = (name: string): string => readFileSync(path.join(import.meta.dirnam
 
 t.test('an error in the data partition restarts the machine', async (t) => {
   t.match(read('system/var.mount'), /^Options=.*\berrors=panic\b/m);
+  t.match(read('system/var.mount'), /^ReadWriteOnly=yes$/m, 'also if it could be mounted only read-only');
+});
+
+t.test('no other process sees the mount with which the data partition is checked', async (t) => {
+  t.match(read('system/trivet-data-check.service'), /^PrivateMounts=yes$/m);
 });
 
 t.test('the metadata service of every cloud stays reachable with the network settings', async (t) => {
