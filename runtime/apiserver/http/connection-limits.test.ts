@@ -1,10 +1,8 @@
 /** A client sends all its requests over one connection, so one slow request must not block the others. */
 import http2, { type ClientHttp2Session } from 'node:http2';
-import type { AddressInfo } from 'node:net';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
 import { configMap } from '../handlers/testing/open-kind.ts';
-import { limitSession } from './connection-limits.ts';
 import { openServer } from './testing/open-server.ts';
 
 t.setTimeout(180_000);
@@ -90,25 +88,3 @@ t.test(
     t.match((await server.ask('GET', '/version')).headers, { 'keep-alive': 'timeout=90' });
   },
 );
-
-t.test('limitSession closes an idle connection, but not one that still waits for an answer', async (t) => {
-  const server = http2.createServer();
-  server.on('session', (session) => limitSession(session, 300));
-  server.on('stream', (stream, headers) => {
-    stream.respond({ ':status': 200 });
-    if (headers[':path'] === '/short') stream.end('x');
-    else setTimeout(() => stream.end('x'), 1_000);
-  });
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const connect = () => http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`);
-  const quiet = connect();
-  t.equal(await get(quiet, '/long'), 200);
-  let ended = false;
-  quiet.once('close', () => (ended = true));
-  const idle = connect();
-  t.equal(await get(idle, '/short'), 200);
-  await new Promise((resolve) => idle.once('close', resolve));
-  t.notOk(ended, 'a connection with an open request stays open');
-  await until('the connection closes after its request has ended', () => ended);
-  server.close();
-});

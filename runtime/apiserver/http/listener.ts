@@ -3,11 +3,11 @@
  * certificate; `authentication/client-certificate.ts` verifies them. A broken or slow client can block only
  * its own connection.
  */
-import type { Server } from 'node:http';
-import http2 from 'node:http2';
+import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { serverLimits } from './connection-limits.ts';
+import type { Http2Connection } from '../http2/connection.ts';
+import { http1Limits } from './connection-limits.ts';
 import type { HttpHandler } from './exchange.ts';
 import { type MayUpgrade, serveHttp1 } from './serve-http1.ts';
 import { serveHttp2 } from './serve-http2.ts';
@@ -53,35 +53,31 @@ export async function openListener({
   handle,
   upgrades,
 }: ListenerOptions): Promise<Listener> {
-  const server = http2.createSecureServer({
+  const server = https.createServer({
     ...contextOf(certificate),
-    allowHTTP1: true,
+    ALPNProtocols: ['h2', 'http/1.1'],
     requestCert: true,
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
-    ...serverLimits,
+    ...http1Limits,
     handshakeTimeout: handshakeMilliseconds,
   });
-  const sockets = new Set<TLSSocket>();
+  serveHttp1(server, handle, upgrades);
+  const acceptHttp1 = takeConnectionListeners(server);
+  /** Null for HTTP/1.1. */
+  const connections = new Map<TLSSocket, Http2Connection | null>();
   server.on('secureConnection', (socket: TLSSocket) => {
-    sockets.add(socket);
     // With keep-alive, the operating system detects clients that have vanished.
     socket.setKeepAlive(true, keepAliveMilliseconds);
-    socket.once('close', () => sockets.delete(socket));
+    socket.once('close', () => connections.delete(socket));
     socket.on('error', () => {});
+    const isHttp2 = socket.alpnProtocol === 'h2';
+    connections.set(socket, isHttp2 ? serveHttp2(socket, handle) : null);
+    if (!isHttp2) acceptHttp1(socket);
   });
-  const sessions = new Set<http2.ServerHttp2Session>();
-  server.on('session', (session) => {
-    serveHttp2(session, handle);
-    sessions.add(session);
-    session.once('close', () => sessions.delete(session));
-  });
-  // A violation of TLS or HTTP/2 closes only the connection on which it occurs.
-  server.on('sessionError', () => {});
+  // Node.js would treat a failed handshake as an invalid request of HTTP/1.1, and try to answer it.
+  server.removeAllListeners('tlsClientError');
   server.on('tlsClientError', (_, socket) => socket.destroy());
-  serveHttp1(server as unknown as Server, handle, upgrades);
-  // Node.js has just added a listener that would also serve each HTTP/2 stream as an HTTP/1.1 request.
-  server.removeAllListeners('stream');
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
     server.listen(port, address, resolve);
@@ -90,14 +86,23 @@ export async function openListener({
     port: (server.address() as AddressInfo).port,
     renew: (next) => server.setSecureContext(contextOf(next)),
     sendAway: () => {
-      for (const session of sessions) session.close();
-      (server as unknown as Server).closeIdleConnections();
+      for (const connection of connections.values()) connection?.close();
+      server.closeIdleConnections();
     },
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        for (const socket of sockets) socket.destroy();
+        for (const socket of connections.keys()) socket.destroy();
       }),
+  };
+}
+
+/** Stops the server from reading each connection as HTTP/1.1. Returns a function that does so for one. */
+function takeConnectionListeners(server: https.Server): (socket: TLSSocket) => void {
+  const listeners = server.listeners('secureConnection');
+  server.removeAllListeners('secureConnection');
+  return (socket) => {
+    for (const listener of listeners) listener.call(server, socket);
   };
 }
 

@@ -6,15 +6,10 @@ import { StreamWriter } from './stream-writer.ts';
 /** The reason for all aborted requests. Without a reason, `abort` creates a new error, which is slow. */
 export const clientIsGone = new Error('the client is gone');
 
-/**
- * The methods that the HTTP/1.1 and HTTP/2 responses of Node.js share. Node.js has no common type for them.
- */
+/** The methods that Node.js's response for HTTP/1.1 and our stream for HTTP/2 share. */
 export interface Outgoing extends Writable {
   writeHead(code: number, headers: Record<string, string | string[]>): unknown;
-  /**
-   * Sends the headers at once. Over HTTP/1.1, Node.js otherwise sends them together with the first bytes of
-   * the body. Optional, because the type of HTTP/2 responses does not declare this method.
-   */
+  /** Sends the headers at once. Over HTTP/1.1, they otherwise wait for the first bytes of the body. */
   flushHeaders?(): void;
   end(): unknown;
   end(bytes: Uint8Array): unknown;

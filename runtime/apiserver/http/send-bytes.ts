@@ -1,9 +1,6 @@
 /** Writes bytes only as fast as the client reads them. */
 
-/**
- * A long answer is written in pieces of this size, only as fast as the client reads. Unsent data must stay
- * small, because Node.js refuses new requests on a connection that has too much unsent data.
- */
+/** A long answer is written in pieces of this size, so that the answers of a connection take turns. */
 export const pieceBytes = 64 * 1024;
 
 export interface Writable {

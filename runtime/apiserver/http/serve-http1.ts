@@ -15,9 +15,7 @@ export type MayUpgrade = (path: string, query: URLSearchParams, protocol: string
 const connections = new WeakMap<Duplex, ClientConnection>();
 
 export function serveHttp1(server: Server, handle: HttpHandler, upgrades: MayUpgrade): void {
-  server.on('secureConnection', (socket: TLSSocket) => {
-    if (socket.alpnProtocol !== 'h2') connections.set(socket, readConnection(socket));
-  });
+  server.on('secureConnection', (socket: TLSSocket) => connections.set(socket, readConnection(socket)));
   server.on('clientError', refuseNonsense);
   server.on('request', (incoming, outgoing) => void serve(incoming, outgoing, handle));
   upgrading(server, handle, upgrades);

@@ -1,0 +1,37 @@
+/**
+ * Collects the contents of frames. A list of the pieces would be simpler, but with tiny frames it would take
+ * far more memory than their bytes.
+ */
+import { noBytes } from './frames.ts';
+
+export class GrowingBuffer {
+  #bytes = noBytes;
+  #length = 0;
+
+  get length(): number {
+    return this.#length;
+  }
+
+  /** The first piece is not copied, so the caller must not change it. */
+  append(piece: Buffer): void {
+    const length = this.#length + piece.length;
+    if (this.#length === 0) this.#bytes = piece;
+    else {
+      if (length > this.#bytes.length) {
+        const larger = Buffer.allocUnsafe(2 * length);
+        this.#bytes.copy(larger, 0, 0, this.#length);
+        this.#bytes = larger;
+      }
+      this.#bytes.set(piece, this.#length);
+    }
+    this.#length = length;
+  }
+
+  /** Returns all bytes, and empties the buffer. */
+  take(): Buffer {
+    const all = this.#length === this.#bytes.length ? this.#bytes : this.#bytes.subarray(0, this.#length);
+    this.#bytes = noBytes;
+    this.#length = 0;
+    return all;
+  }
+}

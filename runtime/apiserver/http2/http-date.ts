@@ -1,0 +1,13 @@
+/** The value of the header `date`. It is formatted once a second, not for each answer. */
+
+let lastSecond = 0;
+let lastText = '';
+
+export function httpDate(): string {
+  const second = Math.floor(Date.now() / 1000);
+  if (second !== lastSecond) {
+    lastSecond = second;
+    lastText = new Date(second * 1000).toUTCString();
+  }
+  return lastText;
+}
