@@ -187,7 +187,7 @@ export class EmbeddedStore implements Store {
     );
     const items = [...first.items];
     let { next } = first;
-    // If the hint has removed nothing from a full page, searching the other pages is probably useless too.
+    // If the first page is full, so many items match that searching the other pages is probably useless.
     const isHintUseful = first.items.length < mostItemsInAPage;
     while (next !== null && items.length < most) {
       const page = checked(

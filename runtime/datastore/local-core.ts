@@ -16,7 +16,7 @@ import type { KeyRange } from './state-machine/model.ts';
 import type { ChangesPage, StoredLease } from './state-machine/reading.ts';
 import { type LeaseInfo, StoreError } from './store.ts';
 import type { CorePage, CorePageQuery } from './store-core.ts';
-import { withoutUnwanted } from './value-hint.ts';
+import { searchOf, withoutUnwanted } from './value-hint.ts';
 
 /** Time limit of one attempt of any operation. */
 export const attemptMilliseconds = 3_000;
@@ -77,11 +77,13 @@ export class LocalCore {
   async page(query: CorePageQuery): Promise<CorePage | null> {
     if (!(await this.#isReadable(query.serializable))) return null;
     const { view } = this.#replica.machine;
-    const page = view.page(query);
+    const search = searchOf(query.hint);
+    const page = view.page(query, search);
     if (page.kind !== 'page') return page;
     const wanted = withoutUnwanted(page, query.hint);
     if (!query.count) return wanted;
-    return { ...wanted, count: page.next === null ? page.items.length : view.count(query, query.revision) };
+    const hasAll = page.next === null && search === null;
+    return { ...wanted, count: hasAll ? page.items.length : view.count(query, query.revision) };
   }
 
   async revision(serializable: boolean): Promise<number | null> {

@@ -29,3 +29,16 @@ t.test('a range with a hint leaves out only unwanted values, on all pages', asyn
   t.same(await read(3), ['k1005 k1301 k1699', false]);
   t.equal((await store.range({ ...range, keysOnly: true }, { hint })).items.length, 700);
 });
+
+t.test('a hint applies to the version of each key at the revision that is read', async (t) => {
+  const { store } = await openSoloStore(t, t.testdir());
+  const put = (key: string, value: string) =>
+    ({ operation: 'put', key: bytes(key), value: bytes(value) }) as const;
+  await store.transact({ success: [put('k1', 'red, round'), put('k2', 'blue'), put('k3', 'red, round')] });
+  const { revision } = await store.transact({
+    success: [put('k1', 'blue'), put('k2', 'round, red'), { operation: 'delete', key: bytes('k3') }],
+  });
+  await store.transact({ success: [put('k1', 'red, round'), put('k2', 'blue')] });
+  const { items, count } = await store.range({ ...range, revision, limit: 5 }, { hint });
+  t.same([items.map(({ value }) => Buffer.from(value).toString()), count], [['round, red'], 2]);
+});

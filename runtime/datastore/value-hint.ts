@@ -4,11 +4,22 @@
  */
 import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
 import type { KeyValue } from './state-machine/model.ts';
+import { maxSearchedTexts, type TextSearch } from './state-machine/text-search.ts';
 
-/** A value is unwanted if it lacks one of `required`, and contains none of `unless`. */
+/**
+ * A value is unwanted if it lacks one of `required`, and contains none of `unless`. Bytes after a zero byte
+ * may be overlooked.
+ */
 export interface ValueHint {
   readonly required: readonly Uint8Array[];
   readonly unless: readonly Uint8Array[];
+}
+
+/** A search that finds at least the wanted values. Null if the hint cannot be reduced to one. */
+export function searchOf(hint: ValueHint | undefined): TextSearch | null {
+  if (hint === undefined || hint.required.length === 0 || hint.unless.length >= maxSearchedTexts) return null;
+  const longest = hint.required.reduce((best, part) => (part.length > best.length ? part : best));
+  return [longest, ...hint.unless];
 }
 
 export function withoutUnwanted<Page extends { readonly items: readonly KeyValue[] }>(

@@ -3,6 +3,7 @@ import t from 'tap';
 import { RangeReader } from './range-reading.ts';
 import { firstId } from './revision-ids.ts';
 import { openForWriting } from './tables.ts';
+import type { TextSearch } from './text-search.ts';
 
 /** A reader over keys that were written in the given order, each exactly once and with its own revision. */
 function readerOver(pairs: readonly (readonly [Uint8Array, Uint8Array])[]): RangeReader {
@@ -65,3 +66,52 @@ t.test('RangeReader returns shorter pages for large values, but not if only keys
     'a page without values contains all keys',
   );
 });
+
+/** Returns the keys of all pages as text. */
+function searchAll(reader: RangeReader, revision: number | null, most: number, search: TextSearch) {
+  const pages: string[][] = [];
+  for (let key: Uint8Array | null = everything.key; key !== null; ) {
+    const { items, next } = reader.search({ ...everything, key }, revision, most, search);
+    pages.push(items.map((item) => Buffer.from(item.key).toString()));
+    key = next;
+  }
+  return pages;
+}
+
+t.test('RangeReader.search keeps every value that contains one of the texts', async () => {
+  const byte = fc.constantFrom(...Buffer.from('aA"\\*?[]^-\n é€'), 0xff);
+  const text = (maxLength: number) =>
+    fc.array(byte, { maxLength, size: 'max' }).map((all) => Buffer.from(all));
+  const surroundings = fc.array(fc.tuple(text(4), fc.constantFrom(0, 1), text(4)), { maxLength: 8 });
+  fc.assert(
+    fc.property(fc.tuple(text(20), text(3)), surroundings, (search, values) => {
+      const keys = values.map((_, index) => `k${index}`);
+      const reader = readerOver(
+        values.map(([before, which, behind], index) => [
+          Buffer.from(`k${index}`),
+          Buffer.concat([before, search[which] as Buffer, behind]),
+        ]),
+      );
+      return [null, values.length].every(
+        (at) => searchAll(reader, at, 3, search).flat().join() === keys.join(),
+      );
+    }),
+    { numRuns: 300 },
+  );
+});
+
+t.test(
+  'RangeReader.search leaves out other values, and searches a limited number for each page',
+  async (t) => {
+    const special: Readonly<Record<number, string>> = { 0: '"red"', 513: 'x'.repeat(9_000), 1299: 'a\\u' };
+    const reader = readerOver(
+      Array.from({ length: 1_300 }, (_, i) => [
+        Buffer.from(`k${1000 + i}`),
+        Buffer.from(special[i] ?? '"blue"'),
+      ]),
+    );
+    const search = [Buffer.from('"red"'), Buffer.from('\\u')] as const;
+    t.same(searchAll(reader, null, 256, search), [['k1000'], ['k1513'], ['k2299']]);
+    t.same(searchAll(reader, 500, 256, search), [['k1000'], [], []]);
+  },
+);

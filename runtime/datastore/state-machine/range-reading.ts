@@ -3,11 +3,17 @@ import type Database from 'better-sqlite3';
 import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type KeyRange, type KeyValue } from './model.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
+import { matchesSearch, patternsOf, type TextSearch } from './text-search.ts';
 
 export interface Rows {
   readonly items: readonly KeyValue[];
   /** The first key of the next page; null after the last page. */
   readonly next: Uint8Array | null;
+}
+
+interface Range {
+  readonly key: Uint8Array;
+  readonly end: Uint8Array;
 }
 
 type CurrentBounds = readonly [key: Uint8Array, end: Uint8Array];
@@ -22,21 +28,29 @@ type OneRow = readonly [
 
 // SQLite compiles a statement again for every call if its plan could depend on a parameter's value
 // (sqlite.org/c3ref/prepare.html). That takes ten times as long as reading a key. `+?` hides the value.
-const current = `SELECT c.key, r.value, c.createRevision, c.id, c.version, c.lease
-  FROM current c JOIN revisions r ON r.id = c.id WHERE c.key >= ? AND c.key < ? ORDER BY c.key LIMIT +?`;
+const currentIf = (
+  condition: string,
+): string => `SELECT c.key, r.value, c.createRevision, c.id, c.version, c.lease
+  FROM current c JOIN revisions r ON r.id = c.id WHERE c.key >= ? AND c.key < ? AND ${condition}
+  ORDER BY c.key LIMIT +?`;
+const current = currentIf('true');
 const currentKeys = `SELECT key, x'' AS value, createRevision, id, version, lease
   FROM current WHERE key >= ? AND key < ? ORDER BY key LIMIT +?`;
 // With a single max(), SQLite takes the other columns from the row that has the maximum
 // (sqlite.org/lang_select.html, "Bare columns in an aggregate query").
 const newestBefore = `SELECT key, value, createRevision, max(id) AS id, version, lease
   FROM revisions WHERE key >= ? AND key < ? AND id < ? GROUP BY key`;
-const past = `SELECT * FROM (${newestBefore}) WHERE value IS NOT NULL ORDER BY key LIMIT +?`;
+const pastIf = (condition: string): string =>
+  `SELECT * FROM (${newestBefore}) WHERE ${condition} ORDER BY key LIMIT +?`;
+const past = pastIf('value IS NOT NULL');
 const pastKeys = `SELECT key, x'' AS value, createRevision, id, version, lease FROM (${past})`;
 
 export class RangeReader {
   readonly #one;
   readonly #current: PageReader<CurrentBounds>;
   readonly #past: PageReader<PastBounds>;
+  readonly #searchCurrent: PageSearcher<[]>;
+  readonly #searchPast: PageSearcher<[before: number]>;
   readonly #countCurrent;
   readonly #countPast;
 
@@ -49,6 +63,8 @@ export class RangeReader {
       .raw();
     this.#current = new PageReader(connection, current, currentKeys);
     this.#past = new PageReader(connection, past, pastKeys);
+    this.#searchCurrent = new PageSearcher(connection, 'current', currentIf(matchesSearch));
+    this.#searchPast = new PageSearcher(connection, 'revisions', pastIf(matchesSearch));
     this.#countCurrent = connection
       .prepare<unknown[], number>('SELECT count(*) FROM current WHERE key >= ? AND key < ?')
       .pluck();
@@ -72,6 +88,13 @@ export class RangeReader {
     return this.#past.read([key, end, firstId(revision + 1)], mostItems, keysOnly);
   }
 
+  /** Like `read`, but may leave out items that do not match. So even an empty page can have a next one. */
+  search(range: KeyRange, revision: number | null, mostItems: number, search: TextSearch): Rows {
+    const bounds = boundsOf(range);
+    if (revision === null) return this.#searchCurrent.read(bounds, [], mostItems, search);
+    return this.#searchPast.read(bounds, [firstId(revision + 1)], mostItems, search);
+  }
+
   /** Counts the keys in the range. `revision` must not be compacted; null means the newest revision. */
   count(range: KeyRange, revision: number | null): number {
     const { key, end } = boundsOf(range);
@@ -93,12 +116,48 @@ class PageReader<Bounds extends readonly unknown[]> {
   /** Each query reads one item more than the page has, because its key is where the next page begins. */
   read(bounds: Bounds, mostItems: number, keysOnly: boolean): Rows {
     if (keysOnly) return pageOf(this.#keys.read(...bounds, mostItems + 1), mostItems);
-    const maxValueBytes = Math.floor(mostPageBytes / Math.max(1, mostItems));
-    const small = this.#items.readIfSmall(maxValueBytes, ...bounds, mostItems + 1);
-    if (small.kind === 'rows') return pageOf(small.rows, mostItems);
-    const most = Math.min(mostItems, countFitting(small.sizes));
-    return pageOf(this.#items.read(...bounds, most + 1), most);
+    return readItems(this.#items, bounds, mostItems);
   }
+}
+
+/** One page searches at most about this many rows, so that it does not hold up the thread. */
+const searchedRows = 512;
+
+/** Reads pages of matching items. The query's parameters are the range, `More`, the patterns and the limit. */
+class PageSearcher<More extends readonly unknown[]> {
+  readonly #stop;
+  readonly #items: JoinedRows<readonly [...unknown[], limit: number]>;
+
+  constructor(connection: Database.Database, table: 'current' | 'revisions', items: string) {
+    this.#stop = connection
+      .prepare<[Uint8Array, Uint8Array], Uint8Array>(
+        `SELECT key FROM ${table} WHERE key > ? AND key < ? ORDER BY key LIMIT 1 OFFSET ${searchedRows}`,
+      )
+      .pluck();
+    this.#items = new JoinedRows(connection, items);
+  }
+
+  read({ key, end }: Range, more: More, mostItems: number, search: TextSearch): Rows {
+    const stop = this.#stop.get(key, end) ?? null;
+    const { items, next } = readItems(
+      this.#items,
+      [key, stop ?? end, ...more, ...patternsOf(search)],
+      mostItems,
+    );
+    return { items, next: next ?? stop };
+  }
+}
+
+function readItems<Bounds extends readonly unknown[]>(
+  rows: JoinedRows<readonly [...Bounds, limit: number]>,
+  bounds: Bounds,
+  mostItems: number,
+): Rows {
+  const maxValueBytes = Math.floor(mostPageBytes / Math.max(1, mostItems));
+  const small = rows.readIfSmall(maxValueBytes, ...bounds, mostItems + 1);
+  if (small.kind === 'rows') return pageOf(small.rows, mostItems);
+  const most = Math.min(mostItems, countFitting(small.sizes));
+  return pageOf(rows.read(...bounds, most + 1), most);
 }
 
 function pageOf(rows: readonly VersionRow[], most: number): Rows {
@@ -118,6 +177,6 @@ function countFitting(sizes: readonly number[]): number {
   return tooMany === -1 ? sizes.length : Math.max(1, tooMany);
 }
 
-function boundsOf({ key, end }: KeyRange): { readonly key: Uint8Array; readonly end: Uint8Array } {
+function boundsOf({ key, end }: KeyRange): Range {
   return { key, end: end ?? after(key) };
 }

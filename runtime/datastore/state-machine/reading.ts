@@ -2,6 +2,7 @@
  * Reads the state with prepared statements over one connection: ranges in pages, changes, leases, and
  * counters.
  */
+
 import type Database from 'better-sqlite3';
 import type { AlarmKind } from './commands.ts';
 import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
@@ -11,6 +12,7 @@ import { isOwnKey, OwnKeyCache } from './own-key-cache.ts';
 import { RangeReader } from './range-reading.ts';
 import { RecentChanges } from './recent-changes.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
+import type { TextSearch } from './text-search.ts';
 
 /** A part of a range at one revision. It is small, so that reading it does not block other work. */
 export type Page =
@@ -136,7 +138,8 @@ export class StateView {
     return this.versions.get(key, (copy) => this.#ranges.get(copy));
   }
 
-  page({ key, end, revision, mostItems, keysOnly }: PageQuery): Page {
+  /** @param search with it, the page may lack items that do not match */
+  page({ key, end, revision, mostItems, keysOnly }: PageQuery, search: TextSearch | null = null): Page {
     const newest = this.number('revision');
     if (revision > newest) return { kind: 'future', revision: newest };
     if (revision > 0) {
@@ -149,7 +152,11 @@ export class StateView {
       const item = this.get(key);
       return { kind: 'page', revision: newest, readAt, items: item === null ? [] : [item], next: null };
     }
-    const { items, next } = this.#ranges.read({ key, end }, isNewest ? null : revision, mostItems, keysOnly);
+    const past = isNewest ? null : revision;
+    const { items, next } =
+      search === null
+        ? this.#ranges.read({ key, end }, past, mostItems, keysOnly)
+        : this.#ranges.search({ key, end }, past, mostItems, search);
     return { kind: 'page', revision: newest, readAt, items, next };
   }
 
