@@ -1,5 +1,6 @@
 /** Reads the body of a request, with limits for its size and time. */
 import type { Readable } from 'node:stream';
+import { GrowingBuffer } from '../../encoding/growing-buffer.ts';
 import { ApiError } from '../status.ts';
 import type { RequestHeaders } from './exchange.ts';
 
@@ -23,8 +24,7 @@ export async function readBody(
 }
 
 function collect(source: Readable, gone: AbortSignal): Promise<Uint8Array> {
-  const pieces: Buffer[] = [];
-  let length = 0;
+  const body = new GrowingBuffer();
   return new Promise((resolve, reject) => {
     const leave = (): void => fail(cutOff());
     const timer = setTimeout(() => fail(tooLate()), bodyMilliseconds);
@@ -40,13 +40,12 @@ function collect(source: Readable, gone: AbortSignal): Promise<Uint8Array> {
     gone.addEventListener('abort', leave);
     source.once('error', leave);
     source.on('data', (piece: Buffer) => {
-      length += piece.length;
-      if (length <= bodyLimitBytes) pieces.push(piece);
+      if (body.length + piece.length <= bodyLimitBytes) body.append(piece);
       else fail(tooLong());
     });
     source.once('end', () => {
       settle();
-      resolve(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
+      resolve(body.take());
     });
   });
 }

@@ -23,9 +23,11 @@ async function serve(stream: Http2Stream, client: ClientConnection, handle: Http
   const gone = new AbortController();
   let answer = refusalOf(stream.head);
   stream.onClose = (isAnswered) => {
-    // After a complete and successful answer, no work waits for the signal, and aborting it is slow.
-    const isDone = isAnswered && answer !== null && answer.code < 400 && typeof answer.body !== 'function';
-    if (!isDone) gone.abort(clientIsGone);
+    if (!isAnswered || answer === null) gone.abort(clientIsGone);
+    // After a complete and successful answer, no work waits for the signal, and aborting it is slow. A stream
+    // gets one turn to end by itself, because an answer without a body is complete before its stream begins.
+    else if (answer.code >= 400 || typeof answer.body === 'function')
+      setImmediate(() => gone.abort(clientIsGone));
   };
   if (answer === null && stream.head.headers.expect !== undefined) stream.writeHead(100, {});
   answer ??= await handle(toRequest(stream, client, gone.signal));
@@ -51,7 +53,8 @@ function toRequest({ head, body }: Http2Stream, client: ClientConnection, signal
     rawHeaders,
     certificates: client.certificates,
     // A body that has arrived without being read is no larger than the window, and so within the limit.
-    readBody: async () => body.takeIfComplete() ?? (await readBody(body.open(), headers, signal)),
+    readBody: async () =>
+      (signal.aborted ? null : body.takeIfComplete()) ?? (await readBody(body.open(), headers, signal)),
     openBody: () => (body.isAbsent ? null : body.open()),
     signal,
     remoteAddress: client.remoteAddress,

@@ -1,4 +1,5 @@
 /** Tests the rules of RFC 9113 frame by frame. The numbers are its sections. */
+import { setTimeout as delay } from 'node:timers/promises';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
 import {
@@ -235,4 +236,14 @@ t.test('an idle connection is closed, but not one that still waits for an answer
 t.test('a client that has broken the protocol is disconnected, even if it keeps its end open', async (t) => {
   const client = await RawClient.open(t, { start: Buffer.from('nonsense') });
   await t.resolves(until('the socket is closed', () => client.socket.destroyed));
+});
+
+t.test('a closed connection keeps its socket for as long as the client shows that it reads', async (t) => {
+  const client = await RawClient.open(t, { limits: { idleMilliseconds: 200 } });
+  client.connection.close();
+  const updates = setInterval(() => void client.send(windowUpdateFrame(0, 1)), 10);
+  await delay(500);
+  clearInterval(updates);
+  t.notOk(client.socket.destroyed);
+  await until('the socket is closed', () => client.socket.destroyed);
 });

@@ -15,6 +15,7 @@ import {
   windowUpdateFrame,
 } from './frames.ts';
 import { type HeaderBlock, HeaderBlocks } from './header-blocks.ts';
+import { LateResets } from './late-resets.ts';
 import type { Http2Limits } from './limits.ts';
 import { areValidTrailers, readHead } from './request-head.ts';
 import { Sender } from './sender.ts';
@@ -24,11 +25,8 @@ import { Http2Stream, type StreamContext } from './stream.ts';
 /** Answers a request. If it rejects, the stream is reset. It must not throw. */
 export type StreamHandler = (stream: Http2Stream) => Promise<void>;
 
-/**
- * How long the client gets to read the last frames and to close its end. Closing the socket at once could
- * discard the end of an answer.
- */
-const lingerMilliseconds = { afterAnswers: 30_000, afterError: 1_000 };
+/** After an error, the client gets this long to read the last frames and to close its end. */
+const lingerMilliseconds = 1_000;
 
 export class Http2Connection {
   readonly #socket: Duplex;
@@ -41,7 +39,7 @@ export class Http2Connection {
   readonly #streams = new Map<number, Http2Stream>();
   /** Ends an idle connection, and later one that lingers. */
   #timer: NodeJS.Timeout;
-  #state: 'open' | 'closing' | 'closed' = 'open';
+  #state: 'open' | 'closing' | 'finished' | 'broken' = 'open';
   #highestStreamId = 0;
   #lastAcceptedStreamId = 0;
   #unfinished = 0;
@@ -56,6 +54,7 @@ export class Http2Connection {
     this.#blocks = new HeaderBlocks(limits);
     this.#context = {
       sender: this.#sender,
+      lateResets: new LateResets(this.#sender),
       bodyWindowBytes: limits.streamWindowBytes,
       onClosed: (stream) => this.#forget(stream),
     };
@@ -63,9 +62,9 @@ export class Http2Connection {
     this.#sender.send(serverSettings(limits));
     this.#sender.send(windowUpdateFrame(0, this.#windowBytes - defaultWindowBytes));
     socket.on('data', (piece: Buffer) => this.#read(piece));
-    socket.once('end', () => this.#end(lingerMilliseconds.afterError));
+    socket.once('end', () => this.#end('broken'));
     socket.once('close', () => {
-      this.#end(0);
+      this.#end('broken');
       clearTimeout(this.#timer);
     });
   }
@@ -75,7 +74,7 @@ export class Http2Connection {
     if (this.#state !== 'open') return;
     this.#state = 'closing';
     this.#sender.send(goAwayFrame(this.#lastAcceptedStreamId, 'none', ''));
-    if (this.#streams.size === 0) this.#end(lingerMilliseconds.afterAnswers);
+    if (this.#streams.size === 0) this.#end('finished');
   }
 
   /** As large as the windows of all streams together, so that it never makes a client wait. */
@@ -84,7 +83,9 @@ export class Http2Connection {
   }
 
   #read(piece: Buffer): void {
-    if (this.#state === 'closed') return;
+    // A client that still reads the last answers sends updates of its windows.
+    if (this.#state === 'finished') this.#timer.refresh();
+    if (this.#hasEnded) return;
     try {
       this.#reader.read(piece);
     } catch (error) {
@@ -92,7 +93,7 @@ export class Http2Connection {
       const { code, message } =
         error instanceof Http2Error ? error : new Http2Error('internal', String(error));
       this.#sender.send(goAwayFrame(this.#lastAcceptedStreamId, code, message));
-      this.#end(lingerMilliseconds.afterError);
+      this.#end('broken');
     }
   }
 
@@ -119,7 +120,10 @@ export class Http2Connection {
   #receiveForStream(frame: Frame): void {
     if (frame.type === frameTypes.data) this.#receiveData(frame);
     else if (frame.type === frameTypes.windowUpdate) this.#streamOf(frame)?.growWindow(incrementOf(frame));
-    else if (frame.type === frameTypes.reset) this.#streamOf(frame)?.close(false);
+    else if (frame.type === frameTypes.reset) {
+      this.#streamOf(frame)?.close(false);
+      this.#context.lateResets.noteReset(frame.streamId);
+    }
   }
 
   /** Undefined for a closed stream. Its frames are ignored, because they may have crossed our last frame. */
@@ -138,11 +142,9 @@ export class Http2Connection {
       this.#sender.send(windowUpdateFrame(0, this.#usedBytes));
       this.#usedBytes = 0;
     }
-    const error = stream?.body.receive(
-      content,
-      frame.payload.length,
-      (frame.flags & frameFlags.endStream) !== 0,
-    );
+    const isLast = (frame.flags & frameFlags.endStream) !== 0;
+    if (isLast) this.#context.lateResets.noteEnd(frame.streamId);
+    const error = stream?.body.receive(content, frame.payload.length, isLast);
     if (error) stream?.reset(error);
   }
 
@@ -176,7 +178,7 @@ export class Http2Connection {
     this.#unfinished += 1;
     this.#handle(stream).then(this.#countFinished, () => {
       this.#countFinished();
-      stream.reset('internal');
+      stream.fail();
     });
   }
 
@@ -199,16 +201,22 @@ export class Http2Connection {
     this.#streams.delete(id);
     if (this.#streams.size > 0) return;
     if (this.#state === 'open') this.#timer.refresh();
-    else this.#end(lingerMilliseconds.afterAnswers);
+    else this.#end('finished');
   }
 
-  #end(lingerMilliseconds: number): void {
-    if (this.#state === 'closed') return;
-    this.#state = 'closed';
+  get #hasEnded(): boolean {
+    return this.#state === 'finished' || this.#state === 'broken';
+  }
+
+  /** Leaves it to the client to close the socket, because closing it here could discard the last frames. */
+  #end(state: 'finished' | 'broken'): void {
+    if (this.#hasEnded) return;
+    this.#state = state;
     for (const stream of this.#streams.values()) stream.close(false);
     this.#sender.end();
     clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#socket.destroy(), lingerMilliseconds).unref();
+    const patience = state === 'finished' ? this.#limits.idleMilliseconds : lingerMilliseconds;
+    this.#timer = setTimeout(() => this.#socket.destroy(), patience).unref();
   }
 }
 

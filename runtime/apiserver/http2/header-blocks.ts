@@ -1,6 +1,7 @@
 /** Joins a HEADERS frame with its CONTINUATION frames, and decompresses them. (RFC 9113, 4.3) */
+
+import { GrowingBuffer } from '../../encoding/growing-buffer.ts';
 import { contentOf, type Frame, frameFlags, frameTypes, Http2Error } from './frames.ts';
-import { GrowingBuffer } from './growing-buffer.ts';
 import { HeaderDecoder, type HeaderLimits } from './hpack/decoder.ts';
 import type { Field } from './hpack/field.ts';
 

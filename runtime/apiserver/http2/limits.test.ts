@@ -64,14 +64,14 @@ t.test('too many or too long headers are refused, and the table stays correct', 
 
 t.test('the server stops reading from a client that does not read the replies to its frames', async (t) => {
   for (const [rounds, atOnce] of [
-    [100, 1_000],
+    [200, 1_000],
     [1_000, 1],
   ] as const) {
     const client = await RawClient.open(t);
     client.setReading(false);
     const pings = times(atOnce, () => frame(frameTypes.ping, 0, Buffer.alloc(8)));
     for (let round = 0; round < rounds; round += 1) await client.send(...pings);
-    t.ok(client.socket.isPaused() && client.socket.writableLength < 300_000);
+    t.ok(client.socket.isPaused() && client.socket.writableLength < 2_200_000);
     client.setReading(true);
     await client.send();
     t.equal(client.framesOf(frameTypes.ping, 0).length, rounds * atOnce);

@@ -3,8 +3,8 @@
  * only when the handler reads. (RFC 9113, 5.2 and 6.9)
  */
 import { Readable } from 'node:stream';
+import { GrowingBuffer } from '../../encoding/growing-buffer.ts';
 import type { ErrorCode } from './frames.ts';
-import { GrowingBuffer } from './growing-buffer.ts';
 
 export interface BodyOptions {
   /** From the header `content-length`. */

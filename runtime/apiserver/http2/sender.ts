@@ -13,15 +13,12 @@ import {
   maxWindowBytes,
 } from './frames.ts';
 
-/** Streams wait with their data while this much is unsent. */
-const maxUnsentDataBytes = 128 * 1024;
 /**
- * Other frames cannot wait. So the connection stops reading while this much is unsent, and a client that
- * does not read cannot cause more of them.
+ * Streams wait with their data while this much is unsent. A write takes at least one turn of the event loop,
+ * so the bytes also limit the speed on a busy server. Writes are counted too, because even a tiny one can
+ * keep a whole buffer of Node's pool.
  */
-const maxUnsentBytes = 2 * maxUnsentDataBytes;
-/** The same for the number of writes, because even a tiny one can keep a whole buffer of Node's pool. */
-const maxUnsentWrites = 256;
+const maxUnsent = { bytes: 1024 * 1024, writes: 128 };
 
 export interface WaitingStream {
   readonly sendPending: () => void;
@@ -44,7 +41,7 @@ export class Sender {
 
   /** How many bytes of data the connection accepts now. */
   get roomBytes(): number {
-    return this.#queuedBytes + this.#socket.writableLength < maxUnsentDataBytes ? this.#windowBytes : 0;
+    return this.#backlog < 1 ? this.#windowBytes : 0;
   }
 
   /** The caller must not change the payload afterwards. A DATA frame must fit into `roomBytes`. */
@@ -93,8 +90,18 @@ export class Sender {
     this.#resumeStreams();
   };
 
+  /**
+   * Frames other than DATA cannot wait. So at twice the limit the connection stops reading, and a client that
+   * does not read cannot cause more of them.
+   */
   get #isBehind(): boolean {
-    return this.#socket.writableLength > maxUnsentBytes || this.#unsentWrites > maxUnsentWrites;
+    return this.#backlog > 2;
+  }
+
+  /** The unsent frames as a share of `maxUnsent`. */
+  get #backlog(): number {
+    const bytes = this.#queuedBytes + this.#socket.writableLength;
+    return Math.max(bytes / maxUnsent.bytes, this.#unsentWrites / maxUnsent.writes);
   }
 
   #resumeStreams(): void {

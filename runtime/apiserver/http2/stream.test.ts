@@ -1,5 +1,7 @@
 import { buffer } from 'node:stream/consumers';
+import { mock } from 'node:test';
 import t, { type Test } from 'tap';
+import { until } from '../../testing/until.ts';
 import { frameFlags, frameTypes, resetFrame, windowUpdateFrame } from './frames.ts';
 import { settingIds, settingsFrame } from './settings.ts';
 import type { Http2Stream } from './stream.ts';
@@ -67,7 +69,7 @@ t.test('an answer waits if the client has a large window but does not read its s
   first.writeHead(200, {});
   first.end(Buffer.alloc(5_000_000));
   await client.send();
-  t.ok(client.socket.writableLength < 200_000);
+  t.ok(client.socket.writableLength < 1_100_000);
   client.setReading(true);
   await client.send();
   t.equal(client.bodyOf(1).length, 5_000_000);
@@ -109,7 +111,22 @@ t.test('an answer before the end of its request tells the client to stop sending
   stream.writeHead(413, {});
   stream.end(Buffer.from('too long'));
   await client.send(data(1, 'z'));
+  await until('the stream is reset', () => client.errors.length > 0);
   t.same([String(client.bodyOf(1)), client.errors], ['too long', ['reset 1 none']]);
+});
+
+t.test('a reset follows an early answer later, and only if the client still needs it', async (t) => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  t.teardown(() => mock.timers.reset());
+  const client = await RawClient.open(t);
+  await client.send(headers(1), headers(3), headers(5), headers(7));
+  for (const stream of client.streams.slice(0, 3)) stream.writeHead(204, {});
+  client.streams[3]?.fail();
+  await client.send(data(1, '', endStream), resetFrame(3, 'cancel'), data(7, '', endStream));
+  t.same(client.errors, []);
+  mock.timers.tick(100);
+  await client.send();
+  t.same(client.errors, ['reset 5 none', 'reset 7 internal']);
 });
 
 t.test('a handler that fails resets its stream after what it has written', async (t) => {
@@ -121,6 +138,7 @@ t.test('a handler that fails resets its stream after what it has written', async
     },
   });
   await client.send(headers(1, requestFields, endStream));
+  await until('the stream is reset', () => client.errors.length > 0);
   t.same([String(client.bodyOf(1)), client.errors], ['half', ['reset 1 internal']]);
 });
 

@@ -12,6 +12,7 @@ import {
 } from './frames.ts';
 import { type AnswerHeaders, encodeHeaders } from './hpack/encoder.ts';
 import { httpDate } from './http-date.ts';
+import type { LateResets } from './late-resets.ts';
 import { RequestBody } from './request-body.ts';
 import type { RequestHead } from './request-head.ts';
 import type { Sender } from './sender.ts';
@@ -19,6 +20,7 @@ import type { Sender } from './sender.ts';
 /** All streams of a connection share this. */
 export interface StreamContext {
   readonly sender: Sender;
+  readonly lateResets: LateResets;
   readonly bodyWindowBytes: number;
   readonly onClosed: (stream: Http2Stream) => void;
 }
@@ -96,6 +98,13 @@ export class Http2Stream {
     this.close(false);
   }
 
+  /** Tells the client that the answer stays incomplete. */
+  fail(): void {
+    if (this.#state === 'closed') return;
+    this.#context.lateResets.add(this.id, 'internal');
+    this.close(false);
+  }
+
   growWindow(bytes: number): void {
     this.#creditBytes += bytes;
     if (bytes === 0) this.reset('protocol');
@@ -148,7 +157,7 @@ export class Http2Stream {
 
   #finish(): void {
     // Tell the client that the rest of its body is not needed.
-    if (!this.body.isComplete) this.#context.sender.send(resetFrame(this.id, 'none'));
+    if (!this.body.isComplete) this.#context.lateResets.add(this.id, 'none');
     this.close(true);
   }
 }

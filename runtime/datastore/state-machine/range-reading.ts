@@ -123,7 +123,7 @@ class PageReader<Bounds extends readonly unknown[]> {
 /** One page searches at most about this many rows, so that it does not hold up the thread. */
 const searchedRows = 512;
 
-/** Reads pages of matching items. The query's parameters are the range, `More`, the patterns and the limit. */
+/** Reads pages of matching items. The query's parameters are range, `More`, patterns and limit. */
 class PageSearcher<More extends readonly unknown[]> {
   readonly #stop;
   readonly #items: JoinedRows<readonly [...unknown[], limit: number]>;

@@ -46,3 +46,11 @@ t.test('HeaderDecoder refuses invalid blocks', async (t) => {
   for (const [hex, message] of Object.entries(blocks))
     t.throws(() => decode(newDecoder(), hex), { code: 'compression', message });
 });
+
+t.test('a name from the table is as valid or invalid as when it was added', async (t) => {
+  const fields = newDecoder().decode(Buffer.from('40014101317e013240016101317e01327e010a', 'hex'));
+  t.same(
+    fields?.map(({ name, isValid }) => `${name} ${isValid}`),
+    ['A false', 'A false', 'a true', 'a true', 'a false'],
+  );
+});

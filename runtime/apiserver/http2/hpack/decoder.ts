@@ -1,7 +1,7 @@
 /** Decompresses the header blocks of one connection. They share a table of recent fields. (RFC 7541) */
 import { Http2Error, noBytes } from '../frames.ts';
 import type { Http2Limits } from '../limits.ts';
-import { type Field, toField } from './field.ts';
+import { type Field, toField, withValue } from './field.ts';
 import { decodeHuffman } from './huffman.ts';
 import { staticTable } from './static-table.ts';
 
@@ -53,8 +53,10 @@ export class HeaderDecoder {
     const isKept = first >= 0x40;
     if (!isKept && first >= 0x20) throw invalid('the size of the table changes after a field');
     const index = this.#readInteger(isKept ? 6 : 4);
-    const name = index === 0 ? this.#readString() : this.#fieldAt(index).name;
-    const field = toField(name, this.#readString());
+    const field =
+      index === 0
+        ? toField(this.#readString(), this.#readString())
+        : withValue(this.#fieldAt(index), this.#readString());
     if (isKept) {
       this.#table.unshift(field);
       this.#tableBytes += field.sizeBytes;

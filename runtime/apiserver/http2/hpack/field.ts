@@ -6,6 +6,7 @@ export interface Field {
   readonly value: string;
   /** The size that counts for the table and for limits. (RFC 7541, 4.1) */
   readonly sizeBytes: number;
+  readonly isNameValid: boolean;
   readonly isValid: boolean;
 }
 
@@ -13,8 +14,14 @@ const namePattern = /^:?[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 const controlCharacter = /[^\t\x20-\x7e\x80-\xff]/;
 
 export function toField(name: string, value: string): Field {
+  return withValue({ name, isNameValid: namePattern.test(name) }, value);
+}
+
+/** Does not check the name again, because two bytes of a header block can refer to a long name. */
+export function withValue({ name, isNameValid }: Pick<Field, 'name' | 'isNameValid'>, value: string): Field {
   const sizeBytes = name.length + value.length + 32;
-  return { name, value: trimmed(value), sizeBytes, isValid: isValidField(name, value) };
+  const isValid = isNameValid && !controlCharacter.test(value);
+  return { name, value: trimmed(value), sizeBytes, isNameValid, isValid };
 }
 
 /** (RFC 9113, 8.2.1) */

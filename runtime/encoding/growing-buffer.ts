@@ -1,8 +1,9 @@
 /**
- * Collects the contents of frames. A list of the pieces would be simpler, but with tiny frames it would take
- * far more memory than their bytes.
+ * Collects pieces of bytes from a peer. A list would be simpler, but tiny pieces would take far more memory
+ * than their bytes, and each could keep a large buffer of the socket.
  */
-import { noBytes } from './frames.ts';
+
+const noBytes: Buffer = Buffer.alloc(0);
 
 export class GrowingBuffer {
   #bytes = noBytes;
