@@ -1,6 +1,7 @@
 /** Reads the body of a request, with limits for its size and time. */
 import type { Readable } from 'node:stream';
 import { GrowingBuffer } from '../../encoding/growing-buffer.ts';
+import type { RequestBody } from '../http2/request-body.ts';
 import { ApiError } from '../status.ts';
 import type { RequestHeaders } from './exchange.ts';
 
@@ -8,12 +9,22 @@ import type { RequestHeaders } from './exchange.ts';
 export const bodyLimitBytes = 3 * 1024 * 1024;
 const bodyMilliseconds = 60_000;
 
+export type BodySource = Pick<RequestBody, 'read' | 'pause'>;
+
+/** The caller must handle the stream's errors, and abort the signal of `readBody` after one. */
+export function sourceOf(stream: Readable): BodySource {
+  return {
+    read: ({ onData, onEnd }) => void stream.on('data', onData).once('end', onEnd),
+    pause: () => void stream.pause(),
+  };
+}
+
 /**
  * @param signal aborted when the client has disconnected.
  * @throws ApiError (400, 413, 504) if the body is incomplete, too long, or does not arrive in time
  */
 export async function readBody(
-  source: Readable,
+  source: BodySource,
   headers: RequestHeaders,
   signal: AbortSignal,
 ): Promise<Uint8Array> {
@@ -23,7 +34,7 @@ export async function readBody(
   return await collect(source, signal);
 }
 
-function collect(source: Readable, gone: AbortSignal): Promise<Uint8Array> {
+function collect(source: BodySource, gone: AbortSignal): Promise<Uint8Array> {
   const body = new GrowingBuffer();
   return new Promise((resolve, reject) => {
     const leave = (): void => fail(cutOff());
@@ -38,14 +49,15 @@ function collect(source: Readable, gone: AbortSignal): Promise<Uint8Array> {
       reject(error);
     };
     gone.addEventListener('abort', leave);
-    source.once('error', leave);
-    source.on('data', (piece: Buffer) => {
-      if (body.length + piece.length <= bodyLimitBytes) body.append(piece);
-      else fail(tooLong());
-    });
-    source.once('end', () => {
-      settle();
-      resolve(body.take());
+    source.read({
+      onData: (piece) => {
+        if (body.length + piece.length <= bodyLimitBytes) body.append(piece);
+        else fail(tooLong());
+      },
+      onEnd: () => {
+        settle();
+        resolve(body.take());
+      },
     });
   });
 }

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { type ClientConnection, readConnection } from './client-connection.ts';
 import type { HttpHandler, HttpRequest } from './exchange.ts';
-import { readBody } from './read-body.ts';
+import { readBody, sourceOf } from './read-body.ts';
 import { clientIsGone, sendAnswer } from './send-answer.ts';
 import { splitTarget } from './split-target.ts';
 import { serveUpgrade } from './upgrade.ts';
@@ -91,7 +91,7 @@ function toRequest(incoming: IncomingMessage, signal: AbortSignal): HttpRequest 
     headers: incoming.headers,
     rawHeaders: incoming.rawHeaders,
     certificates: connection?.certificates ?? (() => []),
-    readBody: () => readBody(incoming, incoming.headers, signal),
+    readBody: () => readBody(sourceOf(incoming), incoming.headers, signal),
     openBody: () => (hasBody(incoming) ? incoming : null),
     signal,
     remoteAddress: connection?.remoteAddress,

@@ -52,9 +52,7 @@ function toRequest({ head, body }: Http2Stream, client: ClientConnection, signal
     headers,
     rawHeaders,
     certificates: client.certificates,
-    // A body that has arrived without being read is no larger than the window, and so within the limit.
-    readBody: async () =>
-      (signal.aborted ? null : body.takeIfComplete()) ?? (await readBody(body.open(), headers, signal)),
+    readBody: () => readBody(body, headers, signal),
     openBody: () => (body.isAbsent ? null : body.open()),
     signal,
     remoteAddress: client.remoteAddress,

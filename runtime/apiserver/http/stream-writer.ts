@@ -49,15 +49,20 @@ export class StreamWriter {
   /** Writes the waiting pieces, unless an earlier write is blocked. They then follow that write. */
   flush(): void {
     if (this.#blocked !== null || this.#waiting.length === 0 || this.#gone.aborted) return;
-    const [first] = this.#waiting as [Uint8Array];
+    const first = this.#waiting[0] as Uint8Array;
     const bytes = this.#waiting.length === 1 ? first : Buffer.concat(this.#waiting, this.#waitingBytes);
     this.#waiting = [];
     this.#waitingBytes = 0;
+    const sending = sendBytes(this.#outgoing, bytes, this.#gone);
+    if (sending !== undefined) this.#blockUntil(sending);
+  }
+
+  #blockUntil(sent: Promise<void>): void {
     const unblock = (): void => {
       this.#blocked = null;
       this.flush();
     };
-    this.#blocked = sendBytes(this.#outgoing, bytes, this.#gone)?.then(unblock, unblock) ?? null;
+    this.#blocked = sent.then(unblock, unblock);
   }
 
   #untilWritten(): void | Promise<void> {

@@ -1,4 +1,6 @@
 /** Tests the rules of RFC 9113 frame by frame. The numbers are its sections. */
+
+import { text } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
@@ -167,7 +169,7 @@ t.test('a request with all optional parts is understood, even if it arrives byte
   const client = await RawClient.open(t, { start: zeros(0) });
   for (const byte of [...preface, ...bytes]) await client.sendBytes(Buffer.of(byte));
   t.same(client.errors, []);
-  t.equal(String(client.streams[0]?.body.takeIfComplete()), 'hello');
+  t.equal(await text((client.streams[0] as Http2Stream).body.open()), 'hello');
   t.same(client.framesOf(frameTypes.ping, 0), [{ ...ping, flags: ack }]);
   t.match(client.framesOf(frameTypes.settings, 0), [{ flags: 0 }, { flags: ack }]);
 });

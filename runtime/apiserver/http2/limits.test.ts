@@ -83,7 +83,9 @@ t.test('a body in frames of one byte does not keep the memory of these frames', 
   await client.send(headers(1));
   for (let round = 0; round < 60; round += 1) await client.send(...times(1_000, () => data(1, 'x')));
   await client.send(data(1, '', endStream));
-  const body = client.streams[0]?.body.takeIfComplete() as Buffer;
+  const body = await new Promise<Buffer>((onData) =>
+    client.streams[0]?.body.read({ onData, onEnd: () => {} }),
+  );
   t.same([String(body), body.buffer.byteLength <= 2 * body.length], ['x'.repeat(60_000), true]);
 });
 

@@ -14,6 +14,12 @@ export interface BodyOptions {
   readonly grant: (bytes: number) => void;
 }
 
+export interface BodyReader {
+  readonly onData: (piece: Buffer) => void;
+  /** Not called if the stream closes before the body is complete. */
+  readonly onEnd: () => void;
+}
+
 export class RequestBody {
   readonly #options: BodyOptions;
   readonly #unread = new GrowingBuffer();
@@ -21,8 +27,9 @@ export class RequestBody {
   /** The part of the window that the client has used. */
   #usedBytes = 0;
   #isComplete = false;
-  #reader: Readable | null = null;
-  #isReaderWaiting = false;
+  #reader: BodyReader | null = null;
+  #isPaused = true;
+  #readable: Readable | null = null;
 
   constructor(options: BodyOptions) {
     this.#options = options;
@@ -37,20 +44,26 @@ export class RequestBody {
     return this.#isComplete && this.#receivedBytes === 0;
   }
 
-  /** Returns the body if all of it has arrived. Otherwise returns null, and the caller must use `open`. */
-  takeIfComplete(): Buffer | null {
-    return this.#isComplete && this.#reader === null ? this.#unread.take() : null;
+  /** Passes the body to the reader until `pause` is called. This is cheaper than `open`. */
+  read(reader: BodyReader): void {
+    this.#reader = reader;
+    this.#isPaused = false;
+    this.#deliver();
+  }
+
+  pause(): void {
+    this.#isPaused = true;
   }
 
   /** The caller may destroy the result. This does not affect the answer. */
   open(): Readable {
-    this.#reader ??= new Readable({
-      read: () => {
-        this.#isReaderWaiting = true;
-        this.#deliver();
-      },
-    });
-    return this.#reader;
+    const push = (piece: Buffer | null): void => {
+      // The stream asks for the next piece when it has room.
+      this.pause();
+      this.#readable?.push(piece);
+    };
+    this.#readable ??= new Readable({ read: () => this.read({ onData: push, onEnd: () => push(null) }) });
+    return this.#readable;
   }
 
   /**
@@ -73,19 +86,16 @@ export class RequestBody {
 
   /** Tells the reader of an incomplete body that the rest will not come. */
   abandon(): void {
-    if (!this.#isComplete) this.#reader?.destroy();
+    if (!this.#isComplete) this.#readable?.destroy();
   }
 
   #deliver(): void {
-    const reader = this.#reader;
-    if (reader === null || reader.destroyed || !this.#isReaderWaiting) return;
+    if (this.#isPaused) return;
     if (!this.#isComplete && this.#usedBytes >= this.#options.windowBytes / 4) {
       this.#options.grant(this.#usedBytes);
       this.#usedBytes = 0;
     }
-    // One push for each request of the reader. It asks again when it has room.
-    if (this.#unread.length === 0 && !this.#isComplete) return;
-    this.#isReaderWaiting = false;
-    reader.push(this.#unread.length === 0 ? null : this.#unread.take());
+    if (this.#unread.length > 0) this.#reader?.onData(this.#unread.take());
+    if (this.#isComplete && !this.#isPaused) this.#reader?.onEnd();
   }
 }

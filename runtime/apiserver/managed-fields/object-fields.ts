@@ -58,6 +58,7 @@ interface Pair {
 
 function compareValues(shape: Shape, pair: Pair, path: Path, found: Found): void {
   const { before, after } = pair;
+  if (before === after && typeof before === 'string') return;
   const shapes = [resolve(shape, before ?? after), resolve(shape, after ?? before)];
   // Without a schema, a value can change from an object to another type, or from another type to an object.
   // The two values are then compared both by field and as a whole.
