@@ -53,6 +53,7 @@ import { openApiAdmission } from './admission.ts';
 import { clientTrust, nodeIdOfClient, nodeUser } from './clients.ts';
 import { logRefusedCredentials } from './credential-log.ts';
 import { frontProxyOf, providersOf } from './providers.ts';
+import { type Identify, rememberIdentities } from './remember-identities.ts';
 
 export interface ApiAccessOptions {
   readonly registry: Registry;
@@ -190,41 +191,14 @@ function signingKeys(keys: () => ApiKeys) {
   };
 }
 
-/** How long the identity from a connection's certificate is cached. */
-const rememberedMilliseconds = 5_000;
-
-/**
- * The identity that a connection's certificate has proved. Later requests on the connection reuse this
- * identity, unless they carry another credential.
- */
-interface Remembered {
-  readonly identity: Identity;
-  readonly authorities: string;
-  readonly untilMs: number;
-}
-
-function identifyQuickly(options: ApiAccessOptions, authentication: () => AuthenticationOptions) {
-  const remembered = new WeakMap<readonly X509Certificate[], Remembered>();
-  return async (request: HttpRequest): Promise<Identity> => {
-    const certificates = request.certificates();
-    const { caCertificate: authorities } = options.credentials();
-    const known = remembered.get(certificates);
-    const isKnown = known !== undefined && known.authorities === authorities && Date.now() < known.untilMs;
-    const hasOther = request.headers.authorization !== undefined || isForwarded(request);
-    if (isKnown && !hasOther) return known.identity;
-    const identity = await identify(options, authentication, request, certificates);
-    // Cache the identity only if the certificate alone determines the user. A front proxy sends requests of
-    // many users over one connection.
-    if (options.config.frontProxy === undefined && certificates.length > 0 && !hasOther) {
-      const untilMs = Date.now() + rememberedMilliseconds;
-      remembered.set(certificates, { identity, authorities, untilMs });
-    }
-    return identity;
-  };
-}
-
-function isForwarded({ headers }: HttpRequest): boolean {
-  return headers['x-remote-user'] !== undefined;
+function identifyQuickly(options: ApiAccessOptions, authentication: () => AuthenticationOptions): Identify {
+  const check: Identify = (request) => identify(options, authentication, request, request.certificates());
+  // A front proxy sends requests of many users over one connection.
+  if (options.config.frontProxy !== undefined) return check;
+  return rememberIdentities(check, {
+    authorities: () => options.credentials().caCertificate,
+    nowMs: Date.now,
+  });
 }
 
 async function identify(

@@ -1,0 +1,45 @@
+/**
+ * Remembers the identity that a connection's certificate has proved, because checking the certificate takes
+ * longer than the rest of a request. Requests that carry another credential are always checked.
+ */
+import type { X509Certificate } from 'node:crypto';
+import type { Identity } from '../../apiserver/authentication/authenticate.ts';
+import type { HttpRequest } from '../../apiserver/http/exchange.ts';
+
+export type Identify = (request: HttpRequest) => Promise<Identity>;
+
+export interface RememberOptions {
+  /** The trusted CAs. If they change, certificates are checked again. */
+  readonly authorities: () => string;
+  readonly nowMs: () => number;
+}
+
+const rememberedMilliseconds = 5_000;
+
+interface Remembered {
+  /** A promise, so that requests that arrive together share one check. */
+  readonly identity: Promise<Identity>;
+  readonly authorities: string;
+  readonly untilMs: number;
+}
+
+export function rememberIdentities(identify: Identify, options: RememberOptions): Identify {
+  const remembered = new WeakMap<readonly X509Certificate[], Remembered>();
+  return (request) => {
+    const certificates = request.certificates();
+    if (certificates.length === 0 || hasOtherCredential(request)) return identify(request);
+    const [authorities, nowMs] = [options.authorities(), options.nowMs()];
+    const known = remembered.get(certificates);
+    if (known?.authorities === authorities && nowMs < known.untilMs) return known.identity;
+    const identity = identify(request);
+    remembered.set(certificates, { identity, authorities, untilMs: nowMs + rememberedMilliseconds });
+    identity.catch(() => remembered.delete(certificates));
+    return identity;
+  };
+}
+
+function hasOtherCredential({ headers }: HttpRequest): boolean {
+  return (
+    (headers.authorization ?? headers['sec-websocket-protocol'] ?? headers['x-remote-user']) !== undefined
+  );
+}
