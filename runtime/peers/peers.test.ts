@@ -2,7 +2,7 @@ import net from 'node:net';
 import t, { type Test } from 'tap';
 import { createCertificateAuthority } from '../cluster/certificates/certificates.ts';
 import { makeCredentials } from '../cluster/testing/make-credentials.ts';
-import type { Message, NodeId, Term } from '../raft/types.ts';
+import type { LogIndex, Message, NodeId, Term } from '../raft/types.ts';
 import { until } from '../testing/until.ts';
 import { AddressBook } from './address-book.ts';
 import { alpn } from './alpn.ts';
@@ -180,6 +180,56 @@ t.test('RaftLinks delivers messages, and drops a connection whose other end is s
   silent = false;
   await until('a message has arrived', () => received.length > 0);
   t.ok(connections >= 3, 'the silent connection was given up, and a new one was opened');
+});
+
+t.test('RaftLinks leaves out the first repeat of a confirmation, but no other response', async (t) => {
+  const authority = await createCertificateAuthority('shop', clusterId);
+  const [a, b] = [await makeMember(authority), await makeMember(authority)];
+  const received: Message[] = [];
+  const sockets: { destroy(): void }[] = [];
+  const { endpoint } = await open(t, a, {
+    onRaft: (socket, peer) => {
+      sockets.push(socket);
+      receiveMessages(socket, peer.nodeId, 'a', {
+        onMessage: (message) => received.push(message),
+        onEnd: () => {},
+      });
+    },
+  });
+  const book = new AddressBook();
+  book.add(a.nodeId, endpoint);
+  const links = new RaftLinks(b, book, gate());
+  t.teardown(() => links.close());
+  const route = { from: b.nodeId, to: a.nodeId, term: 1 as Term };
+  const index = 5 as LogIndex;
+  const first = {
+    ...route,
+    type: 'appendResponse',
+    session: 1,
+    accepted: true,
+    index,
+    hintIndex: index,
+    hintTerm: route.term,
+  } as const;
+  const connect = (count: number): Promise<unknown> =>
+    until('a message has arrived over a new connection', () => {
+      if (sockets.length < count) received.length = 0;
+      links.send({ ...route, type: 'timeoutNow' });
+      return received.length > 0;
+    });
+  const responses = (): Message[] => received.filter(({ type }) => type === 'appendResponse');
+  await connect(1);
+  const others = [{ index: 6 as LogIndex }, { session: 2 }, { term: 2 as Term }, { accepted: false }];
+  const different = others.flatMap((other) => [{ ...first, ...other }, first]);
+  const sent = [first, first, first, ...different];
+  for (const message of sent) links.send(message);
+  await until('all responses have arrived', () => responses().length >= sent.length - 1);
+  t.same(responses(), sent.slice(1));
+  sockets[0]?.destroy();
+  received.length = 0;
+  await connect(2);
+  links.send(first);
+  await t.resolves(until('the repeat arrives over the new connection', () => responses().length === 1));
 });
 
 t.test(

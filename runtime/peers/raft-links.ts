@@ -7,7 +7,7 @@
  */
 
 import type { TLSSocket } from 'node:tls';
-import type { Message, NodeId } from '../raft/types.ts';
+import type { AppendResponse, Message, NodeId } from '../raft/types.ts';
 import { type AddressBook, sameEndpoint } from './address-book.ts';
 import { alpn } from './alpn.ts';
 import { AnswerTimes } from './answer-times.ts';
@@ -41,6 +41,8 @@ interface Link {
   unansweredSince: number | null;
   /** Messages that were added in this turn of the event loop, and are not sent yet. */
   waiting: Uint8Array[];
+  /** The last `appendResponse` that was sent over this socket. Null if a repeat of it was just left out. */
+  lastResponse: AppendResponse | null;
   /**
    * The time at which the connection was lost or could not be opened. Null while there is a connection, and
    * until the first attempt has failed.
@@ -73,7 +75,7 @@ export class RaftLinks {
 
   /**
    * Sends the message. The message is dropped if the socket's buffer is too full, or if there is no
-   * connection. In the second case, a connection attempt begins.
+   * connection. In the second case, a connection attempt begins. A needless repeat is dropped too.
    */
   send(message: Message): void {
     if (this.#closed || this.#gate.denied.has(message.to)) return;
@@ -87,6 +89,7 @@ export class RaftLinks {
     if (link.socket === null) {
       this.#dial(message.to, link);
     } else if (link.socket.writableLength < maxBufferedBytes) {
+      if (message.type === 'appendResponse' && leavesOut(link, message)) return;
       link.waiting.push(encodeMessage(message));
       link.unansweredSince ??= now;
       // The follower's client may wait for this commit index. Send it before this node applies entries.
@@ -127,6 +130,7 @@ export class RaftLinks {
       socket: null,
       unansweredSince: null,
       waiting: [],
+      lastResponse: null,
       downSince: null,
       dialling: null,
       retryMilliseconds: firstRetryMilliseconds,
@@ -189,6 +193,23 @@ export class RaftLinks {
   }
 }
 
+/**
+ * A follower confirms its entries again when the leader announces their commit. The leader has received the
+ * first confirmation over the same connection, so the repeat would only wake it. A second repeat is sent,
+ * because the leader then seems to wait for it.
+ */
+function leavesOut(link: Link, response: AppendResponse): boolean {
+  const last = link.lastResponse;
+  const isRepeat =
+    last?.accepted === true &&
+    response.accepted &&
+    last.term === response.term &&
+    last.session === response.session &&
+    last.index === response.index;
+  link.lastResponse = isRepeat ? null : response;
+  return isRepeat;
+}
+
 function flush(link: Link): void {
   if (link.socket !== null && link.waiting.length > 0) writeFrames(link.socket, link.waiting);
   link.waiting = [];
@@ -198,6 +219,7 @@ function giveUp(link: Link): void {
   link.downSince ??= performance.now();
   link.socket?.destroy();
   link.socket = null;
+  link.lastResponse = null;
   link.unansweredSince = null;
 }
 
