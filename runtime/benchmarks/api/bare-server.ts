@@ -1,8 +1,7 @@
 /**
  * The baseline for the API's speed: an HTTP/2 server of Node that parses each body and sends it back. If a
  * request has no body, the server sends the previous body again. The server has no datastore and checks
- * nothing, so no API server in this language can be faster. The bare server runs as its own process and
- * prints its port.
+ * nothing. It runs as its own process and prints its port.
  */
 import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
