@@ -43,6 +43,7 @@ import { formatEndpoint } from '../../peers/endpoint.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { LogEnd } from '../administration/recovery-plan.ts';
+import { askLeader } from './ask-leader.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -67,9 +68,6 @@ export interface MemberRequestsOptions {
 
 const relayMilliseconds = 30_000;
 const statusMilliseconds = 3_000;
-/** A request waits at most this long until there is a leader. Several elections fit into this time. */
-const leaderMilliseconds = 5_000;
-const leaderPauseMilliseconds = 100;
 /**
  * A removal may take this long, because it may have to wait for an election, and for a standby to catch up.
  */
@@ -180,29 +178,18 @@ export class MemberRequests {
 
   /**
    * Forwards a request of the administration protocol to the leader. Without a leader, for example during an
-   * election, waits for up to `leaderMilliseconds`. Rejects with `RpcError` or, if this node leads, with the
+   * election, waits for a few seconds. Rejects with `RpcError` or, if this node leads, with the
    * errors of `serve`.
    */
   async ask(method: ClusterRequest | 'cluster.remove', params: Params): Promise<unknown> {
-    const deadline = performance.now() + leaderMilliseconds;
-    for (;;) {
-      const leader = this.#options.reporter.leader();
-      try {
-        if (leader !== null) return await this.#askLeader(leader, method, params);
-      } catch (error) {
-        // It is safe to retry after `notLeader`, because the node that answered has not acted on the request.
-        if (!(error instanceof RpcError) || error.code !== 'notLeader' || performance.now() > deadline)
-          throw error;
-      }
-      if (leader === null && performance.now() > deadline) {
-        const reason = this.#options.duties.status().reason ?? 'There is no leader.';
-        throw new RpcError('unavailable', `${reason} Nothing was done.`);
-      }
-      await new Promise((resolve) => setTimeout(resolve, leaderPauseMilliseconds));
-    }
+    return await askLeader({
+      leader: () => this.#options.reporter.leader(),
+      send: (leader) => this.#sendTo(leader, method, params),
+      whyNoLeader: () => this.#options.duties.status().reason ?? 'There is no leader.',
+    });
   }
 
-  async #askLeader(leader: NodeId, method: string, params: Params): Promise<unknown> {
+  async #sendTo(leader: NodeId, method: string, params: Params): Promise<unknown> {
     const { identity, rpc } = this.#context;
     if (leader === identity.id) return await this.serve(method, params, identity.id, '');
     return await rpc.request(leader, method, params, relayMilliseconds);

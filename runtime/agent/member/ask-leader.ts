@@ -1,0 +1,42 @@
+/** Sends an operator's request to the leader, and waits a few seconds if the leadership is changing. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RpcError } from '../../peers/rpc.ts';
+import type { NodeId } from '../../raft/types.ts';
+
+export interface LeaderRequest {
+  readonly leader: () => NodeId | null;
+  readonly send: (leader: NodeId) => Promise<unknown>;
+  /** In full sentences. */
+  readonly whyNoLeader: () => string;
+}
+
+const pauseMilliseconds = 100;
+
+/**
+ * Rejects with `RpcError`, or with the error of `send`.
+ * @param patienceMilliseconds by default, long enough for several elections
+ */
+export async function askLeader(request: LeaderRequest, patienceMilliseconds = 5_000): Promise<unknown> {
+  const deadline = performance.now() + patienceMilliseconds;
+  for (;;) {
+    const leader = request.leader();
+    try {
+      if (leader !== null) return await request.send(leader);
+    } catch (error) {
+      if (!isNotTaken(error)) throw error;
+      if (performance.now() > deadline)
+        throw new RpcError(error.code, `${error.message} Nothing was done. Try again, or at another node.`);
+    }
+    if (leader === null && performance.now() > deadline)
+      throw new RpcError('unavailable', `${request.whyNoLeader()} Nothing was done.`);
+    await sleep(pauseMilliseconds);
+  }
+}
+
+/**
+ * It is safe to repeat the request after these errors, because no node has acted on it. A leader is
+ * unreachable if it has just failed, or if this node has not yet learned its address.
+ */
+function isNotTaken(error: unknown): error is RpcError {
+  return error instanceof RpcError && (error.code === 'notLeader' || error.code === 'unreachable');
+}
