@@ -11,9 +11,9 @@ t.test('a range with a hint leaves out only unwanted values, on all pages', asyn
     5: 'round, red',
     300: 'red',
     301: '?',
-    699: 'red, round',
+    2199: 'red, round',
   };
-  for (let first = 0; first < 700; first += 100) {
+  for (let first = 0; first < 2200; first += 100) {
     const success = Array.from({ length: 100 }, (_, index) => {
       const [key, value] = [bytes(`k${1000 + first + index}`), bytes(special[first + index] ?? 'blue')];
       return { operation: 'put', key, value } as const;
@@ -24,10 +24,10 @@ t.test('a range with a hint leaves out only unwanted values, on all pages', asyn
     const { items, more } = await store.range({ ...range, limit }, { hint });
     return [items.map(({ key }) => Buffer.from(key).toString()).join(' '), more];
   };
-  t.same(await read(0), ['k1005 k1301 k1699', false]);
+  t.same(await read(0), ['k1005 k1301 k3199', false]);
   t.same(await read(2), ['k1005 k1301', true]);
-  t.same(await read(3), ['k1005 k1301 k1699', false]);
-  t.equal((await store.range({ ...range, keysOnly: true }, { hint })).items.length, 700);
+  t.same(await read(3), ['k1005 k1301 k3199', false]);
+  t.equal((await store.range({ ...range, keysOnly: true }, { hint })).items.length, 2200);
 });
 
 t.test('a hint applies to the version of each key at the revision that is read', async (t) => {

@@ -103,15 +103,15 @@ t.test('RangeReader.search keeps every value that contains one of the texts', as
 t.test(
   'RangeReader.search leaves out other values, and searches a limited number for each page',
   async (t) => {
-    const special: Readonly<Record<number, string>> = { 0: '"red"', 513: 'x'.repeat(9_000), 1299: 'a\\u' };
+    const special: Readonly<Record<number, string>> = { 0: '"red"', 1025: 'x'.repeat(9_000), 1299: 'a\\u' };
     const reader = readerOver(
-      Array.from({ length: 1_300 }, (_, i) => [
+      Array.from({ length: 2_300 }, (_, i) => [
         Buffer.from(`k${1000 + i}`),
         Buffer.from(special[i] ?? '"blue"'),
       ]),
     );
     const search = [Buffer.from('"red"'), Buffer.from('\\u')] as const;
-    t.same(searchAll(reader, null, 256, search), [['k1000'], ['k1513'], ['k2299']]);
+    t.same(searchAll(reader, null, 256, search), [['k1000'], ['k2025'], ['k3299']]);
     t.same(searchAll(reader, 500, 256, search), [['k1000'], [], []]);
   },
 );

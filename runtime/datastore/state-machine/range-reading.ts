@@ -121,7 +121,7 @@ class PageReader<Bounds extends readonly unknown[]> {
 }
 
 /** One page searches at most about this many rows, so that it does not hold up the thread. */
-const searchedRows = 512;
+const searchedRows = 1024;
 
 /** Reads pages of matching items. The query's parameters are range, `More`, patterns and limit. */
 class PageSearcher<More extends readonly unknown[]> {
