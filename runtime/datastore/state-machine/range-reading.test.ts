@@ -103,7 +103,7 @@ t.test('RangeReader.search keeps every value that contains one of the texts', as
 t.test(
   'RangeReader.search leaves out other values, and searches a limited number for each page',
   async (t) => {
-    const special: Readonly<Record<number, string>> = { 0: '"red"', 1025: 'x'.repeat(9_000), 1299: 'a\\u' };
+    const special: Readonly<Record<number, string>> = { 0: '"red"', 1025: 'x'.repeat(9_000), 2299: 'a\\u' };
     const reader = readerOver(
       Array.from({ length: 2_300 }, (_, i) => [
         Buffer.from(`k${1000 + i}`),
