@@ -5,6 +5,7 @@
  */
 import { decodeConfiguration } from '../raft/configuration.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../raft/types.ts';
+import { ApplyPacing } from './apply-pacing.ts';
 import type { Cancel, Clock } from './clock.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 import type { StateMachine } from './state-machine/state-machine.ts';
@@ -38,6 +39,7 @@ const commitMilliseconds = 15 * 60_000;
 
 export class ApplyQueue {
   readonly #options: ApplyQueueOptions;
+  readonly #pacing: ApplyPacing;
   #machine: StateMachine;
   #toApply: Entry[] = [];
   #cancelRetry: Cancel | null = null;
@@ -50,6 +52,7 @@ export class ApplyQueue {
   constructor(machine: StateMachine, options: ApplyQueueOptions) {
     this.#machine = machine;
     this.#options = options;
+    this.#pacing = new ApplyPacing(options.clock, () => this.apply());
   }
 
   get machine(): StateMachine {
@@ -61,12 +64,15 @@ export class ApplyQueue {
     this.#toApply.push(...entries);
   }
 
-  apply(): void {
+  /** @param mayWait whether the entries may wait for the next batch (`ApplyPacing`) */
+  apply(mayWait = false): void {
     if (this.#cancelRetry !== null || this.#closed || this.#held) return;
     const durable = this.#options.durableIndex();
     const count = this.#toApply.findIndex((entry) => entry.index > durable);
     const entries = count < 0 ? this.#toApply : this.#toApply.slice(0, count);
     if (entries.length === 0 && !this.#machine.isBehind && !this.#isFull) return;
+    if (mayWait && this.#pacing.holdsBack(entries)) return;
+    this.#pacing.applied();
     try {
       const results = this.#machine.apply(entries, decodeConfiguration);
       this.#toApply = this.#toApply.slice(entries.length);
@@ -142,6 +148,7 @@ export class ApplyQueue {
   /** Stops applying entries. The state stays open. */
   stop(): void {
     this.#closed = true;
+    this.#pacing.close();
     this.#cancelRetry?.();
     this.#cancelCommit?.();
   }

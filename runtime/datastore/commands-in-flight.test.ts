@@ -85,7 +85,7 @@ const [self, other] = ['00000000000000aa', '00000000000000bb'] as NodeId[] as [N
 
 interface NodeOptions {
   readonly leader: NodeId;
-  readonly propose?: (data: Uint8Array) => ReturnType<Replica['propose']>;
+  readonly propose?: Replica['propose'];
   readonly request?: (
     method: string,
     params: Record<string, unknown>,
@@ -195,6 +195,25 @@ t.test("a follower that has applied a write does not need the leader's answer", 
   const request = () => new Promise(() => {});
   const { store } = nodeWith({ leader: other, request, applied: later(0.1, { kind: 'done', revision: 7 }) });
   t.same(await store.compact(1), { revision: 7 });
+});
+
+t.test('the leader answers late only if the follower allows it, which version 0.1.0 does not', async (t) => {
+  const urgencies: unknown[] = [];
+  const leading = nodeWith({
+    leader: self,
+    propose: (_data, urgency) => {
+      urgencies.push(urgency);
+      return { kind: 'proposed', result: Promise.resolve({ kind: 'done', revision: 7 }) };
+    },
+  });
+  const sending = (fieldsOf: (params: Record<string, unknown>) => Record<string, unknown>) =>
+    nodeWith({
+      leader: other,
+      request: async (method, params) => leading.core.serve(method, fieldsOf(params), follower),
+    });
+  await sending((params) => params).store.compact(1);
+  await sending(({ command }) => ({ command })).store.compact(1);
+  t.same(urgencies, ['late', 'now']);
 });
 
 t.test('a follower answers a compaction after it has applied the compaction itself', async (t) => {

@@ -7,7 +7,7 @@
 import type { Surroundings } from './clock.ts';
 import type { Commands } from './commands-in-flight.ts';
 import { Leases } from './leases.ts';
-import { LostError } from './pending-work.ts';
+import { LostError, type Urgency } from './pending-work.ts';
 import type { Replica } from './replica.ts';
 import { SharedQuestion } from './shared-question.ts';
 import { encodeBody } from './state-machine/command-codec.ts';
@@ -63,8 +63,8 @@ export class LocalCore {
    * Proposes an encoded command and waits until it is applied. Returns null if there is no result. The caller
    * may then propose the command again, because a command with the same id is applied only once.
    */
-  async propose(data: Uint8Array): Promise<CommandResult | null> {
-    const outcome = this.#replica.propose(data);
+  async propose(data: Uint8Array, urgency?: Urgency): Promise<CommandResult | null> {
+    const outcome = this.#replica.propose(data, urgency);
     if (outcome.kind !== 'proposed') return null;
     try {
       return await this.#within(outcome.result, attemptMilliseconds);

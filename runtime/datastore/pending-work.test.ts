@@ -55,3 +55,22 @@ t.test('expectCommand resolves with the result of its own command, at any index'
   t.same(await ours.result, { kind: 'done', revision: 4 });
   t.equal(await Promise.race([cancelled.result, 'still waiting']), 'still waiting');
 });
+
+t.test('results may be late only while no read and no other command waits', async (t) => {
+  const pending = new PendingWork(realSurroundings);
+  t.equal(pending.mayBeLate, false, 'a follower expects no results, and applies its entries at once');
+  void pending.expectResult(2 as LogIndex, 1 as Term, 'late');
+  t.equal(pending.mayBeLate, true);
+  const read = pending.expectRead(1_000);
+  t.equal(pending.mayBeLate, false);
+  pending.readConfirmed(read.context, null);
+  const forwarded = pending.expectCommand(
+    joinCommand({ session: 1, sequence: 1, acknowledged: 1 }, new Uint8Array()),
+  );
+  t.equal(pending.mayBeLate, false);
+  forwarded.cancel();
+  void pending.expectResult(1 as LogIndex, 1 as Term);
+  t.equal(pending.mayBeLate, false);
+  pending.applied(1 as LogIndex, new Map([[1 as LogIndex, { kind: 'done', revision: 1 }]]), [entry(1, 1)]);
+  t.equal(pending.mayBeLate, true);
+});

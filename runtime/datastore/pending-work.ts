@@ -12,8 +12,12 @@ export class LostError extends Error {
   override readonly name = 'LostError';
 }
 
+/** `late`: the node that has sent the command answers its client without this node's result. */
+export type Urgency = 'now' | 'late';
+
 interface ExpectedResult {
   readonly term: Term;
+  readonly urgency: Urgency;
   readonly resolve: (result: CommandResult) => void;
   readonly reject: (error: LostError) => void;
 }
@@ -47,13 +51,20 @@ export class PendingWork {
     this.#readPrefix = Math.floor(surroundings.random() * 2 ** 48).toString(16);
   }
 
+  /** Whether results are expected, but all of them may be late, and nobody waits for anything else. */
+  get mayBeLate(): boolean {
+    if (this.#commands.size > 0 || this.#reads.size > 0) return false;
+    for (const { urgency } of this.#results.values()) if (urgency === 'now') return false;
+    return this.#results.size > 0;
+  }
+
   /**
    * Resolves with the result of the entry at `index`, if that entry still has this `term` when it is applied.
    * Otherwise rejects with `LostError`.
    */
-  expectResult(index: LogIndex, term: Term): Promise<CommandResult> {
+  expectResult(index: LogIndex, term: Term, urgency: Urgency = 'now'): Promise<CommandResult> {
     this.#results.get(index)?.reject(new LostError('another entry took its place'));
-    return new Promise((resolve, reject) => this.#results.set(index, { term, resolve, reject }));
+    return new Promise((resolve, reject) => this.#results.set(index, { term, urgency, resolve, reject }));
   }
 
   /**

@@ -29,7 +29,7 @@ import { HeldMessages } from './held-messages.ts';
 import { KeptBytes } from './kept-bytes.ts';
 import type { LogStorage, LogStorageOptions } from './log/log-storage.ts';
 import { type CompactionBounds, LogCompaction } from './log-compaction.ts';
-import { type ExpectedCommand, PendingWork } from './pending-work.ts';
+import { type ExpectedCommand, PendingWork, type Urgency } from './pending-work.ts';
 import { PersistQueue } from './persist-queue.ts';
 import { blankBase, type RecoveredStorage, recoverStorage } from './recovery.ts';
 import { type MadeSnapshot, OutgoingSnapshots, SnapshotReceiver } from './snapshots.ts';
@@ -250,6 +250,7 @@ export class Replica {
    */
   propose(
     data: Uint8Array,
+    urgency: Urgency = 'now',
   ): ProposalOutcome | { readonly kind: 'proposed'; readonly result: Promise<CommandResult> } {
     const { isSpaceAlarmed, view } = this.machine;
     // The effect of a command on the size of the data matters only while space is short.
@@ -262,15 +263,17 @@ export class Replica {
       isSpaceAlarmed && growth === 'keeps'
         ? this.#alarmPause.proposeBetween(data)
         : this.#raft.propose(this.#kept.keep(data));
-    const result = this.#resultOf(outcome);
+    const result = this.#resultOf(outcome, urgency);
     if (result === null) return outcome as Exclude<ProposalOutcome, { kind: 'accepted' }>;
     this.#actSoon();
     return { kind: 'proposed', result };
   }
 
   /** The result of an accepted proposal; null if the core did not accept it. */
-  #resultOf(outcome: ProposalOutcome): Promise<CommandResult> | null {
-    return outcome.kind === 'accepted' ? this.#pending.expectResult(outcome.index, outcome.term) : null;
+  #resultOf(outcome: ProposalOutcome, urgency?: Urgency): Promise<CommandResult> | null {
+    return outcome.kind === 'accepted'
+      ? this.#pending.expectResult(outcome.index, outcome.term, urgency)
+      : null;
   }
 
   /** Changes the voters and learners; see `Raft.proposeConfiguration`. */
@@ -493,7 +496,7 @@ export class Replica {
 
   #apply(): void {
     if (this.#closed) return;
-    this.#applying.apply();
+    this.#applying.apply(this.#pending.mayBeLate);
     this.#pending.servable(this.machine.applied().index);
   }
 

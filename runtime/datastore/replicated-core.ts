@@ -13,7 +13,7 @@ import { Housekeeping } from './housekeeping.ts';
 import { LeaderClient, type LeaderNetwork, type WriteAttempt } from './leader-client.ts';
 import { LiveStream } from './live-stream.ts';
 import { attemptMilliseconds, LocalCore } from './local-core.ts';
-import { LostError } from './pending-work.ts';
+import { LostError, type Urgency } from './pending-work.ts';
 import type { SpaceLimits } from './plan-space.ts';
 import type { Replica } from './replica.ts';
 import { SnapshotReaders } from './snapshot-readers.ts';
@@ -75,14 +75,14 @@ class ProposingCore extends LocalCore {
     this.#clock = surroundings.clock;
   }
 
-  override async propose(data: Uint8Array): Promise<CommandResult | null> {
-    const attempt = await this.tryToPropose(data);
+  override async propose(data: Uint8Array, urgency?: Urgency): Promise<CommandResult | null> {
+    const attempt = await this.tryToPropose(data, urgency);
     return attempt.kind === 'done' ? attempt.result : null;
   }
 
-  async tryToPropose(data: Uint8Array): Promise<WriteAttempt<CommandResult>> {
+  async tryToPropose(data: Uint8Array, urgency?: Urgency): Promise<WriteAttempt<CommandResult>> {
     const result = this.#proposals.join(data, this.#replica.status().term, () => {
-      const outcome = this.#replica.propose(data);
+      const outcome = this.#replica.propose(data, urgency);
       return outcome.kind === 'proposed' ? outcome.result : null;
     });
     if (result === null) return { kind: 'notTaken' };
@@ -294,8 +294,10 @@ export class ReplicatedCore implements StoreCore {
    */
   async #forward(data: Uint8Array): Promise<WriteAttempt<CommandResult>> {
     const here = this.#replica.expectCommand(data);
+    // Version 0.1.0 ignores `mayAnswerLate`. A spare applies nothing, and so needs the answer at once.
+    const params = { command: data, mayAnswerLate: this.#local.followsLog };
     const answer = await Promise.race([
-      this.#leader.askToWrite<Uint8Array>('store.propose', { command: data }, forwardMilliseconds),
+      this.#leader.askToWrite<Uint8Array>('store.propose', params, forwardMilliseconds),
       here.result.then((result) => ({ kind: 'appliedHere', result }) as const),
     ]).finally(here.cancel);
     if (answer.kind === 'appliedHere') return { kind: 'done', result: answer.result };

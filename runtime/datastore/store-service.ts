@@ -48,7 +48,7 @@ export class StoreService {
     const { local, snapshots } = this.#parts;
     switch (method) {
       case 'store.propose':
-        return this.#propose(params.command, from);
+        return this.#propose(params, from);
       case 'store.page':
         return requireReadable(
           local.page({ end: undefined, ...pageParams.parse(params), serializable: false }),
@@ -76,7 +76,10 @@ export class StoreService {
     }
   }
 
-  async #propose(data: unknown, from: NodeId): Promise<Uint8Array> {
+  async #propose(
+    { command: data, mayAnswerLate }: Record<string, unknown>,
+    from: NodeId,
+  ): Promise<Uint8Array> {
     const { local, hurry } = this.#parts;
     const command = data instanceof Uint8Array ? decodeCommand(data) : null;
     if (command === null) throw new StoreError('invalid', 'the command cannot be read by this version');
@@ -84,7 +87,7 @@ export class StoreService {
     if (problem !== null) throw new StoreError(problem.code, problem.text);
     if (!local.leads) throw new StoreError('notLeader', 'This node does not lead.');
     // `propose` appends the entry before it returns, so `hurry` refers to this entry.
-    const proposed = local.propose(data as Uint8Array);
+    const proposed = local.propose(data as Uint8Array, mayAnswerLate === true ? 'late' : 'now');
     hurry(from);
     const result = await proposed;
     if (result === null) throw new StoreError('unavailable', 'The leader could not commit the command now.');

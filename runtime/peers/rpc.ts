@@ -6,7 +6,7 @@ import type { Duplex } from 'node:stream';
 import { decodeEnvelope, encodeEnvelope } from '../encoding/envelope.ts';
 import { messageOf } from '../message-of.ts';
 import type { AnswerTimes } from './answer-times.ts';
-import { readFrames, writeFrame } from './frames.ts';
+import { readFrames, writeFrame, writeFrames } from './frames.ts';
 import { startPatientTimer } from './patient-timer.ts';
 
 /**
@@ -32,10 +32,16 @@ const maxActiveRequests = 256;
 /** Serves requests until the connection ends. */
 export function serveRpc(stream: Duplex, frameLimitBytes: number, handler: RpcHandler): void {
   let active = 0;
-  const respond = (answer: Record<string, unknown>): void => {
-    active -= 1;
-    if (stream.writable) writeFrame(stream, encodeEnvelope(answer));
+  const answers: Uint8Array[] = [];
+  const flush = (): void => {
+    const frames = answers.splice(0);
+    active -= frames.length;
+    if (stream.writable) writeFrames(stream, frames);
     if (active < maxActiveRequests) stream.resume();
+  };
+  // Answers that are ready at the same time share one write.
+  const respond = (answer: Record<string, unknown>): void => {
+    if (answers.push(encodeEnvelope(answer)) === 1) process.nextTick(flush);
   };
   readFrames(stream, frameLimitBytes, {
     onFrame: (frame) => {
