@@ -3,23 +3,31 @@
  * allocates memory, which an idle node hardly does. Without a forced collection, source texts and compiled
  * code would stay in memory for days.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { isBusyDuring, waitInBackground } from './allocation.ts';
 
 /**
  * The pause before the first garbage collection, and the pause between the first and the second one. By the
  * second collection, a blank machine has usually formed its cluster.
  */
 const delaysSeconds = [20, 180];
+const observedSeconds = 10;
+
+const thisThread = {
+  wait: waitInBackground,
+  isBusyDuring,
+  // This kind of collection also frees compiled code that has not run recently.
+  collect: (): void => void globalThis.gc?.({ type: 'major', flavor: 'last-resort', execution: 'sync' }),
+};
 
 /**
  * Call it once in each thread after its start. It does nothing if Node does not expose its garbage collector
  * (see trivet.service).
  */
-export async function settleAfterStart(): Promise<void> {
+export async function settleAfterStart(thread = thisThread): Promise<void> {
   for (const seconds of delaysSeconds) {
-    // With `ref: false`, the timer does not keep a stopped agent from exiting.
-    await sleep(seconds * 1000, undefined, { ref: false });
-    // This kind of collection also frees compiled code that has not run recently.
-    globalThis.gc?.({ type: 'major', flavor: 'last-resort', execution: 'sync' });
+    await thread.wait(seconds - observedSeconds);
+    // The collection would delay a busy thread's requests, and free code that the thread soon compiles again.
+    for (let isBusy = true; isBusy; ) isBusy = await thread.isBusyDuring(observedSeconds);
+    thread.collect();
   }
 }

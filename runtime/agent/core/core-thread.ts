@@ -30,7 +30,7 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     const { settleAfterStart } = await import('../settle.ts');
     void settleAfterStart();
     const { adaptHeapGrowth } = await import('./heap-growth.ts');
-    adaptHeapGrowth();
+    void adaptHeapGrowth();
   },
 };
 

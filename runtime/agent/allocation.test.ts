@@ -1,0 +1,18 @@
+import t from 'tap';
+import { isBusyDuring } from './allocation.ts';
+
+// The waits of `isBusyDuring` do not keep the process running.
+const keepRunning = setInterval(() => {}, 1_000);
+t.teardown(() => clearInterval(keepRunning));
+
+t.test('a thread that allocates much is busy, even if its garbage was collected meanwhile', async (t) => {
+  const observed = isBusyDuring(0.5);
+  let last: number[] = [];
+  for (let count = 0; count < 100_000; count += 1) last = new Array(1_000).fill(count);
+  t.equal(await observed, true);
+  t.equal(last.length, 1_000);
+});
+
+t.test('a thread that only waits is not busy', async (t) => {
+  t.equal(await isBusyDuring(2), false);
+});

@@ -1,0 +1,29 @@
+import t from 'tap';
+import { settleAfterStart } from './settle.ts';
+
+/** The seconds at which a thread collects its garbage, if it is busy in these periods. */
+async function collectionsWith(
+  ...busy: readonly (readonly [from: number, until: number])[]
+): Promise<number[]> {
+  const collections: number[] = [];
+  let now = 0;
+  await settleAfterStart({
+    wait: async (seconds) => {
+      now += seconds;
+    },
+    isBusyDuring: async (seconds) => {
+      now += seconds;
+      return busy.some(([from, until]) => from < now && until > now - seconds);
+    },
+    collect: () => void collections.push(now),
+  });
+  return collections;
+}
+
+t.test('an idle thread collects 20 and 200 seconds after its start', async (t) => {
+  t.same(await collectionsWith([0, 5]), [20, 200]);
+});
+
+t.test('a busy thread collects after its load has ended', async (t) => {
+  t.same(await collectionsWith([0, 35], [100, 600]), [50, 610]);
+});
