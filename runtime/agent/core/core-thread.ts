@@ -31,6 +31,8 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     void settleAfterStart();
     const { adaptHeapGrowth } = await import('./heap-growth.ts');
     void adaptHeapGrowth();
+    const { stopPretenuring } = await import('./pretenuring.ts');
+    stopPretenuring();
   },
 };
 
