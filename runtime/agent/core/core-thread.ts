@@ -29,10 +29,8 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     runCore(port, workerData.config, workerData.storePort);
     const { settleAfterStart } = await import('../settle.ts');
     void settleAfterStart();
-    const { adaptHeapGrowth } = await import('./heap-growth.ts');
-    void adaptHeapGrowth();
-    const { stopPretenuring } = await import('./pretenuring.ts');
-    stopPretenuring();
+    const { adaptV8Flags } = await import('./v8-flags.ts');
+    void adaptV8Flags();
   },
 };
 
