@@ -48,20 +48,39 @@ async function untilReplaced(witness: TestNode, lostId: string): Promise<number>
 }
 
 t.test('only voters have the key that decrypts the CA’s key', async (t) => {
-  const nodes = await makeNodes(t, { size: 4, more: { datastore: {} } });
-  for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  const status = await (nodes[0] as TestNode).status();
+  // The weights and the order of the starts leave the leader no choice. Otherwise it may give the key to one
+  // node and then choose another, and the first would keep the key for ten minutes.
+  const cluster = { name: 'test', secret: 'a secret for tests, long enough', expect: 3 };
+  const weights = [1, 2, 3, 4, 0];
+  const nodes = await makeNodes(t, {
+    size: weights.length,
+    more: { datastore: {} },
+    moreOf: (i) => ({ cluster: { ...cluster, weight: weights[i] } }),
+  });
+  const [first, heavy, light] = [nodes.slice(0, 3), nodes[3] as TestNode, nodes[4] as TestNode];
   const holds = (node: TestNode): boolean => existsSync(path.join(node.dataDirectory, 'pki/sealing.key'));
+  const untilRole = async (role: NodeRole, weight: number): Promise<ClusterStatus> =>
+    until(`the node with weight ${weight} is a ${role}`, async () => {
+      const status = await (first[0] as TestNode).status();
+      const isThere = withRole(status, role).some((node) => node.weight === weight && node.appliedIndex > 0);
+      return isThere && withRole(status, 'voter').length === 3 ? status : null;
+    });
+
+  await start(first, 0);
   // Every voter must have the key, so that the CA survives the loss of two voters with their disks.
-  for (const { id } of withRole(status, 'voter')) t.ok(holds(await find(nodes, id)), 'a voter has the key');
-  for (const node of nodes) {
-    const { id } = await node.info();
-    if (withRole(status, 'voter').some((voter) => voter.id === id)) continue;
-    // A node may have received the key in order to become a voter, just before another node was chosen
-    // instead. Wait until such a node has deleted the key.
-    await until('a node that is not a voter has no key', async () => !holds(node));
-  }
+  t.same(first.map(holds), [true, true, true], 'the voters have the key');
+
+  heavy.start();
+  await untilRole('standby', 4);
+  t.notOk(holds(heavy), 'a standby does not get the key');
+
+  light.start();
+  const status = await untilRole('voter', 0);
+  t.ok(holds(light), 'a new voter has the key');
+  const replaced = status.nodes.find((node) => node.role !== 'voter' && node.weight !== 4);
+  const formerVoter = await find(first, replaced?.id ?? '');
+  await until('the former voter has deleted the key', async () => !holds(formerVoter));
+  t.equal(nodes.filter(holds).length, 3, 'no other node has the key');
 });
 
 t.test('a standby replaces a killed voter within seconds, even if that voter was the leader', async (t) => {

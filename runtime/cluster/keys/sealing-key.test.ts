@@ -53,6 +53,13 @@ t.test(
   },
 );
 
+t.test('a node that has received the key, but never becomes a voter, deletes it in the end', async (t) => {
+  const { keeper } = open(t);
+  await keeper.take(a, { key });
+  t.ok(keeper.key);
+  await until('the key is deleted', async () => keeper.key === null);
+});
+
 t.test('a voter without the key also asks nodes that do not vote any more', async (t) => {
   const { keeper, state } = open(t);
   state.configuration = { voters: [b], outgoing: [], learners: [a] };
