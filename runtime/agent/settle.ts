@@ -7,13 +7,10 @@ import { isBusyDuring, waitInBackground } from './allocation.ts';
 
 /**
  * The pause before the first garbage collection, and the pause between the first and the second one. By the
- * second collection, a blank machine has usually formed its cluster. Each pause must end with a calm period.
- * The second period is longer, because a node with clients has short breaks too.
+ * second collection, a blank machine has usually formed its cluster.
  */
-const pauses = [
-  { seconds: 20, calmSeconds: 10 },
-  { seconds: 180, calmSeconds: 60 },
-];
+const delaysSeconds = [20, 180];
+const observedSeconds = 10;
 
 const thisThread = {
   wait: waitInBackground,
@@ -27,10 +24,10 @@ const thisThread = {
  * (see trivet.service).
  */
 export async function settleAfterStart(thread = thisThread): Promise<void> {
-  for (const { seconds, calmSeconds } of pauses) {
-    await thread.wait(seconds - calmSeconds);
+  for (const seconds of delaysSeconds) {
+    await thread.wait(seconds - observedSeconds);
     // The collection would delay a busy thread's requests, and free code that the thread soon compiles again.
-    for (let isBusy = true; isBusy; ) isBusy = await thread.isBusyDuring(calmSeconds);
+    for (let isBusy = true; isBusy; ) isBusy = await thread.isBusyDuring(observedSeconds);
     thread.collect();
   }
 }

@@ -7,10 +7,7 @@ export const flags = [
   // would then collect every few seconds, and each collection delays the writes of the whole cluster.
   { name: '--heap-growing-percent', idle: 0, busy: 100 },
   // Most functions run once for a request. By default, they would stay slow for thousands of requests.
-  { name: '--invocation-count-for-maglev', idle: 400, busy: 100 },
-  { name: '--invocation-count-for-turbofan', idle: 3_000, busy: 150 },
-  // A new kind of request invalidates optimised code. V8 then waits for this many calls to optimise it again.
-  { name: '--minimum-invocations-after-ic-update', idle: 500, busy: 60 },
+  { name: '--invocation-count-for-turbofan', idle: 3_000, busy: 700 },
 ] as const;
 
 /**
