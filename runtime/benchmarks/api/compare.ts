@@ -11,7 +11,6 @@ import { ApiConnection, type ApiTarget } from './api-client.ts';
 import { asCompared, type ComparedCluster, type Role } from './compared-cluster.ts';
 import type { ComparedRow, Figures } from './comparison-table.ts';
 import { type Load, loads, prepareLoads } from './loads.ts';
-import { whilePaused } from './pause.ts';
 import { megabytesOf, processorUseOf } from './process-use.ts';
 import { startAgents } from './start-agents.ts';
 import { startUpstream } from './start-upstream.ts';
@@ -106,8 +105,7 @@ async function compareLoad(
   // The first round does not count, because V8 compiles the code during it.
   for (let round = 0; round <= rounds; round += 1) {
     for (const side of round % 2 === 0 ? (['ours', 'theirs'] as const) : (['theirs', 'ours'] as const)) {
-      const { pids } = clusters[side === 'ours' ? 'theirs' : 'ours'];
-      const figures = await whilePaused(pids, () => measure(load, role, clusters[side], milliseconds));
+      const figures = await measure(load, role, clusters[side], milliseconds);
       if (round > 0) samples[side].push(figures);
     }
   }
