@@ -49,12 +49,12 @@ export class LocalCore {
   }
 
   /**
-   * Whether the local state is being replicated from the leader. False on a spare and on a node that has lost
-   * contact with the leader.
+   * Whether the local state is being replicated from the leader. False on a spare, on a node that has lost
+   * contact with the leader, and after the replica has stopped.
    */
   get followsLog(): boolean {
     const { id, configuration, leader } = this.#replica.status();
-    if (leader === null) return false;
+    if (leader === null || this.#replica.hasStopped) return false;
     const { voters, outgoing, learners } = configuration;
     return voters.includes(id) || outgoing.includes(id) || learners.includes(id);
   }

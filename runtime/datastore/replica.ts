@@ -168,6 +168,11 @@ export class Replica {
     return this.#applying.machine;
   }
 
+  /** True after `close` or a fatal error. The state may then be closed at any time. */
+  get hasStopped(): boolean {
+    return this.#closed;
+  }
+
   /** Why the node does not accept all writes at the moment; null if it accepts them. */
   get obstacle(): string | null {
     const problem = this.diskProblem;
