@@ -86,7 +86,8 @@ function prepareOther(directory: string): string {
   const other = path.join(directory, 'cache/trivet');
   for (const name of ['packages', 'frames', 'sqlite-objects']) {
     mkdirSync(path.join(other, name), { recursive: true });
-    for (const entry of readdirSync(path.join(cache, name)))
+    // Hidden entries are the locks and unfinished work of other builds.
+    for (const entry of readdirSync(path.join(cache, name)).filter((entry) => !entry.startsWith('.')))
       copyIfThere(path.join(cache, name, entry), path.join(other, name, entry));
   }
   mkdirSync(path.join(directory, 'again'));

@@ -80,7 +80,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     () => provideInputs({ plan, cache, lockFile, offline }),
     (value) => `${devicePackages(value.lock).length} packages, ${value.fetched} fetched`,
   );
-  await using work = await temporaryDirectory(path.join(cache.directory, 'building', String(process.pid)));
+  await using work = await temporaryDirectory(cache, 'building');
   const { directory: workDirectory } = work;
   const parts = await makeParts({
     plan,

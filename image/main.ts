@@ -18,6 +18,8 @@ import {
 import { messageOf } from '../runtime/message-of.ts';
 import { tolerateMissingReader } from '../runtime/missing-reader.ts';
 import { BuildError } from './build-error.ts';
+import { openCache } from './cache/cache.ts';
+import { explainCacheFailure } from './cache/explain-failure.ts';
 import { builderCommands } from './cli/builder-commands.ts';
 import { isForDevice, runDeviceCommand } from './cli/device.ts';
 
@@ -61,7 +63,9 @@ async function main(): Promise<void> {
 
 function fail(error: unknown): void {
   const isUsage = error instanceof Error && error.name === 'CACError';
-  const message = isUsage ? clearUsage(cli, error.message) : messageOf(error);
+  const message = isUsage
+    ? clearUsage(cli, error.message)
+    : (explainCacheFailure(openCache(), error) ?? messageOf(error));
   process.stderr.write(`trivet: ${message}\n`);
   process.exitCode = error instanceof BuildError ? error.exitCode : exitCodeOf(error);
 }

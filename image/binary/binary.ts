@@ -107,9 +107,7 @@ export async function buildExecutable(options: BinaryOptions): Promise<Executabl
     await step(options, 'installer', () => addInstaller({ ...options, bundleDirectory: bundles.directory }));
   const directory = await step(options, 'merge', async () =>
     cached(cache, 'executable', await executableKey(bundles.directory, node, linked.file), async (output) => {
-      await using work = await temporaryDirectory(
-        path.join(cache.directory, 'packaging', String(process.pid)),
-      );
+      await using work = await temporaryDirectory(cache, 'packaging');
       const application = path.join(output, applicationFile);
       await makeApplication({
         hostNode: await hostNode(options),
@@ -153,9 +151,7 @@ async function buildDynamic(options: BinaryOptions): Promise<string> {
   });
   const directory = await step(options, 'pkg', () =>
     cached(cache, 'dynamic-executable', key, async (output) => {
-      await using work = await temporaryDirectory(
-        path.join(cache.directory, 'packaging', String(process.pid)),
-      );
+      await using work = await temporaryDirectory(cache, 'packaging');
       await packageExecutable({
         ...options,
         node,
@@ -205,7 +201,7 @@ interface Bundles extends AsyncDisposable {
  */
 async function makeBundles(options: BinaryOptions, checkout: string, linkage: Linkage): Promise<Bundles> {
   const { cache } = options;
-  const work = await temporaryDirectory(path.join(cache.directory, 'bundling', `${linkage}-${process.pid}`));
+  const work = await temporaryDirectory(cache, 'bundling');
   const directory = path.join(work.directory, 'trivet');
   const files = await bundleRuntime({
     checkout,

@@ -26,7 +26,7 @@ export async function lockedCheckout(checkout: string, cache: Cache): Promise<Te
     return { directory: checkout, [Symbol.asyncDispose]: async () => {} };
   }
   const packages = await installLocked(checkout, cache);
-  const links = await temporaryDirectory(path.join(cache.directory, 'bundling', `sources-${process.pid}`));
+  const links = await temporaryDirectory(cache, 'bundling');
   const targets = [packages, ...sources.map((name) => path.join(checkout, name))];
   for (const target of targets) await symlink(target, path.join(links.directory, path.basename(target)));
   return links;

@@ -69,9 +69,7 @@ export async function buildInitrd(options: InitrdOptions): Promise<string> {
     moduleTree: path.basename(options.modules.tree),
   });
   const directory = await cached(options.cache, 'initrd', key, async (output) => {
-    await using work = await temporaryDirectory(
-      path.join(options.cache.directory, 'composing', `initrd-${process.pid}`),
-    );
+    await using work = await temporaryDirectory(options.cache, 'composing');
     await composeInitrd(work.directory, scripts, programs, options);
     const archive = encodeCpio(await readEntries(work.directory), options.sourceDateEpoch);
     // The kernel decompresses with a window of at most 8 MiB; level 19 stays within it.

@@ -1,9 +1,20 @@
-import { existsSync, readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { cached, cacheKey, openCache } from './cache.ts';
+import { type Cache, cached, cacheKey, openCache } from './cache.ts';
+import { markUsed } from './last-use.ts';
 import { sweepCache } from './sweep.ts';
+import { takeTurn } from './turn.ts';
 
 t.test('openCache follows XDG_CACHE_HOME', async (t) => {
   t.equal(openCache({ XDG_CACHE_HOME: '/x' }).directory, '/x/trivet');
@@ -90,23 +101,43 @@ t.test('cached keeps a new result, even if the date of its directory is old', as
   );
 });
 
-t.test(
-  'sweepCache removes only files of ended processes and old unfinished results, and accepts a missing cache',
-  async (t) => {
-    // No process has this id, because it is above Linux's maximum.
-    const [ended, living] = ['4194305', String(process.pid)];
-    const directory = t.testdir({
-      trivet: {
-        building: { [ended]: { root: {} }, [living]: {} },
-        composing: { [`initrd-${ended}`]: {} },
-        base: { key: {}, '.key.old': {}, '.key.new': {} },
-      },
-    });
-    utimesSync(path.join(directory, 'trivet/base/.key.old'), 1, 1);
-    await sweepCache(openCache({ XDG_CACHE_HOME: directory }));
-    t.same(readdirSync(path.join(directory, 'trivet/building')), [living]);
-    t.same(readdirSync(path.join(directory, 'trivet/composing')), []);
-    t.same(readdirSync(path.join(directory, 'trivet/base')).sort(), ['.key.new', 'key']);
-    await t.resolves(sweepCache(openCache({ XDG_CACHE_HOME: path.join(directory, 'absent') })));
-  },
-);
+/** Makes a stage with thirteen results, named 0 to 12. All are old, and 0 is the oldest. */
+function makeFullStage(cache: Cache): string {
+  const stage = path.join(cache.directory, 'stage');
+  for (let key = 0; key <= 12; key += 1) {
+    mkdirSync(path.join(stage, String(key)), { recursive: true });
+    utimesSync(path.join(stage, String(key)), 1000 + key, 1000 + key);
+  }
+  return stage;
+}
+
+t.test('cached accepts that another build deletes a result after it was listed', async (t) => {
+  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
+  const stage = makeFullStage(cache);
+  // Like a deleted result, a link without a target is listed and then not found.
+  symlinkSync('nowhere', path.join(stage, 'deleted'));
+  await cached(cache, 'stage', 'new', async () => {});
+  t.same(
+    ['0', '1', '2', 'new'].map((key) => existsSync(path.join(stage, key))),
+    [false, false, true, true],
+  );
+});
+
+t.test('cached keeps an old result that another build begins to use after it was listed', async (t) => {
+  const cache = openCache({ XDG_CACHE_HOME: t.testdir() });
+  const stage = makeFullStage(cache);
+  const otherBuild = await takeTurn(path.join(stage, '.0.turn'));
+  const making = cached(cache, 'stage', 'new', async () => {});
+  // Result 1 is deleted first. So when it is gone, result 0 has been listed as old.
+  for (let tries = 0; tries < 1000 && existsSync(path.join(stage, '1')); tries += 1) await sleep(10);
+  t.notOk(existsSync(path.join(stage, '1')));
+  t.ok(await markUsed(path.join(stage, '0')));
+  await otherBuild[Symbol.asyncDispose]();
+  await making;
+  t.ok(existsSync(path.join(stage, '0')));
+  t.same(
+    readdirSync(stage).filter((name) => name.startsWith('.')),
+    [],
+    'no lock and no deleted result is left',
+  );
+});

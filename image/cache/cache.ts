@@ -2,11 +2,12 @@
  * The builder's cache: directories named by the hash of their inputs. A directory is always complete, because
  * it is filled under a temporary name and renamed at the end.
  */
-import { createHash, randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, rename, rm, stat, utimes } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { mkdir, rename, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { lastUse, leastRecentlyUsed, markUsed } from './last-use.ts';
+import { unfinishedPath } from './owner.ts';
 import { takeTurn } from './turn.ts';
 
 export interface Cache {
@@ -45,20 +46,27 @@ export async function cached(
 ): Promise<string> {
   const stageDirectory = path.join(cache.directory, stage);
   const finished = path.join(stageDirectory, key);
-  if (await isThere(finished)) return finished;
   await mkdir(stageDirectory, { recursive: true });
-  await using turn = await takeTurn(path.join(stageDirectory, `.${key}.turn`));
-  if (turn.hasWaited && (await isThere(finished))) return finished;
-  // The name contains the process id, so that `sweepCache` in another build sees that the directory is in
-  // use.
-  const unique = `${randomBytes(4).toString('hex')}.${process.pid}`;
-  const unfinished = path.join(stageDirectory, `.${key}.${unique}`);
-  await mkdir(unfinished, { recursive: true });
+  {
+    await using _turn = await takeTurnFor(finished);
+    if (await markUsed(finished)) return finished;
+    await makeResult(finished, make);
+  }
+  for (const result of await leastRecentlyUsed(stageDirectory, keptPerStage)) await dropIfUnused(result);
+  return finished;
+}
+
+function takeTurnFor(result: string): Promise<AsyncDisposable> {
+  return takeTurn(path.join(path.dirname(result), `.${path.basename(result)}.turn`));
+}
+
+async function makeResult(finished: string, make: (directory: string) => Promise<void>): Promise<void> {
+  const unfinished = unfinishedPath(finished);
+  await mkdir(unfinished);
   try {
     await make(unfinished);
     // Unpacking a package gives the directory an old date. Replace it by the time of the last use.
-    const now = new Date();
-    await utimes(unfinished, now, now);
+    await markUsed(unfinished);
     await rename(unfinished, finished).catch((error: NodeJS.ErrnoException) => {
       // These codes mean that the directory already exists. This happens if this process was suspended and
       // lost its lock, and another build made the same result meanwhile.
@@ -67,30 +75,16 @@ export async function cached(
   } finally {
     await rm(unfinished, { recursive: true, force: true });
   }
-  await dropOldest(stageDirectory, finished);
-  return finished;
 }
 
-/** Whether the result exists. Also records the time of this use. */
-async function isThere(finished: string): Promise<boolean> {
-  if (!existsSync(finished)) return false;
-  const now = new Date();
-  await utimes(finished, now, now);
-  return true;
-}
-
-async function dropOldest(stageDirectory: string, keep: string): Promise<void> {
-  const names = (await readdir(stageDirectory)).filter((name) => !name.startsWith('.'));
-  if (names.length <= keptPerStage) return;
-  const used = await Promise.all(
-    names.map(async (name) => {
-      const entry = path.join(stageDirectory, name);
-      return { entry, usedAt: (await stat(entry)).mtimeMs };
-    }),
-  );
-  used.sort((a, b) => b.usedAt - a.usedAt);
-  const before = Date.now() - inUseMilliseconds;
-  for (const { entry, usedAt } of used.slice(keptPerStage)) {
-    if (entry !== keep && usedAt < before) await rm(entry, { recursive: true, force: true });
+async function dropIfUnused(result: string): Promise<void> {
+  const dropped = unfinishedPath(result);
+  {
+    await using _turn = await takeTurnFor(result);
+    const usedAt = await lastUse(result);
+    if (usedAt === null || usedAt >= Date.now() - inUseMilliseconds) return;
+    // Rename first, so that a build that is killed while it deletes leaves no incomplete result.
+    await rename(result, dropped);
   }
+  await rm(dropped, { recursive: true, force: true });
 }

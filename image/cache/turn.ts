@@ -12,17 +12,8 @@ const refreshMilliseconds = 2_000;
 const staleMilliseconds = 20_000;
 const lookAgainMilliseconds = 200;
 
-export interface Turn extends AsyncDisposable {
-  /**
-   * Whether this process had to wait for the lock. If so, another process may have made the result meanwhile.
-   */
-  readonly hasWaited: boolean;
-}
-
-export async function takeTurn(file: string): Promise<Turn> {
-  let hasWaited = false;
+export async function takeTurn(file: string): Promise<AsyncDisposable> {
   while (!(await create(file))) {
-    hasWaited = true;
     if (await isStale(file)) await rm(file, { force: true });
     else await sleep(lookAgainMilliseconds);
   }
@@ -32,7 +23,6 @@ export async function takeTurn(file: string): Promise<Turn> {
     utimes(file, now, now).catch(() => {});
   }, refreshMilliseconds);
   return {
-    hasWaited,
     [Symbol.asyncDispose]: async () => {
       clearInterval(refreshing);
       await rm(file, { force: true });

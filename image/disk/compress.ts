@@ -2,12 +2,14 @@
  * Compresses the disk image with zstd in frames of 4 MiB, which together form one valid zstd file. Frames are
  * cached by the digest of their content, so after a small change only few frames are compressed again.
  */
-import { createHash, randomBytes } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rename, rm, stat, utimes, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { mkdir, open, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
 import type { Cache } from '../cache/cache.ts';
+import { leastRecentlyUsed, markUsed } from '../cache/last-use.ts';
+import { replaceFile } from '../cache/replace-file.ts';
 import { writeAtomically } from './write-atomically.ts';
 
 const compress = promisify(zstdCompress);
@@ -55,7 +57,7 @@ export async function compressImage(
       sizes.push(frame.length);
     }
   });
-  await dropOldest(directory);
+  for (const file of await leastRecentlyUsed(directory, keptFrames)) await rm(file, { force: true });
   return sizes;
 }
 
@@ -64,24 +66,11 @@ async function frameOf(directory: string, content: Uint8Array): Promise<Uint8Arr
   const file = path.join(directory, `${digest}-${level}-${process.versions.zstd}.zst`);
   const known = await readFile(file).catch(() => null);
   if (known !== null) {
-    const now = new Date();
-    await utimes(file, now, now);
+    await markUsed(file);
     return known;
   }
   const params = { [constants.ZSTD_c_compressionLevel]: level, [constants.ZSTD_c_checksumFlag]: 1 };
   const frame = await compress(content, { params });
-  // Use a unique name, because two frames with the same content, such as zeros, may be compressed at the same
-  // time.
-  const unfinished = `${file}.${randomBytes(4).toString('hex')}`;
-  await writeFile(unfinished, frame);
-  await rename(unfinished, file);
+  await replaceFile(file, frame);
   return frame;
-}
-
-async function dropOldest(directory: string): Promise<void> {
-  const files = (await readdir(directory)).map((name) => path.join(directory, name));
-  if (files.length <= keptFrames) return;
-  const used = await Promise.all(files.map(async (file) => ({ file, usedAt: (await stat(file)).mtimeMs })));
-  used.sort((a, b) => b.usedAt - a.usedAt);
-  await Promise.all(used.slice(keptFrames).map(({ file }) => rm(file, { force: true })));
 }

@@ -1,5 +1,13 @@
 import { execFileSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync, truncateSync, utimesSync, writeFileSync } from 'node:fs';
+import {
+  readdirSync,
+  readFileSync,
+  statSync,
+  symlinkSync,
+  truncateSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs';
 import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import t from 'tap';
@@ -123,3 +131,23 @@ t.test(
     t.equal(zstdDecompressSync(readFileSync(output)).length, 8 * mebibyte);
   },
 );
+
+t.test('compressImage deletes old frames while another build writes and deletes frames', async (t) => {
+  const directory = t.testdir({ raw: 'some text', trivet: { frames: { '.unfinished': '' } } });
+  const frames = path.join(directory, 'trivet/frames');
+  utimesSync(path.join(frames, '.unfinished'), 1, 1);
+  for (let frame = 0; frame < 512; frame += 1) {
+    writeFileSync(path.join(frames, `old-${frame}`), '');
+    utimesSync(path.join(frames, `old-${frame}`), 1000 + frame, 1000 + frame);
+  }
+  // Like a deleted frame, a link without a target is listed and then not found.
+  symlinkSync('nowhere', path.join(frames, 'deleted'));
+  const output = path.join(directory, 'raw.zst');
+  await compressImage(openCache({ XDG_CACHE_HOME: directory }), path.join(directory, 'raw'), output);
+  t.equal(zstdDecompressSync(readFileSync(output)).toString(), 'some text');
+  const left = readdirSync(frames);
+  t.same(
+    ['.unfinished', 'old-0', 'old-1'].map((name) => left.includes(name)),
+    [true, false, true],
+  );
+});

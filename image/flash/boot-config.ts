@@ -75,9 +75,7 @@ export async function* withBootConfig(
   esp: Range,
   config: BootConfig,
 ): AsyncGenerator<Piece> {
-  await using work = await temporaryDirectory(
-    path.join(config.cache.directory, 'flashing', String(process.pid)),
-  );
+  await using work = await temporaryDirectory(config.cache, 'flashing');
   const file = path.join(work.directory, 'esp');
   // Only the owner may read the file, because a configuration can contain the cluster's secret.
   await writeFile(file, '', { mode: 0o600 });

@@ -131,9 +131,7 @@ async function unpack(
   native: NativePrograms,
   output: string,
 ): Promise<void> {
-  await using work = await temporaryDirectory(
-    path.join(cache.directory, 'building', `reference-tools-${process.pid}`),
-  );
+  await using work = await temporaryDirectory(cache, 'building');
   for (const item of packages) {
     await run('dpkg-deb', ['--extract', packageFile(cache, item), work.directory]);
   }

@@ -54,7 +54,7 @@ export interface InspectedKernelImage {
 
 /** @throws BuildError `not-an-image` when the file is not an image. */
 export async function inspectImage(file: string, cache: Cache): Promise<Inspection> {
-  await using work = await temporaryDirectory(path.join(cache.directory, 'inspecting', String(process.pid)));
+  await using work = await temporaryDirectory(cache, 'inspecting');
   const image = await openImageFile(file, work.directory);
   const table = await readTable(image);
   const partitions = table.partitions.map(({ name, guid, firstLba, sectors }) => ({
@@ -103,7 +103,7 @@ export async function inspectImage(file: string, cache: Cache): Promise<Inspecti
  * image.
  */
 export async function inspectFiles(file: string, cache: Cache): Promise<readonly FileRecord[]> {
-  await using work = await temporaryDirectory(path.join(cache.directory, 'inspecting', String(process.pid)));
+  await using work = await temporaryDirectory(cache, 'inspecting');
   const image = await openImageFile(file, work.directory);
   const records = pathBesideImage(image, '.files.json');
   const text = await readOptional(records);

@@ -5,11 +5,13 @@
  */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, stat, utimes, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
+import { replaceFile } from '../cache/replace-file.ts';
+import { takeTurn } from '../cache/turn.ts';
 import { buildEnvironment, run } from '../process/run.ts';
 import { explainFetchFailure } from './fetch-failure.ts';
 import { type HostApt, readHostApt } from './host-apt.ts';
@@ -50,16 +52,21 @@ export async function openApt(
   for (const name of ['lists/partial', 'archives/partial', 'etc/preferences.d']) {
     await mkdir(path.join(directory, name), { recursive: true });
   }
-  await writeFile(path.join(directory, 'status'), '');
-  await writeFile(path.join(directory, 'sources.list'), sources(host.mirrors, components).join('\n'));
+  await updateFile(path.join(directory, 'status'), '');
+  await updateFile(path.join(directory, 'sources.list'), sources(host.mirrors, components).join('\n'));
   const configuration = path.join(directory, 'apt.conf');
-  await writeFile(configuration, aptConfiguration(directory, debianArchitecture, host).join('\n'));
+  await updateFile(configuration, aptConfiguration(directory, debianArchitecture, host).join('\n'));
   const proxies = Object.entries(process.env).filter(([name]) => /^(https?|ftp|no|all)_proxy$/i.test(name));
   const environment = buildEnvironment({
     ...Object.fromEntries(proxies.map(([name, value]) => [name, value ?? ''])),
     APT_CONFIG: configuration,
   });
   return { directory, mirrors: host.mirrors, environment };
+}
+
+/** Leaves an unchanged file alone, because apt rebuilds its index if the date of such a file changes. */
+async function updateFile(file: string, text: string): Promise<void> {
+  if ((await readFile(file, 'utf8').catch(() => null)) !== text) await replaceFile(file, text);
 }
 
 function sources(mirrors: HostApt['mirrors'], components: readonly string[]): string[] {
@@ -103,6 +110,7 @@ function aptConfiguration(directory: string, debianArchitecture: string, host: H
  * nothing is fetched, and existing lists are used whatever their age.
  */
 export async function updateLists(apt: Apt, offline: boolean): Promise<void> {
+  await using _turn = await holdLists(apt);
   const mark = path.join(apt.directory, 'updated');
   const current = await readFile(path.join(apt.directory, 'sources.list'), 'utf8');
   const known = await readFile(mark, 'utf8').catch(() => '');
@@ -117,14 +125,17 @@ export async function updateLists(apt: Apt, offline: boolean): Promise<void> {
   }
   if (known === current && Date.now() - (await stat(mark)).mtimeMs < freshMilliseconds) return;
   await fetchLists(apt);
-  await writeFile(mark, current);
-  const now = new Date();
-  await utimes(mark, now, now);
+  await replaceFile(mark, current);
+}
+
+/** Keeps other builds from fetching the package lists, until the result is disposed. */
+export function holdLists(apt: Apt): Promise<AsyncDisposable> {
+  return takeTurn(path.join(apt.directory, '.turn'));
 }
 
 /**
- * Fetches the package lists. If another build is fetching at the same time, apt fails immediately. So this
- * function waits up to a minute for the other build.
+ * Fetches the package lists. If the apt of a killed build or of version 0.1.0 is fetching at the same time,
+ * apt fails immediately. So this function waits up to a minute for the other apt.
  */
 async function fetchLists(apt: Apt): Promise<void> {
   const deadline = Date.now() + lockWaitMilliseconds;

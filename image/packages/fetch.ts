@@ -7,6 +7,7 @@ import { mkdir, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
+import { unfinishedPath } from '../cache/owner.ts';
 import { run } from '../process/run.ts';
 import type { Apt } from './apt.ts';
 import { explainFetchFailure } from './fetch-failure.ts';
@@ -52,8 +53,8 @@ export async function fetchPackages(
 }
 
 async function fetchBatch(cache: Cache, apt: Apt, batch: readonly Package[]): Promise<void> {
-  const unfinished = (item: Package): string => `${packageFile(cache, item)}.${process.pid}`;
-  const requests = batch.flatMap((item) => {
+  const downloads = batch.map((item) => ({ item, unfinished: unfinishedPath(packageFile(cache, item)) }));
+  const requests = downloads.flatMap(({ item, unfinished }) => {
     const mirror = apt.mirrors[item.archive];
     if (!mirror) {
       throw new BuildError(
@@ -61,14 +62,14 @@ async function fetchBatch(cache: Cache, apt: Apt, batch: readonly Package[]): Pr
         `${item.name} ${item.version} comes from Debian's security archive, and apt on this machine names no mirror of it.`,
       );
     }
-    return [`${mirror}/${item.path}`, unfinished(item), `SHA256:${item.sha256}`];
+    return [`${mirror}/${item.path}`, unfinished, `SHA256:${item.sha256}`];
   });
   try {
     await run(helper, ['download-file', ...requests], { env: apt.environment }).catch((cause: Error) => {
       throw new BuildError('packages', explainFetchFailure(cause.message, batch), { cause });
     });
-    await Promise.all(batch.map((item) => rename(unfinished(item), packageFile(cache, item))));
+    await Promise.all(downloads.map(({ item, unfinished }) => rename(unfinished, packageFile(cache, item))));
   } finally {
-    await Promise.all(batch.map((item) => rm(unfinished(item), { force: true })));
+    await Promise.all(downloads.map(({ unfinished }) => rm(unfinished, { force: true })));
   }
 }

@@ -8,7 +8,7 @@ import { messageOf } from '../../runtime/message-of.ts';
 import { BuildError } from '../build-error.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { run } from '../process/run.ts';
-import { type Apt, listsDigest } from './apt.ts';
+import { type Apt, holdLists, listsDigest } from './apt.ts';
 import type { ArchiveName } from './host-apt.ts';
 import type { Package } from './package.ts';
 
@@ -21,6 +21,7 @@ export async function resolvePackages(
   cache: Cache,
   names: readonly string[],
 ): Promise<readonly Package[]> {
+  await using _turn = await holdLists(apt);
   // The key includes the architecture, because all architectures have the same Release file.
   const architecture = path.basename(apt.directory);
   const key = cacheKey({ lists: await listsDigest(apt), mirrors: apt.mirrors, architecture, names });

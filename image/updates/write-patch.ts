@@ -52,9 +52,7 @@ export interface WrittenPatch {
 export async function writePatch(options: PatchOptions): Promise<WrittenPatch> {
   const { from, to, output } = options;
   requireNewer(from.manifest, to.manifest);
-  await using work = await temporaryDirectory(
-    path.join(options.cache.directory, 'patching', `${path.basename(output)}-${process.pid}`),
-  );
+  await using work = await temporaryDirectory(options.cache, 'patching');
   const storedFile = path.join(work.directory, 'pieces');
   const { parts, storedSha256 } = await storePieces(options, storedFile, path.join(work.directory, 'old'));
   const { version: fromVersion, rootHash: fromRootHash } = from.manifest;

@@ -34,7 +34,7 @@ export async function verifyImage(options: VerifyOptions): Promise<readonly Chec
     for (const result of found) options.onResult(result);
     results.push(...found);
   };
-  await using work = await temporaryDirectory(path.join(cache.directory, 'verifying', String(process.pid)));
+  await using work = await temporaryDirectory(cache, 'verifying');
   const image = await openImageFile(options.file, work.directory);
   add(await checkSumsSignature(image, keys), await checkDigests(image));
   const { table, result } = await checkTable(image);

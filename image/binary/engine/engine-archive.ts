@@ -44,9 +44,7 @@ export async function writeEngineArchive(options: EngineArchiveOptions): Promise
   const found = await resolvePackages(apt, cache, packages);
   await fetchPackages(cache, found, { offline: false, apt: async () => apt });
   const packageTree = await unpackPackages(cache, found);
-  await using work = await temporaryDirectory(
-    path.join(cache.directory, 'packaging', `engine-${process.pid}`),
-  );
+  await using work = await temporaryDirectory(cache, 'packaging');
   const tree = work.directory;
   await fillTree(tree, packageTree, architecture);
   await addCopyrights(tree, [{ tree: packageTree, packages: found.map(({ name }) => name) }]);

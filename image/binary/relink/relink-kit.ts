@@ -26,9 +26,7 @@ export interface RelinkKitOptions {
  */
 export async function writeRelinkKit(options: RelinkKitOptions): Promise<void> {
   const { architecture, cache, output } = options;
-  await using work = await temporaryDirectory(
-    path.join(cache.directory, 'packaging', `relink-${process.pid}`),
-  );
+  await using work = await temporaryDirectory(cache, 'packaging');
   const name = `trivet-${architecture.name}-relink`;
   await fillKit(path.join(work.directory, name), options);
   await writeArchive(output, work.directory, [name]);
