@@ -87,7 +87,7 @@ export const builderCommands: readonly Command[] = [
       ['--dir <directory>', 'Keep disks and console logs in this directory (default: a temporary one)'],
       ['--json', 'Print one line of JSON when the cluster is highly available'],
     ],
-    examples: ['trivet boot out/kitchen/trivet-kitchen-0.2.0.raw.zst --nodes 1'],
+    examples: ['trivet boot out/kitchen/trivet-kitchen-0.3.0.raw.zst --nodes 1'],
     place: 'workstation',
     run: async (input) => {
       // Load this module only when it is needed, because it also loads the code for virtual machines.
@@ -146,7 +146,7 @@ export const builderCommands: readonly Command[] = [
       ['--json', 'Print the result as JSON. Without DEVICE, list the removable disks that are not in use'],
     ],
     examples: [
-      'trivet flash out/usb-x86_64/trivet-usb-x86_64-0.2.0.raw.zst',
+      'trivet flash out/usb-x86_64/trivet-usb-x86_64-0.3.0.raw.zst',
       'trivet flash image.raw.zst /dev/sdb --config kitchen.yaml',
       'trivet flash image.raw.zst /dev/sdb --name kitchen-1 --address 192.0.2.11/24 --gateway 192.0.2.1 --dns 192.0.2.53',
       'ssh builder cat image.raw.zst | trivet flash - /dev/sdb --yes',
