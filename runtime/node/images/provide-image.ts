@@ -4,6 +4,7 @@
 import type { Container, Pod, Secret } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
+import type { Clock } from '../../controllers/machinery/clock.ts';
 import { messageOf } from '../../message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
@@ -19,6 +20,13 @@ export interface ImagesOptions {
   readonly engine: CriClient;
   readonly api: ApiClient;
   readonly tell: TellEvent;
+  readonly clock?: Clock;
+  readonly pulls?: PullSupport | undefined;
+}
+
+export interface PullSupport {
+  /** containerd's socket, which reports the progress of downloads. */
+  readonly socket: string;
 }
 
 /**
