@@ -8,6 +8,11 @@ import { addressInRange, type Family, normalRange } from './addresses.ts';
  * assigns itself a link-local address (RFC 3927, 2.1).
  */
 export const dnsListener = '169.254.0.53';
+/**
+ * The port at which the DNS server listens. Port 53 stays free, because a pod with `hostNetwork` cannot
+ * listen on port 53 of all addresses while any address uses it. The rules for Services replace the port.
+ */
+export const dnsPort = 10_053;
 
 /** One address family of this node's pods. */
 export interface NodeRange {

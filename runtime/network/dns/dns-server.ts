@@ -17,17 +17,9 @@ export type DnsSocket = { readonly protocol: 'udp' | 'tcp' } & (
 const idleMilliseconds = 10_000;
 const maxConnections = 200;
 
-/** @returns the port of each socket */
-export async function serveDns(
-  sockets: readonly DnsSocket[],
-  answer: AnswerQuestion,
-  signal: AbortSignal,
-): Promise<readonly number[]> {
-  return Promise.all(
-    sockets.map((socket) =>
-      socket.protocol === 'udp' ? serveUdp(socket, answer, signal) : serveTcp(socket, answer, signal),
-    ),
-  );
+/** @returns the port of the socket */
+export function serveDns(socket: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {
+  return socket.protocol === 'udp' ? serveUdp(socket, answer, signal) : serveTcp(socket, answer, signal);
 }
 
 async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {
@@ -46,7 +38,10 @@ async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortS
     once(socket, 'error').then(([error]) => Promise.reject(error)),
   ]);
   socket.bind('fd' in place ? { fd: place.fd } : { address: place.address, port: place.port });
-  await bound;
+  await bound.catch((error: unknown) => {
+    socket.close();
+    throw error;
+  });
   signal.addEventListener('abort', () => socket.close(), { once: true });
   return socket.address().port;
 }

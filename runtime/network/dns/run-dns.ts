@@ -5,17 +5,18 @@ import { pause } from '../../controllers/machinery/clock.ts';
 import { messageOf } from '../../message-of.ts';
 import { normalAddress, normalRange } from '../addresses.ts';
 import { lostMachines } from '../lost-machines.ts';
-import { dnsAddressesOf, dnsListener } from '../node-network.ts';
+import { dnsAddressesOf, dnsListener, dnsPort } from '../node-network.ts';
 import type { ServiceIndex } from '../service-index.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import type { Surroundings } from '../surroundings.ts';
-import { answerFrom } from './answer-questions.ts';
+import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
 import type { ClusterNames } from './cluster-names.ts';
 import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
 import { openUpstream } from './upstream.ts';
 
 export interface DnsOptions extends Surroundings {
+  /** If the list is empty, the server opens its sockets itself. */
   readonly sockets: readonly DnsSocket[];
   /** The name servers for names outside of the cluster. Default: those of this machine. */
   readonly nameServers?: () => readonly NameServer[];
@@ -23,27 +24,49 @@ export interface DnsOptions extends Surroundings {
 }
 
 const retryMilliseconds = 5_000;
+/** The server's address appears on `lo` shortly after the start, so the first attempts follow quickly. */
+const firstRetryMilliseconds = 50;
+
+const ownSockets: readonly DnsSocket[] = [
+  { protocol: 'udp', address: dnsListener, port: dnsPort },
+  { protocol: 'tcp', address: dnsListener, port: dnsPort },
+];
 
 export function runDns(options: DnsOptions): void {
-  const { sockets, serviceRanges, clock, log, signal, services } = options;
+  const { sockets, serviceRanges, clock, signal, services } = options;
   const own = [dnsListener, ...dnsAddressesOf(serviceRanges)];
   const upstream = openUpstream(options.nameServers ?? followNameServers(own, clock), clock);
   const answer = answerFrom(clusterNames(options), upstream);
+  const listenAt = (all: readonly DnsSocket[]) =>
+    Promise.all(all.map((socket) => listen(socket, answer, options)));
   void (async () => {
     // Wait until all Services are known. Otherwise, the first answers would say that existing names are
-    // missing. Meanwhile, questions wait in the sockets.
+    // missing. Meanwhile, questions wait in the sockets from systemd.
     await services.synced;
-    while (!signal.aborted) {
-      try {
-        const ports = await serveDns(sockets, answer, signal);
-        options.onPorts?.(ports);
-        return;
-      } catch (error) {
-        log.warn({ error: messageOf(error) }, 'the DNS server of the cluster cannot listen, and tries again');
-        await pause(clock, retryMilliseconds, signal);
-      }
-    }
+    const given = await listenAt(sockets);
+    // After an update without a reboot, systemd may still hold the sockets of an earlier version, at port 53.
+    const needsOwn = sockets.every((socket, index) => 'fd' in socket && given[index] !== dnsPort);
+    const ports = needsOwn ? await listenAt(ownSockets) : given;
+    if (!signal.aborted) options.onPorts?.(ports);
   })();
+}
+
+/** Tries until the socket is open, and returns its port. Returns 0 if the agent stops first. */
+async function listen(
+  socket: DnsSocket,
+  answer: AnswerQuestion,
+  { clock, log, signal }: DnsOptions,
+): Promise<number> {
+  for (let wait = firstRetryMilliseconds; !signal.aborted; wait = Math.min(2 * wait, retryMilliseconds)) {
+    try {
+      return await serveDns(socket, answer, signal);
+    } catch (error) {
+      if (wait === retryMilliseconds)
+        log.warn({ error: messageOf(error) }, 'the DNS server of the cluster cannot listen, and tries again');
+      await pause(clock, wait, signal);
+    }
+  }
+  return 0;
 }
 
 function clusterNames(options: DnsOptions): ClusterNames {

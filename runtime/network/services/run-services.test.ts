@@ -4,7 +4,7 @@ import t from 'tap';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { until } from '../../testing/until.ts';
-import { dnsListener } from '../node-network.ts';
+import { dnsListener, dnsPort } from '../node-network.ts';
 import { object, startLab } from '../testing/lab.ts';
 import { whyNoMachines } from '../testing/machines.ts';
 import { podRangeElements, serviceRangeElements } from './node-elements.ts';
@@ -230,7 +230,9 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     t.match(await first.run(`ip netns exec a ${ask}`), found);
     t.match(await second.run(ask), found);
     t.match(await first.get('10.96.0.10:80', 'a'), /refused/);
-    await first.serve('dns', '', `${dnsListener}:53`);
+    await first.serve('dns', '', `${dnsListener}:${dnsPort}`);
+    await first.serve('host', '', '0.0.0.0:53');
+    t.match(await outside.get('192.168.77.1:53'), /^host /, 'port 53 is free for pods with hostNetwork');
     t.match(
       await first.get('10.96.0.10:53', 'a'),
       /^dns .*10\.42\.1\./,
@@ -240,8 +242,8 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
     await outside.run(
       `ip route add ${dnsListener} via 192.168.77.1; ip route add 10.96.0.10 via 192.168.77.1`,
     );
-    for (const address of [dnsListener, '10.96.0.10'])
-      t.match(await outside.get(`${address}:53`), /timed out/, 'machines outside cannot ask');
+    for (const address of [`${dnsListener}:${dnsPort}`, '10.96.0.10:53'])
+      t.match(await outside.get(address), /timed out/, 'machines outside cannot ask');
   });
 
   await t.test('a machine outside of the cluster can have an address of the Service range', async (t) => {

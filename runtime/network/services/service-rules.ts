@@ -6,7 +6,10 @@
  * A rule chooses a place (`service-elements.ts`) and stores its number in the packet's mark, where the next
  * rule reads it. The mark is 0 again before other rules see the packet.
  */
+
 import type { Family } from '../addresses.ts';
+import { dnsPort } from '../node-network.ts';
+import type { Target } from './choose-endpoints.ts';
 import { firstOutsidePlace, mostSinglePlaces, sharedPlaces } from './service-elements.ts';
 
 export interface ServiceFacts {
@@ -195,14 +198,25 @@ function places(): readonly string[] {
 }
 
 /**
- * Replaces the address of the DNS server in each packet, without connection tracking. This is faster than
- * DNAT. Also, two questions that a client sends at the same moment cannot disturb each other.
+ * Replaces the address and port of the DNS server in each packet, without connection tracking. This is
+ * faster than DNAT. Also, two questions that a client sends at once cannot disturb each other.
  */
 function dnsRules({ family, dns, tunnel }: ServiceFacts): string {
   if (dns === null) return '';
   const { service, listener } = dns;
   const ported = 'meta l4proto { tcp, udp } th';
-  const question = `${family} daddr ${service} ${ported} dport 53 notrack ${family} daddr set ${listener}`;
+  // Each protocol has its own rule, because `nft` corrects the checksum only if it knows the protocol.
+  const replace = (side: 's' | 'd', from: Target, to: Target): string =>
+    ['tcp', 'udp']
+      .map((protocol) => {
+        const [address, port] = [`${family} ${side}addr`, `${protocol} ${side}port`];
+        const match = `${address} ${from.address} ${port} ${from.port}`;
+        return `${match} notrack ${address} set ${to.address} ${port} set ${to.port}`;
+      })
+      .join('\n    ');
+  const asked = { address: service, port: 53 };
+  const server = { address: listener, port: dnsPort };
+  const question = replace('d', asked, server);
   return `  chain untracked-in {
     iifname != "lo" ${family} daddr ${listener} drop
     iifname != { "lo", "pod*", "${tunnel}" } ${family} daddr ${service} drop
@@ -211,6 +225,6 @@ function dnsRules({ family, dns, tunnel }: ServiceFacts): string {
   }
   chain untracked-out {
     ${question}
-    ${family} saddr ${listener} ${ported} sport 53 notrack ${family} saddr set ${service}
+    ${replace('s', server, asked)}
   }`;
 }

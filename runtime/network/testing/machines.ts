@@ -3,6 +3,7 @@
  * helper. Its pods are connected by the real network plugin. An Ethernet switch connects the machines.
  * Nothing remains after the test.
  */
+
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -12,6 +13,7 @@ import path from 'node:path';
 import { type PrivateHost, runScript, startPrivateHost } from '../../node/engine/testing/private-host.ts';
 import { type AskHelper, askHelper } from '../../node/helper.ts';
 import { until } from '../../testing/until.ts';
+import { dnsPort } from '../node-network.ts';
 
 const root = path.resolve(import.meta.dirname, '../../../out/reference-tools/containers');
 /** Enters the network of another process. */
@@ -35,7 +37,7 @@ const relay = `
   process.on('message', ({ id, answer }) =>
     socket.send(Buffer.from(answer, 'base64'), clients[id].port, clients[id].address));
   process.on('disconnect', () => process.exit());
-  socket.bind(53, process.argv[1], () => process.send({ id: -1 }));`;
+  socket.bind(${dnsPort}, process.argv[1], () => process.send({ id: -1 }));`;
 
 export interface MachineOptions {
   /** The machine's addresses on the switch, such as `192.168.77.1/24`. */
@@ -143,7 +145,7 @@ export class Machine {
   }
 
   /**
-   * Listens at port 53 of this address on the machine, and forwards the DNS questions to a server of the
+   * Listens at `dnsPort` of this address on the machine, and forwards the DNS questions to a server of the
    * test. That server listens at `port`, outside of the machine's network.
    */
   async relayDns(address: string, port: number): Promise<void> {
