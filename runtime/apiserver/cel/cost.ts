@@ -3,9 +3,21 @@
  * values. The figures are those of cel-go and of Kubernetes' libraries, so that this server accepts every
  * rule that kube-apiserver accepts. (cel-go, checker/cost.go) Pure.
  */
+import { qualifiedName } from './compile.ts';
 import { callCost } from './library-costs.ts';
 import { checkedTree, type Declarations } from './rule.ts';
-import { anySize, atMost, type Estimate, type Extent, exactly, type Size, unionOf } from './sizes.ts';
+import {
+  anySize,
+  atMost,
+  type Estimate,
+  type Extent,
+  exactly,
+  itemSize,
+  limitedBy,
+  type Path,
+  type Size,
+  unionOf,
+} from './sizes.ts';
 import type { FoldMacro, Node } from './syntax.ts';
 import type { Type } from './types.ts';
 import type { Value } from './values.ts';
@@ -21,36 +33,47 @@ export function highestCost(
 ): number | null {
   const checked = checkedTree(text, declarations);
   if (checked === null) return null;
-  const names = new Map(Object.entries(extents).map(([name, extent]) => [name, local(extent)]));
-  return estimate({ types: checked.types, names }, checked.tree).cost;
+  const root = extents.self ?? 'unknown';
+  const names = new Map(Object.entries(extents).map(([name, extent]) => [name, local(root, extent)]));
+  return estimate({ types: checked.types, names, root }, checked.tree).cost;
 }
 
 interface Scope {
   readonly types: ReadonlyMap<Node, Type>;
   readonly names: ReadonlyMap<string, Local>;
+  readonly root: Path;
 }
 
 interface Local {
+  readonly path: Path;
   readonly extent: Extent | null;
   readonly size: Size | null;
 }
 
 const steps = { name: 1, list: 10, map: 30 } as const;
 
-function local(extent: Extent | null, size: Size | null = null): Local {
-  return { extent, size };
+function local(path: Path, extent: Extent | null, size: Size | null = null): Local {
+  return { path, extent, size };
+}
+
+/** Adds one step to a path. */
+function follow({ root }: Scope, path: Path, step: (extent: Extent) => Extent | undefined): Path {
+  if (path === 'none') return root;
+  return path === 'unknown' ? path : (step(path) ?? 'unknown');
 }
 
 function estimate(scope: Scope, node: Node): Estimate {
   const found = estimateOf(scope, node);
   const type = scope.types.get(node) ?? { kind: 'dyn' };
-  return { ...found, type, size: found.size ?? sizeOf(found.extent, type) };
+  const ofType = sizeOf(found.extent, type);
+  const size = found.size === null || found.size.most > ofType.most ? ofType : found.size;
+  return { ...found, type, size: limitedBy(found.path, size) };
 }
 
-type Found = Pick<Estimate, 'cost' | 'extent' | 'items'> & { readonly size: Size | null };
+type Found = Omit<Estimate, 'type' | 'size'> & { readonly size: Size | null };
 
 function found(cost: number, more: Partial<Found> = {}): Found {
-  return { cost, extent: null, size: null, items: null, ...more };
+  return { cost, extent: null, size: null, items: null, path: 'none', ...more };
 }
 
 function sizeOf(extent: Extent | null, type: Type): Size {
@@ -66,23 +89,28 @@ function isScalar(type: Type): boolean {
 function estimateOf(scope: Scope, node: Node): Found {
   switch (node.op) {
     case 'literal':
-      return found(0, { size: sizeOfLiteral(node.value) });
-    case 'name': {
-      const known = scope.names.get(node.name);
-      return found(steps.name, { extent: known?.extent ?? null, size: known?.size ?? null });
-    }
+      return found(0, {
+        size: sizeOfLiteral(node.value),
+        ...(typeof node.value === 'bigint' && { constant: Number(node.value) }),
+      });
+    case 'name':
+      return found(steps.name, scope.names.get(node.name) ?? { path: scope.root });
     case 'select':
       return select(scope, node);
     case 'index': {
       const [operand, index] = [estimate(scope, node.operand), estimate(scope, node.index)];
+      const isOptional = node.isOptional || operand.type.kind === 'optional';
+      const path = isOptional ? 'none' : follow(scope, operand.path, ({ element }) => element);
       const size = operand.items;
-      return found(operand.cost + index.cost + 1, { extent: operand.extent?.element ?? null, size });
+      return found(operand.cost + index.cost + 1, { extent: operand.extent?.element ?? null, size, path });
     }
     case 'call': {
-      const target = node.target === null ? null : estimate(scope, node.target);
+      // In `sets.contains(a, b)`, the word `sets` is a part of the function's name, so it has no type.
+      const prefix = node.target === null || scope.types.has(node.target) ? null : qualifiedName(node.target);
+      const target = node.target === null || prefix !== null ? null : estimate(scope, node.target);
       const args = node.args.map((one) => estimate(scope, one));
       const before = [...(target === null ? [] : [target]), ...args].reduce((sum, { cost }) => sum + cost, 0);
-      const call = callCost(node.name, target, args);
+      const call = callCost(prefix === null ? node.name : `${prefix}.${node.name}`, target, args);
       return found(before + call.cost, { size: call.size ?? null, items: call.items ?? null });
     }
     case 'list': {
@@ -104,13 +132,14 @@ function estimateOf(scope: Scope, node: Node): Found {
         estimate(scope, one),
       ) as [Estimate, Estimate, Estimate];
       const size = unionOf([then.size, otherwise.size]);
-      return found(test.cost + Math.max(then.cost, otherwise.cost), { size });
+      const items = unionOf([then, otherwise].map(itemSize));
+      return found(test.cost + Math.max(then.cost, otherwise.cost), { size, items });
     }
     case 'fold':
       return fold(scope, node);
     case 'optionalMap': {
       const target = estimate(scope, node.target);
-      const names = new Map(scope.names).set(node.name, local(target.extent, target.size));
+      const names = new Map(scope.names).set(node.name, local(scope.root, target.extent, target.size));
       const body = estimate({ ...scope, names }, node.body);
       // cel-go expands the macro to `hasValue()`, `value()` and a loop over an empty list. The loop exists
       // only to declare the variable.
@@ -135,7 +164,10 @@ function select(scope: Scope, node: Extract<Node, { op: 'select' }>): Found {
   if (node.isTest) return found(Math.max(0, operand.cost - steps.name));
   const hasFields = operand.type.kind === 'map' || operand.type.kind === 'object';
   const cost = operand.cost + (hasFields || node.isOptional ? steps.name : 0);
-  return found(cost, { extent: operand.extent?.fields?.get(node.field) ?? null });
+  const path = node.isOptional
+    ? 'none'
+    : follow(scope, operand.path, ({ fields }) => fields?.get(node.field));
+  return found(cost, { extent: operand.extent?.fields?.get(node.field) ?? null, path });
 }
 
 /**
@@ -164,17 +196,21 @@ const loops: Readonly<Record<FoldMacro, Loop>> = {
 function fold(scope: Scope, node: Extract<Node, { op: 'fold' }>): Found {
   const range = estimate(scope, node.range);
   const isList = range.type.kind !== 'map';
-  const item = local(range.extent?.element ?? null, range.items);
-  const key = isList ? local(null, exactly(1)) : local(range.extent?.key ?? null);
+  const path =
+    range.type.kind === 'dyn'
+      ? 'none'
+      : follow(scope, range.path, ({ element, key }) => (isList ? element : key));
+  const item = local(path, range.extent?.element ?? null, range.items);
+  const key = isList ? local(path, null, exactly(1)) : local(path, range.extent?.key ?? null);
   const [first, second] = node.names as [string, string | undefined];
   const names = new Map(scope.names).set(first, second === undefined && isList ? item : key);
-  if (second !== undefined) names.set(second, item);
+  if (second !== undefined) names.set(second, { ...item, path: scope.root });
   const body = estimate({ ...scope, names }, node.body);
   const filter = node.filter === null ? 0 : estimate({ ...scope, names }, node.filter).cost;
   const { once, each } = loops[node.macro];
   const cost = range.cost + once + range.size.most * (filter + each(body.cost));
   const isContainer = node.macro !== 'all' && node.macro !== 'exists' && node.macro !== 'existsOne';
   if (!isContainer) return found(cost);
-  const items = node.macro === 'filter' ? sizeOf(item.extent, { kind: 'dyn' }) : body.size;
+  const items = node.macro === 'filter' ? itemSize(range) : body.size;
   return found(cost, { size: atMost(range.size.most), items });
 }

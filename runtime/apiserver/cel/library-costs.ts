@@ -3,7 +3,7 @@
  * function reads. The cost of evaluating the arguments is not included. (cel-go, checker/cost.go;
  * k8s.io/apiserver/pkg/cel/library/cost.go) Pure.
  */
-import { anySize, atMost, bounded, type Estimate, type Size } from './sizes.ts';
+import { anySize, atMost, bounded, type Estimate, itemSize, limitedBy, type Size, unionOf } from './sizes.ts';
 
 export interface CallCost {
   readonly cost: number;
@@ -45,6 +45,8 @@ function sizeAt(args: readonly Estimate[], index: number): Size {
 }
 
 const equals: Costed = (_, args) => {
+  // Values of the libraries, such as addresses and quantities, have a fixed size.
+  if (args.every(({ type }) => type.kind === 'opaque')) return nominal;
   const smaller = Math.min(sizeAt(args, 0).most, sizeAt(args, 1).most);
   return { cost: through(smaller) };
 };
@@ -55,15 +57,14 @@ const concatenates: Costed = (_, args) => {
   const [left, right] = [sizeAt(args, 0), sizeAt(args, 1)];
   const size = { least: left.least + right.least, most: bounded(left.most + right.most) };
   const kinds = args.map(({ type }) => type.kind);
-  if (kinds.includes('list')) return { cost: 1, size, items: null };
+  if (kinds.includes('list')) return { cost: 1, size, items: unionOf(args.map(itemSize)) };
   if (args.some(isText)) return { cost: through(size.most), size };
   return kinds.includes('dyn') && !kinds.some((kind) => kind !== 'dyn')
     ? { cost: Math.max(1, through(size.most)), size }
     : nominal;
 };
 
-const isIn: Costed = (_, args) =>
-  args[1]?.type.kind === 'map' ? nominal : { cost: Math.max(1, sizeAt(args, 1).most) };
+const isIn: Costed = (_, args) => (args[1]?.type.kind === 'map' ? nominal : { cost: sizeAt(args, 1).most });
 
 /**
  * For functions that read their target `times` times. The estimate assumes that the result is as long as the
@@ -82,9 +83,9 @@ const overList: Costed = (target) => {
   return { cost: target.size.most * (1 + (isOfText ? through(itemOf(target).most) : 0)) };
 };
 
-function itemOf({ extent, items }: Estimate): Size {
-  if (items !== null) return items;
-  return extent?.element === undefined ? anySize : atMost(extent.element.most);
+function itemOf(list: Estimate): Size {
+  const { path } = list;
+  return limitedBy(typeof path === 'object' ? (path.element ?? 'unknown') : path, itemSize(list));
 }
 
 const replaces: Costed = (target, args) => {
@@ -98,11 +99,12 @@ const replaces: Costed = (target, args) => {
   return { cost, size: atMost(bounded(Math.ceil(most / replaced.least) * by.most)) };
 };
 
-const splits: Costed = (target) => {
+const splits: Costed = (target, args) => {
   if (target === null) return nominal;
+  const limit = args[1]?.constant ?? -1;
   return {
     cost: Math.ceil(target.size.most * 2 * textFactor),
-    size: atMost(target.size.most),
+    size: atMost(limit < 0 ? target.size.most : Math.min(limit, target.size.most)),
     items: atMost(target.size.most),
   };
 };
@@ -111,7 +113,8 @@ const joins: Costed = (target, args) => {
   if (target === null) return nominal;
   const { most } = target.size;
   const between = args.length === 0 ? 0 : sizeAt(args, 0).most * Math.max(0, most - 1);
-  const size = bounded(most * itemOf(target).most + between);
+  // Kubernetes counts the items only if it knows that the target is a list.
+  const size = bounded((target.type.kind === 'list' ? most * itemOf(target).most : 0) + between);
   return { cost: through(size), size: atMost(size) };
 };
 
@@ -143,6 +146,7 @@ const functions: Readonly<Record<string, Costed>> = {
   findAll: finds,
   contains: (target, args) =>
     target === null ? nominal : { cost: through(target.size.most) * through(sizeAt(args, 0).most) },
+  'sets.contains': (_, args) => ({ cost: 1 + sizeAt(args, 0).most * sizeAt(args, 1).most }),
   startsWith: (_, args) => ({ cost: through(sizeAt(args, 0).most) }),
   endsWith: (_, args) => ({ cost: through(sizeAt(args, 0).most) }),
   lowerAscii: overTarget(1),
@@ -159,7 +163,8 @@ const functions: Readonly<Record<string, Costed>> = {
   min: overList,
   indexOf: overList,
   lastIndexOf: overList,
-  url: (_, args) => ({ cost: through(sizeAt(args, 0).most) }),
+  url: (_, args) => ({ cost: through(sizeAt(args, 0).most), size: sizeAt(args, 0) }),
+  'strings.quote': (_, args) => ({ cost: 1, size: atMost(bounded(sizeAt(args, 0).most * 2 + 2)) }),
   string: (_, args) => {
     const [text] = args;
     if (text?.type.kind === 'bytes') return { cost: through(text.size.most), size: text.size };

@@ -28,6 +28,30 @@ export interface Estimate {
   readonly extent: Extent | null;
   /** The size of the items, if the expression itself creates the list or map. */
   readonly items: Size | null;
+  readonly path: Path;
+  /** The value of a literal integer. */
+  readonly constant?: number;
+}
+
+/**
+ * The part of `self` from which Kubernetes 1.32 takes the size of a value. Kubernetes records the fields and
+ * indexes that lead to the value, and takes the first step for `self`, whatever that step is. So the items of
+ * a computed list get the size of `self`, which is 0 for an object. Published rules depend on this, so the
+ * estimate uses the smaller of this size and the true one. The budget at run time still limits such rules.
+ * `none`: the value is computed. `unknown`: the steps lead to no part of `self`.
+ */
+export type Path = Extent | 'none' | 'unknown';
+
+/** Returns the size, limited by the size that Kubernetes finds at the path. */
+export function limitedBy(path: Path, size: Size): Size {
+  return typeof path === 'object' && path.most < size.most ? atMost(path.most) : size;
+}
+
+/** The size of the items of a list, or of the values of a map. */
+export function itemSize({ extent, items, size }: Estimate): Size {
+  if (items !== null) return items;
+  if (extent?.element !== undefined) return atMost(extent.element.most);
+  return size.most === 0 ? exactly(0) : anySize;
 }
 
 /** cel-go's maximum for sizes and costs, which are 64-bit numbers. */

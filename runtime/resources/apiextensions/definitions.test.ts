@@ -254,3 +254,24 @@ t.test('rules that could cost too much are refused, except those that were store
   const dearer = define(list(`${twice} && true`)).spec;
   t.equal(errorsOfUpdate(strategy, define(list(twice)), { spec: { versions: dearer.versions } }).length, 3);
 });
+
+t.test('rules that Kubernetes finds cheap are accepted', async (t) => {
+  const tags = { type: 'array', maxItems: 4, items: { type: 'string', maxLength: 8 } };
+  const port = { type: 'object', properties: { tags } };
+  const properties = { tags, text: { type: 'string' }, ports: { type: 'array', maxItems: 4, items: port } };
+  const rules = [
+    "(has(self.tags) ? self.tags : []).all(t, t.contains('='))",
+    "(self.tags + self.tags).all(t, t.matches('^a'))",
+    "self.?tags.orValue([])[0].matches('^a')",
+    "self.ports.filter(p, has(p.tags)).all(p, p.tags.all(t, t.contains('=')))",
+    "self.tags.map(t, string(size(t))).all(t, t.matches('^1'))",
+    "self.text.split('/', 2).all(part, part.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$'))",
+    "sets.contains(['a', 'b'], self.tags)",
+    "strings.quote(self.tags[0]).contains('a')",
+    "quantity(self.text) == quantity('1') || ip(self.text) == ip('::1') || url(self.text) == url('/a')",
+  ];
+  for (const rule of rules) {
+    const schema = inside({ type: 'object', properties, 'x-kubernetes-validations': [{ rule }] });
+    t.same(errorsOfNew(strategy, define(schema)), [], rule);
+  }
+});

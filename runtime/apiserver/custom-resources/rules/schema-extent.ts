@@ -37,7 +37,7 @@ function measure(schema: Schema, hasMetadata: boolean): Measured | null {
   if (isIntOrString(schema)) return measured(textExtent(schema), 1);
   switch (schema.type) {
     case 'object':
-      return measureObject(schema, hasMetadata || isResource(schema));
+      return measureObject(schema, (hasMetadata || isResource(schema)) && !declaresOwnFields(schema));
     case 'array':
       return measureList(schema);
     case 'string':
@@ -81,15 +81,22 @@ function measureObject(schema: Schema, hasMetadata: boolean): Measured | null {
   const fields = new Map<string, Extent>(hasMetadata ? ownFields : []);
   let leastBytes = 2;
   for (const [property, one] of Object.entries(schema.properties ?? {})) {
-    if (hasMetadata && ownFields.has(property)) continue;
     const field = measure(one, false);
     if (field === null) continue;
     const name = escapeProperty(property);
-    if (name !== null) fields.set(name, field.extent);
+    if (name !== null && !(hasMetadata && ownFields.has(property))) fields.set(name, field.extent);
     const isThere = schema.required?.includes(property) === true && one.default === undefined;
     if (isThere) leastBytes += Buffer.byteLength(property) + field.leastBytes + 4;
   }
   return measured(0, leastBytes, { fields });
+}
+
+/** If a schema declares all of `ownFields` itself, its limits apply to them. */
+function declaresOwnFields({ properties }: Schema): boolean {
+  const names = properties?.metadata?.properties;
+  return [properties?.kind, properties?.apiVersion, names?.name, names?.generateName].every(
+    (one) => one?.type === 'string',
+  );
 }
 
 const anyText: Extent = { most: longestText };

@@ -94,7 +94,10 @@ function isSet<Value>(value: Value | null | undefined): value is Value {
 }
 
 function* checkNumber(value: number | bigint, schema: Schema, path: string): Generator<FieldError> {
-  const { maximum, minimum, multipleOf } = schema;
+  // The limits are doubles, but the JSON parser returns a bigint for a large one.
+  const [maximum, minimum, multipleOf] = [schema.maximum, schema.minimum, schema.multipleOf].map((limit) =>
+    isSet(limit) ? Number(limit) : null,
+  );
   const isWhole = typeof value === 'bigint' || Number.isInteger(value);
   const show = (limit: number): string =>
     isWhole && Number.isInteger(limit) ? String(limit) : formatGoFloat(limit);

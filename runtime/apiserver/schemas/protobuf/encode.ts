@@ -48,7 +48,7 @@ export class Encoder implements Encoding {
       ? 'a list'
       : value === null
         ? 'null'
-        : `a value of type ${typeof value}`;
+        : `a value of type ${typeof value === 'bigint' ? 'number' : typeof value}`;
     return new CodecError('wrongType', `must be ${wanted}, not ${found}`, this.#path);
   }
 
@@ -121,14 +121,20 @@ export class Encoder implements Encoding {
         writer.tag(number, wireTypes.varint);
         return;
       case 'double':
-        if (value !== null && typeof value !== 'number') throw this.wrongType('a number', value);
-        writer.double(value ?? 0);
+        writer.double(this.#double(value ?? 0));
         writer.tag(number, wireTypes.fixed64);
         return;
       default:
         writer.bigVarint(this.#integer(value ?? 0, scalar));
         writer.tag(number, wireTypes.varint);
     }
+  }
+
+  /** Rounds an integer beyond 2^53 to the nearest double, as Go does. */
+  #double(value: JsonValue): number {
+    if (typeof value !== 'number' && typeof value !== 'bigint') throw this.wrongType('a number', value);
+    if (!Number.isFinite(Number(value))) throw this.wrongType('a number that fits a 64-bit float', value);
+    return Number(value);
   }
 
   #integer(value: JsonValue, scalar: keyof typeof integerRanges): bigint {
