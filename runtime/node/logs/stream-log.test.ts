@@ -112,3 +112,19 @@ t.test('streamLog follows a log whose files are renamed and removed', async (t) 
   await following;
   t.equal(pieces.join(''), expected.join(''));
 });
+
+t.test('streamLog sends no more than the last lines of a log that keeps growing', async (t) => {
+  const file = makeLog(t as Test, lines.join(''));
+  const pieces: string[] = [];
+  const sink = (bytes: Uint8Array): void => {
+    if (pieces.push(Buffer.from(bytes).toString()) < 3) appendFileSync(file, lines[0] as string);
+  };
+  await streamLog(file, { ...all, tailLines: 1 }, async () => false, sink, new AbortController().signal);
+  t.same(pieces, ['four\n']);
+});
+
+t.test('streamLog keeps the bytes of a split character, and pads times', async (t) => {
+  const file = makeLog(t as Test, '');
+  writeFileSync(file, `2026-01-01T00:00:01.5Z stdout P \xc3\n${time(2)} stdout F \xa4\n`, 'latin1');
+  t.equal(await read(file, { timestamps: true }), '2026-01-01T00:00:01.500000000Z ä\n');
+});

@@ -52,7 +52,8 @@ export async function streamLog(
       const text = Buffer.concat([rest, block.subarray(0, length)]);
       const end = text.lastIndexOf(newline) + 1;
       rest = text.subarray(end);
-      await writer.write(text.toString('utf8', 0, end));
+      // Latin-1 keeps every byte. A log need not be UTF-8, and the engine splits long lines within characters.
+      await writer.write(text.toString('latin1', 0, end));
       if (length > 0) continue;
       const state = reader.look();
       if (state === 'full') {
@@ -75,6 +76,7 @@ class LogWriter {
   readonly #wishes: LogWishes;
   readonly #sink: LogSink;
   #left: number;
+  #linesLeft: number;
   /** Whether the next part begins a line. */
   #isStart = true;
 
@@ -82,24 +84,33 @@ class LogWriter {
     this.#wishes = wishes;
     this.#sink = sink;
     this.#left = wishes.limitBytes ?? Number.POSITIVE_INFINITY;
+    // The container may write more lines while its last lines are read.
+    this.#linesLeft = (wishes.follow ? null : wishes.tailLines) ?? Number.POSITIVE_INFINITY;
   }
 
   get isFull(): boolean {
-    return this.#left <= 0;
+    return this.#left <= 0 || this.#linesLeft <= 0;
   }
 
   async write(lines: string): Promise<void> {
     const { sinceMs, timestamps } = this.#wishes;
     const texts: string[] = [];
     for (const each of lines.split('\n')) {
+      if (this.isFull) break;
       const line = readLogLine(each);
       if (line === null || (sinceMs !== null && Date.parse(line.time) < sinceMs)) continue;
-      if (timestamps && this.#isStart) texts.push(line.time, ' ');
+      if (timestamps && this.#isStart) texts.push(withNineDigits(line.time), ' ');
       texts.push(line.text, line.isPart ? '' : '\n');
       this.#isStart = !line.isPart;
+      if (!line.isPart) this.#linesLeft -= 1;
     }
-    const bytes = Buffer.from(texts.join('')).subarray(0, this.#left);
+    const bytes = Buffer.from(texts.join(''), 'latin1').subarray(0, this.#left);
     this.#left -= bytes.length;
     if (bytes.length > 0) await this.#sink(bytes);
   }
+}
+
+/** Restores the zeros that the engine leaves out of a time's fraction, so that times can be sorted as texts. */
+function withNineDigits(time: string): string {
+  return time.replace(/(?<=T\d\d:\d\d:\d\d)\.?(\d*)/, (_, digits: string) => `.${digits.padEnd(9, '0')}`);
 }

@@ -37,6 +37,8 @@ export interface ObservedContainer {
   readonly imageId: string;
   /** The image in the pod's specification at the time when the container was created. */
   readonly wantedImage: string;
+  /** Whether the node ended this run in order to start a new one. The exit code then does not count. */
+  readonly mustRestart?: boolean;
 }
 
 /** The results of a container's probes. A container without a probe counts as started, alive and ready. */
@@ -125,4 +127,17 @@ export function addressOf(
 export function allContainersOf({ spec }: Pod): readonly Container[] {
   const { containers = [], initContainers = [], ephemeralContainers = [] } = spec ?? {};
   return [...initContainers, ...containers, ...ephemeralContainers];
+}
+
+/** Returns whether an init container keeps running beside the pod's other containers. */
+export function isSidecar({ restartPolicy }: Container): boolean {
+  return restartPolicy === 'Always';
+}
+
+export type ContainerRole = 'init' | 'sidecar' | 'main' | 'ephemeral';
+
+export function roleOf({ spec }: Pod, name: string): ContainerRole {
+  const init = spec?.initContainers?.find((one) => one.name === name);
+  if (init !== undefined) return isSidecar(init) ? 'sidecar' : 'init';
+  return spec?.ephemeralContainers?.some((one) => one.name === name) ? 'ephemeral' : 'main';
 }

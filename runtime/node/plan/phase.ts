@@ -1,6 +1,13 @@
 /** Derives the phase of a pod from the states of its containers. (pkg/kubelet: getPhase) Pure. */
 import type { Container, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { hasStarted, lastRun, newestSandbox, type ObservedContainer, type ObservedPod } from './observed.ts';
+import {
+  hasStarted,
+  isSidecar,
+  lastRun,
+  newestSandbox,
+  type ObservedContainer,
+  type ObservedPod,
+} from './observed.ts';
 import { mayRestart } from './restarts.ts';
 
 export type Phase = 'Pending' | 'Running' | 'Succeeded' | 'Failed';
@@ -13,6 +20,16 @@ export function isOver(seen: ObservedPod): boolean {
 
 export function isFinal(phase: string | undefined): boolean {
   return phase === 'Succeeded' || phase === 'Failed';
+}
+
+/**
+ * Returns the phase for the API. A pod is not finished while a sidecar still ends, because the scheduler and
+ * controllers would take its resources as free.
+ */
+export function reportedPhase(seen: ObservedPod): Phase {
+  const phase = phaseOf(seen);
+  const isEnding = isFinal(phase) && seen.containers.some(({ state }) => state === 'running');
+  return isEnding ? ((seen.pod.status?.phase as Phase | undefined) ?? 'Pending') : phase;
 }
 
 export function phaseOf(seen: ObservedPod): Phase {
@@ -32,7 +49,8 @@ export function phaseOf(seen: ObservedPod): Phase {
   ) as readonly ObservedContainer[];
   const isComplete = started.length === runs.length;
   const ended = started.filter(({ state }) => state === 'exited');
-  const result = isComplete && ended.every(({ exitCode }) => exitCode === 0) ? 'Succeeded' : 'Failed';
+  const hasSucceeded = ended.every(({ exitCode, mustRestart }) => exitCode === 0 && mustRestart !== true);
+  const result = isComplete && hasSucceeded ? 'Succeeded' : 'Failed';
   if (hasStopped(seen)) {
     if (pod.metadata?.deletionTimestamp !== undefined) return result;
     // The pod has lost its sandbox, for example in a power failure. If its policy forbids a restart, the pod
@@ -40,7 +58,7 @@ export function phaseOf(seen: ObservedPod): Phase {
     if (policy === 'Never' && started.length > 0) return result;
   }
   if (!isComplete) return 'Pending';
-  const isRunning = ended.length < started.length || ended.some((run) => mayRestart(policy, run));
+  const isRunning = ended.length < started.length || ended.some((run) => mayRestart(pod, run));
   return isRunning ? 'Running' : result;
 }
 
@@ -63,18 +81,20 @@ function hasFailedInit(seen: ObservedPod, spec: PodSpec, policy: string): boolea
 
 /** Returns the init containers that are not sidecars. */
 function ordinaryInits({ initContainers = [] }: PodSpec): readonly Container[] {
-  return initContainers.filter(({ restartPolicy }) => restartPolicy !== 'Always');
+  return initContainers.filter((one) => !isSidecar(one));
 }
 
 /** Returns whether the pod's init containers have succeeded, and its sidecars have started. */
 export function isInitialized(seen: ObservedPod): boolean {
   const spec = seen.pod.spec ?? { containers: [] };
   if (spec.containers.some(({ name }) => lastRun(seen.containers, name) !== null)) return true;
-  const sandboxId = newestSandbox(seen)?.id;
-  return (spec.initContainers ?? []).every(({ name, restartPolicy }) => {
-    const run = lastRun(seen.containers, name);
-    if (run === null || run.sandboxId !== sandboxId) return false;
-    if (restartPolicy === 'Always') return run.state === 'running' && hasStarted(seen, run);
-    return run.state === 'exited' && run.exitCode === 0;
-  });
+  return (spec.initContainers ?? []).every((container) => isInitDone(seen, container));
+}
+
+/** Returns whether an init container has succeeded in the newest sandbox, or a sidecar has started there. */
+export function isInitDone(seen: ObservedPod, container: Container): boolean {
+  const run = lastRun(seen.containers, container.name);
+  if (run === null || run.sandboxId !== newestSandbox(seen)?.id) return false;
+  if (isSidecar(container)) return run.state === 'running' && hasStarted(seen, run);
+  return run.state === 'exited' && run.exitCode === 0;
 }

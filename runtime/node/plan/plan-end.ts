@@ -5,7 +5,7 @@
  * stay, so that their logs can still be read. Pure.
  */
 import type { PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import type { ObservedContainer, ObservedPod } from './observed.ts';
+import { isSidecar, type ObservedContainer, type ObservedPod } from './observed.ts';
 import { isFinal } from './phase.ts';
 
 export type EndAction =
@@ -14,6 +14,8 @@ export type EndAction =
       readonly containerId: string;
       readonly name: string;
       readonly cause: 'podEnds' | 'probeFailed' | 'hookFailed' | 'imageChanged';
+      /** Whether the container starts again, whatever its exit code. */
+      readonly mustRestart: boolean;
     }
   | { readonly kind: 'stopSandbox'; readonly sandboxId: string }
   | { readonly kind: 'removeSandbox'; readonly sandboxId: string }
@@ -62,9 +64,7 @@ function endsOf(
   running: readonly ObservedContainer[],
   { initContainers = [] }: PodSpec,
 ): readonly EndAction[] {
-  const sidecars = initContainers
-    .filter(({ restartPolicy }) => restartPolicy === 'Always')
-    .map(({ name }) => name);
+  const sidecars = initContainers.filter(isSidecar).map(({ name }) => name);
   const others = running.filter(({ name }) => !sidecars.includes(name));
   const last = running.toSorted((a, b) => sidecars.indexOf(b.name) - sidecars.indexOf(a.name)).slice(0, 1);
   return (others.length > 0 ? others : last).map(({ id, name }) => ({
@@ -72,5 +72,6 @@ function endsOf(
     containerId: id,
     name,
     cause: 'podEnds',
+    mustRestart: false,
   }));
 }

@@ -4,11 +4,18 @@
  * Pure.
  */
 import type { Container, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { hasStarted, lastRun, newestSandbox, type ObservedContainer, type ObservedPod } from './observed.ts';
-import { isOver } from './phase.ts';
+import {
+  isSidecar,
+  lastRun,
+  newestSandbox,
+  type ObservedContainer,
+  type ObservedPod,
+  roleOf,
+} from './observed.ts';
+import { isInitDone, isOver } from './phase.ts';
 import { type EndAction, planEnd } from './plan-end.ts';
 import { planLeftovers, type RemovalAction } from './plan-leftovers.ts';
-import { backOffLeft, mayRestart, shortRunsBefore } from './restarts.ts';
+import { backOffLeft, mayRestart, restartPolicyOf, shortRunsBefore } from './restarts.ts';
 
 export type PodAction =
   | EndAction
@@ -70,48 +77,42 @@ function planRefresh({ containers, refreshInMs }: ObservedPod, sandboxId: string
 
 /**
  * Plans the containers in their order. Init containers run one after the other, before the other containers.
- * Sidecars keep running while later containers start.
+ * Sidecars keep running while later containers start. Ephemeral containers wait for no other container.
  */
 function planContainers(seen: ObservedPod, spec: PodSpec, sandboxId: string): readonly PodPlan[] {
-  const plans: PodPlan[] = [];
-  const policy = spec.restartPolicy ?? 'Always';
-  for (const container of spec.initContainers ?? []) {
-    const isSidecar = container.restartPolicy === 'Always';
-    const run = runIn(seen, container.name, sandboxId);
-    if (run?.state === 'exited' && run.exitCode === 0 && !isSidecar) continue;
-    // A failed init container restarts, unless the pod's restart policy is Never.
-    plans.push(planContainer(seen, container, sandboxId, isSidecar ? 'Always' : retryPolicy(policy)));
-    const isDone = isSidecar && run?.state === 'running' && hasStarted(seen, run);
+  const { initContainers = [], containers, ephemeralContainers = [] } = spec;
+  const plans = ephemeralContainers.map((container) => planOnce(seen, container, sandboxId));
+  const reached = [...initContainers, ...containers].findLastIndex(
+    ({ name }) => runIn(seen, name, sandboxId) !== null,
+  );
+  for (const [index, container] of initContainers.entries()) {
+    // Initialization never goes back: once a later container has started, a failing sidecar blocks nothing.
+    const isDone = index < reached || isInitDone(seen, container);
+    if (!isDone || isSidecar(container)) plans.push(planContainer(seen, container, sandboxId));
     if (!isDone) return plans;
   }
-  for (const container of spec.containers) {
-    const plan = planOnce(seen, container, sandboxId, policy);
+  for (const container of containers) {
+    const plan = planOnce(seen, container, sandboxId);
     plans.push(plan);
     // Start the next container only after this one's `postStart` hook, because users rely on this order.
     if (isStarting(seen, container, plan, runIn(seen, container.name, sandboxId)?.id)) return plans;
   }
-  for (const container of spec.ephemeralContainers ?? [])
-    plans.push(planOnce(seen, container, sandboxId, 'Never'));
   return plans;
 }
 
 /** Plans a container. If it has already finished, it does not start again, not even in a new sandbox. */
-function planOnce(seen: ObservedPod, container: Container, sandboxId: string, policy: string): PodPlan {
+function planOnce(seen: ObservedPod, container: Container, sandboxId: string): PodPlan {
   const last = lastRun(seen.containers, container.name);
-  const isDone = last?.state === 'exited' && !mayRestart(policy, last);
-  return isDone ? nothing : planContainer(seen, container, sandboxId, policy);
+  const isDone = last?.state === 'exited' && !mayRestart(seen.pod, last);
+  return isDone ? nothing : planContainer(seen, container, sandboxId);
 }
 
-function retryPolicy(policy: string): string {
-  return policy === 'Never' ? 'Never' : 'OnFailure';
-}
-
-function planContainer(seen: ObservedPod, container: Container, sandboxId: string, policy: string): PodPlan {
+function planContainer(seen: ObservedPod, container: Container, sandboxId: string): PodPlan {
   const run = runIn(seen, container.name, sandboxId);
   if (run === null || run.state === 'created') return planStart(seen, container, sandboxId);
   if (run.state === 'running') return planRunning(seen, container, run);
-  if (!mayRestart(policy, run)) return nothing;
-  const left = backOffLeft(run);
+  if (!mayRestart(seen.pod, run)) return nothing;
+  const left = backOffLeft(run, container);
   return left > 0 ? { actions: [], againInMs: left } : planStart(seen, container, sandboxId);
 }
 
@@ -129,7 +130,7 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
         container,
         sandboxId,
         restarts: before === null ? 0 : before.restarts + 1,
-        shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(before),
+        shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(before, container),
       },
     ],
     againInMs: null,
@@ -138,7 +139,7 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
 
 /**
  * Ends a container if its liveness probe or its `postStart` hook has failed, or if its image was changed in
- * the pod. The next plan starts the container again if the restart policy allows this.
+ * the pod. A new image starts under every restart policy, but does not interrupt an init container.
  */
 function planRunning(seen: ObservedPod, { image = '' }: Container, run: ObservedContainer): PodPlan {
   const cause =
@@ -146,12 +147,14 @@ function planRunning(seen: ObservedPod, { image = '' }: Container, run: Observed
       ? 'probeFailed'
       : seen.startHooks.get(run.id) === 'failed'
         ? 'hookFailed'
-        : run.wantedImage !== image
+        : run.wantedImage !== image && roleOf(seen.pod, run.name) !== 'init'
           ? 'imageChanged'
           : null;
   if (cause === null) return nothing;
+  const mustRestart =
+    cause === 'imageChanged' || (cause === 'probeFailed' && restartPolicyOf(seen.pod, run.name) !== 'Never');
   return {
-    actions: [{ kind: 'endContainer', containerId: run.id, name: run.name, cause }],
+    actions: [{ kind: 'endContainer', containerId: run.id, name: run.name, cause, mustRestart }],
     againInMs: null,
   };
 }

@@ -1,27 +1,35 @@
 /** Decides whether and when an ended container restarts. (pkg/kubelet/container) Pure. */
-import type { ObservedContainer } from './observed.ts';
+import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { type ObservedContainer, roleOf } from './observed.ts';
 
 const firstBackOffMilliseconds = 10_000;
 const longestBackOffMilliseconds = 300_000;
 /** If a container runs for at least this long, its back-off is reset. */
 const longRunMilliseconds = 600_000;
 
-/** @param policy the restart policy of the pod, or `Always` for a sidecar */
-export function mayRestart(policy: string, { exitCode }: Pick<ObservedContainer, 'exitCode'>): boolean {
-  return policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+export function mayRestart(pod: Pod, { name, exitCode, mustRestart = false }: ObservedContainer): boolean {
+  const policy = restartPolicyOf(pod, name);
+  return mustRestart || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
+}
+
+/** Returns the restart policy that applies to one container of the pod. */
+export function restartPolicyOf(pod: Pod, name: string): string {
+  const policy = pod.spec?.restartPolicy ?? 'Always';
+  const ofInit = policy === 'Never' ? 'Never' : 'OnFailure';
+  return { main: policy, init: ofInit, sidecar: 'Always', ephemeral: 'Never' }[roleOf(pod, name)];
 }
 
 /**
  * Returns the `shortRuns` value for the next run of an ended container: the number of consecutive short runs
- * before it.
+ * before it. Runs of another image do not count.
  */
-export function shortRunsBefore(ended: ObservedContainer): number {
-  return ended.ranMs >= longRunMilliseconds ? 0 : ended.shortRuns + 1;
+export function shortRunsBefore(ended: ObservedContainer, { image = '' }: Container): number {
+  return ended.ranMs >= longRunMilliseconds || ended.wantedImage !== image ? 0 : ended.shortRuns + 1;
 }
 
 /** Returns the milliseconds until an ended container may restart. The first restart is immediate. */
-export function backOffLeft(ended: ObservedContainer): number {
-  return Math.max(0, backOffOf(shortRunsBefore(ended)) - ended.endedForMs);
+export function backOffLeft(ended: ObservedContainer, container: Container): number {
+  return Math.max(0, backOffOf(shortRunsBefore(ended, container)) - ended.endedForMs);
 }
 
 /** Returns the back-off pause after the given number of consecutive short runs. */

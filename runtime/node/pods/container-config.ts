@@ -75,7 +75,11 @@ function mountsOf({
 }: ContainerStart): readonly CriDraft<'Mount'>[] {
   // Volumes whose files come from the API are read-only. Otherwise, a container could put a link into such a
   // volume, and another container's mount would follow the link out of the volume.
-  const unwritable = new Set((pod.spec?.volumes ?? []).filter(showsObjects).map(({ name }) => name));
+  const unwritable = new Set(
+    (pod.spec?.volumes ?? [])
+      .filter((one) => showsObjects(one) || one.persistentVolumeClaim?.readOnly)
+      .map(({ name }) => name),
+  );
   const mounts = (container.volumeMounts ?? []).map((mount) => ({
     containerPath: mount.mountPath,
     hostPath: sources.get(mount) ?? '',

@@ -43,7 +43,9 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const declared = allContainersOf(pod);
   const containers = found.containers.map((one) => {
     const container = declared.find(({ name }) => name === one.name);
-    return one.state === 'exited' ? { ...one, message: terminationMessage(one, container, places) } : one;
+    if (one.state !== 'exited') return one;
+    const mustRestart = existsSync(places.restartMark(one.name, one.restarts));
+    return { ...one, mustRestart, message: terminationMessage(one, container, places) };
   });
   const { sandboxes } = found;
   const hooks = startHooks.follow(uid, containers);

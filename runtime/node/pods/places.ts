@@ -7,6 +7,8 @@ export interface PodDirectories {
   readonly pods: string;
   /** For example `/var/log/pods`, where log collectors expect the logs. */
   readonly logs: string;
+  /** For example `/var/lib/kubelet`, where backup tools expect the volumes of pods. */
+  readonly kubelet?: string;
 }
 
 export interface PodPlaces {
@@ -21,6 +23,8 @@ export interface PodPlaces {
   readonly part: (container: string, mount: number) => string;
   /** The file into which a container can write why it ends (`terminationMessagePath`). */
   readonly terminationMessage: (container: string, restarts: number) => string;
+  /** This file exists if the node has ended a run in order to start a new one. */
+  readonly restartMark: (container: string, restarts: number) => string;
 }
 
 export function placesOf({ pods, logs }: PodDirectories, { metadata }: Pod): PodPlaces {
@@ -37,6 +41,8 @@ export function placesOf({ pods, logs }: PodDirectories, { metadata }: Pod): Pod
     part: (container, mount) => path.join(parts, container, String(mount)),
     terminationMessage: (container, restarts) =>
       path.join(directory, 'containers', container, String(restarts)),
+    restartMark: (container, restarts) =>
+      path.join(directory, 'containers', container, `${restarts}.restart`),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Carries out single actions from the plan of a pod (`planPod`). */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
@@ -108,24 +108,33 @@ async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
 }
 
 /** Removes the logs and the termination messages of runs whose containers were removed. */
-function removeRuns({ logs, terminationMessage }: PodPlaces, runs: readonly ObservedContainer[]): void {
+function removeRuns(
+  { logs, terminationMessage, restartMark }: PodPlaces,
+  runs: readonly ObservedContainer[],
+): void {
   for (const { name, restarts } of runs) {
     const log = path.join(logs, logPath(name, restarts));
     for (const file of [log, ...fullFiles(log).map((number) => `${log}.${number}`)])
       rmSync(file, { force: true });
     rmSync(terminationMessage(name, restarts), { force: true });
+    rmSync(restartMark(name, restarts), { force: true });
   }
 }
 
 function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContainer): void {
   const { pod } = seen;
-  const { containerId, name, cause } = action;
+  const { containerId, name, cause, mustRestart } = action;
+  const run = seen.containers.find(({ id }) => id === containerId);
+  // The mark is a file, so that a hung Job does not count as complete if the agent restarts meanwhile.
+  if (mustRestart && run !== undefined)
+    writeFileSync(placesOf(parts.directories, pod).restartMark(name, run.restarts), '');
+  const probe = seen.probes.get(containerId)?.started === false ? 'startup' : 'liveness';
   const container = allContainersOf(pod).find((one) => one.name === name) ?? null;
   const messages = {
     podEnds: `Stopping container ${name}`,
-    probeFailed: `Container ${name} failed liveness probe, will be restarted`,
+    probeFailed: `Container ${name} failed ${probe} probe`,
     hookFailed: `Container ${name} failed its postStart hook`,
-    imageChanged: `Container ${name} definition changed, will be restarted`,
+    imageChanged: `Container ${name} definition changed`,
   };
   parts.ends.end({
     pod,
@@ -135,7 +144,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     host: addressOf(seen, parts.node().hostAddresses),
     graceSeconds: graceSecondsOf(seen, container, action),
     isWholePod: cause === 'podEnds',
-    message: messages[cause],
+    message: `${messages[cause]}${mustRestart ? ', will be restarted' : ''}`,
   });
 }
 

@@ -4,6 +4,7 @@ import type { DnsSettings } from '../../network/dns/machine-dns.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
+import { allContainersOf } from '../plan/observed.ts';
 import { graceAnnotation, labelsOfPod } from './labels.ts';
 
 /** Pods with the same value of this annotation share one shim of containerd, which saves 7 MB per pod. */
@@ -37,7 +38,7 @@ export function sandboxConfig(
       securityContext: {
         namespaceOptions: namespacesOf(spec),
         supplementalGroups: supplementalGroupsOf(spec).map(Number),
-        privileged: spec.containers.some((one) => one.securityContext?.privileged === true),
+        privileged: allContainersOf(pod).some((one) => one.securityContext?.privileged === true),
         seccomp: { profileType: cri.securityProfile.runtimeDefault },
       },
     },

@@ -3,36 +3,45 @@ import type {
   Container,
   ContainerState,
   ContainerStatus,
+  VolumeMount,
+  VolumeMountStatus,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { timeOf } from '../../controllers/machinery/clock.ts';
-import { hasStarted, lastRun, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
-import { isOver } from '../plan/phase.ts';
+import { hasStarted, lastRun, type ObservedContainer, type ObservedPod, roleOf } from '../plan/observed.ts';
+import { isFinal, isInitialized, isOver, reportedPhase } from '../plan/phase.ts';
 import { backOffLeft, backOffOf, mayRestart, shortRunsBefore } from '../plan/restarts.ts';
 
-export interface ContainerPlace {
-  readonly isInit: boolean;
-  /** The reason in the status while the container waits for its first start. */
-  readonly waitingFor: 'ContainerCreating' | 'PodInitializing';
-}
-
-export function containerStatus(
-  seen: ObservedPod,
-  container: Container,
-  { isInit, waitingFor }: ContainerPlace,
-): ContainerStatus {
+export function containerStatus(seen: ObservedPod, container: Container): ContainerStatus {
   const run = lastRun(seen.containers, container.name);
-  const probes = run === null ? undefined : seen.probes.get(run.id);
+  const role = roleOf(seen.pod, container.name);
   const started = run?.state === 'running' && hasStarted(seen, run);
-  const isEndedInit = isInit && run?.state === 'exited' && run.exitCode === 0;
+  const isServing = started && (seen.probes.get(run.id)?.ready ?? true);
+  const hasSucceeded = run?.state === 'exited' && run.exitCode === 0;
   return {
     name: container.name,
-    ...statesOf(seen, container, run, waitingFor),
-    ready: isEndedInit || (started && (probes?.ready ?? true)),
+    ...statesOf(seen, container, run),
+    ready: { main: isServing, sidecar: isServing, init: hasSucceeded, ephemeral: false }[role],
     restartCount: run?.restarts ?? 0,
     image: run?.image || (container.image ?? ''),
     imageID: run?.imageId ?? '',
     containerID: run === null ? undefined : `containerd://${run.id}`,
-    started,
+    started: role === 'ephemeral' ? undefined : started,
+    volumeMounts: container.volumeMounts?.length ? container.volumeMounts.map(mountStatus) : undefined,
+  };
+}
+
+function mountStatus({
+  name,
+  mountPath,
+  readOnly,
+  recursiveReadOnly = 'Disabled',
+}: VolumeMount): VolumeMountStatus {
+  if (readOnly !== true) return { name, mountPath };
+  return {
+    name,
+    mountPath,
+    readOnly,
+    recursiveReadOnly: recursiveReadOnly === 'Disabled' ? 'Disabled' : 'Enabled',
   };
 }
 
@@ -40,26 +49,23 @@ function statesOf(
   seen: ObservedPod,
   container: Container,
   run: ObservedContainer | null,
-  waitingFor: string,
 ): Pick<ContainerStatus, 'state' | 'lastState'> {
   const problem = seen.problems.get(container.name);
   const previous = run === null ? null : previousRun(seen, run);
   const lastState = previous === null ? {} : { terminated: terminated(previous) };
   if (run === null || run.state === 'created') {
-    const { reason = waitingFor, message } = problem ?? {};
-    // If the pod is ending, this container will not start any more, and its exit code is unknown.
-    if (isOver(seen) && problem === undefined) return { state: unseenEnd, lastState };
-    return { state: { waiting: { reason, message } }, lastState };
+    if (isFinal(reportedPhase(seen)) && wasDue(seen, container)) return { state: unseenEnd, lastState };
+    return { state: waiting(seen, container), lastState };
   }
   if (run.state === 'running') return { state: { running: { startedAt: timeOf(run.startedMs) } }, lastState };
-  const willRestart = !isOver(seen) && mayRestart(policyOf(seen, container), run);
+  const willRestart = !isOver(seen) && mayRestart(seen.pod, run);
   if (willRestart && problem !== undefined)
     return {
-      state: { waiting: { reason: problem.reason, message: problem.message } },
+      state: waiting(seen, container),
       lastState: { terminated: terminated(run) },
     };
-  if (willRestart && backOffLeft(run) > 0) {
-    const seconds = backOffOf(shortRunsBefore(run)) / 1000;
+  if (willRestart && backOffLeft(run, container) > 0) {
+    const seconds = backOffOf(shortRunsBefore(run, container)) / 1000;
     const { name = '', namespace = '', uid = '' } = seen.pod.metadata ?? {};
     return {
       state: {
@@ -82,8 +88,22 @@ const unseenEnd: ContainerState = {
   },
 };
 
-function policyOf({ pod }: ObservedPod, container: Container): string {
-  return container.restartPolicy ?? pod.spec?.restartPolicy ?? 'Always';
+/**
+ * Returns whether the pod came far enough to start this container. In a finished pod, such a container counts
+ * as ended. The containers behind an unfinished init container keep waiting.
+ */
+function wasDue(seen: ObservedPod, { name }: Container): boolean {
+  return roleOf(seen.pod, name) === 'main'
+    ? isInitialized(seen)
+    : seen.pod.spec?.initContainers?.[0]?.name === name;
+}
+
+/** Problems of the sandbox and of volumes have no reason of their own. Only the message tells them. */
+function waiting({ pod, problems }: ObservedPod, { name }: Container): ContainerState {
+  const own = problems.get(name);
+  const usual = (pod.spec?.initContainers ?? []).length > 0 ? 'PodInitializing' : 'ContainerCreating';
+  const reason = own === undefined || own.reason === 'FailedMount' ? usual : own.reason;
+  return { waiting: { reason, message: (own ?? problems.get(''))?.message } };
 }
 
 function previousRun(

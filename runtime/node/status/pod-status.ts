@@ -1,12 +1,13 @@
 /** Creates the status of a pod for the API. (pkg/kubelet: generateAPIPodStatus) Pure. */
 import type {
-  PodCondition,
-  PodSpec,
+  Container,
+  ContainerStatus,
   PodStatus,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { newestSandbox, type ObservedPod } from '../plan/observed.ts';
-import { isFinal, isInitialized, phaseOf } from '../plan/phase.ts';
+import { isFinal, reportedPhase } from '../plan/phase.ts';
 import { containerStatus } from './container-status.ts';
+import { podConditions } from './pod-conditions.ts';
 
 export interface StatusSurroundings {
   /** The machine's addresses, the preferred one first. */
@@ -19,65 +20,20 @@ export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusSurro
   const { pod, end } = seen;
   const spec = pod.spec ?? { containers: [] };
   const before = pod.status ?? {};
-  const phase = phaseOf(seen);
-  const initialized = isInitialized(seen);
-  const describe = (list: PodSpec['containers'] | undefined, isInit: boolean) =>
-    (list ?? []).map(
-      (container) =>
-        statusOfRemoved(seen, container.name) ??
-        containerStatus(seen, container, {
-          isInit,
-          waitingFor: isInit || initialized ? 'ContainerCreating' : 'PodInitializing',
-        }),
-    );
-  const containerStatuses = describe(spec.containers, false);
-  const initContainerStatuses = describe(spec.initContainers, true);
-  const ephemeralContainerStatuses = describe(spec.ephemeralContainers, false);
+  const phase = reportedPhase(seen);
+  const describe = (list: readonly Container[] = []) =>
+    list.map((container) => statusOfRemoved(seen, container.name) ?? containerStatus(seen, container));
+  const containerStatuses = describe(spec.containers).toSorted(byName);
+  const initContainerStatuses = describe(spec.initContainers);
+  const ephemeralContainerStatuses = describe(spec.ephemeralContainers).toSorted(byName);
   const sandbox = newestSandbox(seen);
   const found = spec.hostNetwork ? hostAddresses : (sandbox?.addresses ?? []);
   // Like upstream, keep the addresses of a pod that has ended.
   const addresses = found.length > 0 ? found : (before.podIPs ?? []).map(({ ip }) => ip);
-  const holds = {
-    PodReadyToStartContainers: sandbox?.isReady === true,
-    Initialized: initialized,
-    ContainersReady: !isFinal(phase) && containerStatuses.every(({ ready }) => ready),
-    PodScheduled: true,
-  };
-  const unready = containerStatuses.filter(({ ready }) => !ready).map(({ name }) => name);
-  const gates = (spec.readinessGates ?? [])
-    .map(({ conditionType }) => conditionType)
-    .filter((type) => before.conditions?.find((one) => one.type === type)?.status !== 'True');
-  const why = isFinal(phase)
-    ? { reason: phase === 'Succeeded' ? 'PodCompleted' : 'PodFailed' }
-    : unready.length > 0
-      ? { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` }
-      : {};
-  const whyGates =
-    holds.ContainersReady && gates.length > 0
-      ? {
-          reason: 'ReadinessGatesNotReady',
-          message: `the status of pod readiness gate "${gates[0]}" is not "True", but ${conditionStatus(before, gates[0] ?? '')}`,
-        }
-      : why;
-  const conditions = [
-    condition('PodReadyToStartContainers', holds.PodReadyToStartContainers, {}),
-    condition(
-      'Initialized',
-      holds.Initialized,
-      holds.Initialized ? {} : uninitialized(initContainerStatuses),
-    ),
-    condition('Ready', holds.ContainersReady && gates.length === 0, whyGates),
-    condition('ContainersReady', holds.ContainersReady, why),
-    condition('PodScheduled', true, {}),
-    ...(end?.reason === 'Evicted'
-      ? [condition('DisruptionTarget', true, { reason: 'TerminationByKubelet', message: end.message })]
-      : []),
-  ];
   return {
     ...before,
     phase,
-    // Keep the conditions that other clients have written.
-    conditions: [...othersOf(before, conditions), ...conditions.map((one) => sinceWhen(one, before, now))],
+    conditions: podConditions(seen, phase, [...initContainerStatuses, ...containerStatuses], now),
     ...(end === null || phase !== 'Failed' || isFinal(before.phase)
       ? {}
       : { reason: end.reason, message: end.message }),
@@ -101,31 +57,6 @@ function statusOfRemoved({ pod: { status = {} }, containers }: ObservedPod, name
   return all.find((one) => one.name === name);
 }
 
-function uninitialized(statuses: NonNullable<PodStatus['initContainerStatuses']>): Partial<PodCondition> {
-  const waiting = statuses
-    .filter(({ state, started }) => state?.terminated?.exitCode !== 0 && started !== true)
-    .map(({ name }) => name);
-  return {
-    reason: 'ContainersNotInitialized',
-    message: `containers with incomplete status: [${waiting.join(' ')}]`,
-  };
-}
-
-function condition(type: string, holds: boolean, why: Partial<PodCondition>): PodCondition {
-  return { type, status: holds ? 'True' : 'False', ...why };
-}
-
-/** Sets the time of a condition. The time changes only if the condition's status changes. */
-function sinceWhen(next: PodCondition, { conditions = [] }: PodStatus, now: string): PodCondition {
-  const old = conditions.find(({ type }) => type === next.type);
-  const lastTransitionTime = old?.status === next.status ? (old.lastTransitionTime ?? now) : now;
-  return { ...next, lastProbeTime: undefined, lastTransitionTime };
-}
-
-function othersOf({ conditions = [] }: PodStatus, own: readonly PodCondition[]): readonly PodCondition[] {
-  return conditions.filter(({ type }) => !own.some((one) => one.type === type));
-}
-
-function conditionStatus({ conditions = [] }: PodStatus, type: string): string {
-  return conditions.find((one) => one.type === type)?.status ?? 'missing';
+function byName(a: ContainerStatus, b: ContainerStatus): number {
+  return a.name < b.name ? -1 : 1;
 }

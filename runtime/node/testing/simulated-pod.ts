@@ -18,12 +18,14 @@ const startOfTime = Date.UTC(2026, 0, 1);
 const maxRounds = 100;
 
 export class SimulatedPod {
-  readonly #spec: PodSpec;
+  #spec: PodSpec;
   readonly #sandboxes = new Map<string, ObservedSandbox>();
   readonly #containers = new Map<string, ObservedContainer>();
   readonly probes = new Map<string, ProbeResults>();
   readonly startHooks = new Map<string, StartHookState>();
   end: PodEnd | null = null;
+  /** The exit code of containers that the node ends. */
+  exitCodeOnTerm = 143;
   #hasFiles = false;
   #hasVolumes = false;
   #nowMs = startOfTime;
@@ -82,7 +84,7 @@ export class SimulatedPod {
     this.#nowMs += milliseconds;
   }
 
-  exit(name: string, exitCode: number): void {
+  exit(name: string, exitCode: number, mustRestart = false): void {
     const run = [...this.#containers.values()].findLast(
       (one) => one.name === name && one.state === 'running',
     );
@@ -91,6 +93,7 @@ export class SimulatedPod {
       ...run,
       state: 'exited',
       exitCode,
+      mustRestart,
       finishedMs: this.#nowMs,
       ranMs: this.#nowMs - run.startedMs,
     });
@@ -99,6 +102,10 @@ export class SimulatedPod {
   /** Returns the ID of the container's last run. */
   idOf(name: string): string {
     return [...this.#containers.values()].findLast((one) => one.name === name)?.id ?? '';
+  }
+
+  change(spec: Partial<PodSpec>): void {
+    this.#spec = { ...this.#spec, ...spec };
   }
 
   delete(): void {
@@ -168,7 +175,7 @@ export class SimulatedPod {
         return;
       }
       case 'endContainer':
-        this.exit(action.name, 143);
+        this.exit(action.name, this.exitCodeOnTerm, action.mustRestart);
         this.history.push(`end ${action.name}`);
         return;
       case 'removeLayer':

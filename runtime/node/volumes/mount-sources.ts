@@ -11,6 +11,7 @@ import { ConfigError } from '../container/config-error.ts';
 import { expand } from '../container/expansion.ts';
 import { type AskHelper, HelperError } from '../helper.ts';
 import type { PodPlaces } from '../pods/places.ts';
+import { makeMountPoints } from './mount-points.ts';
 
 /** The mode of a new `subPath`. Like the volume itself, it must be writable for all users in a container. */
 const forEverybody = 0o777;
@@ -32,6 +33,7 @@ export async function mountSources(
     if (below === '') sources.set(mount, whole);
     else sources.set(mount, await partOf(volume, whole, below, places.part(name, index), ask));
   }
+  makeMountPoints(pod, sources);
   return sources;
 }
 

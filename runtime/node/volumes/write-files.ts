@@ -16,6 +16,7 @@ import {
   renameSync,
   rmSync,
   symlinkSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
@@ -57,20 +58,21 @@ export async function writeFiles(
 }
 
 /** @param below the path of the directory below `top`; '.' for `top` itself */
-function makeDirectories(top: string, below: string): void {
+export function makeDirectories(top: string, below: string): void {
   if (below === '.' || existsSync(path.join(top, below))) return;
   makeDirectories(top, path.dirname(below));
   mkdirSync(path.join(top, below));
   chmodSync(path.join(top, below), 0o755);
 }
 
-/** Adds and removes the links that programs see. */
+/** Adds and removes the links that programs see. Other entries are mount points, and stay. */
 function linkNames(directory: string, names: ReadonlySet<string>): void {
-  for (const name of readdirSync(directory))
-    if (!name.startsWith('..') && !names.has(name)) rmSync(path.join(directory, name), { force: true });
+  const entries = readdirSync(directory, { withFileTypes: true });
+  for (const { name } of entries.filter((entry) => entry.isSymbolicLink()))
+    if (!name.startsWith('..') && !names.has(name)) unlinkSync(path.join(directory, name));
+  const present = new Set(entries.map(({ name }) => name));
   for (const name of names)
-    if (linkTarget(path.join(directory, name)) === null)
-      symlinkSync(`${dataLink}/${name}`, path.join(directory, name));
+    if (!present.has(name))    symlinkSync(`${dataLink}/${name}`, path.join(directory, name));
 }
 
 function linkTarget(file: string): string | null {

@@ -7,10 +7,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-static const char *pods_directory, *cgroups_directory;
+static const char *pods_directory, *kubelet_directory, *cgroups_directory;
 
-void set_directories(const char *pods, const char *cgroups) {
+void set_directories(const char *pods, const char *kubelet, const char *cgroups) {
   pods_directory = pods;
+  kubelet_directory = kubelet;
   cgroups_directory = cgroups;
 }
 
@@ -40,16 +41,21 @@ static bool split(const char *directory, const char *path, struct place *place, 
          fail(problem, errno, "The directory %s cannot be opened: %s", directory, strerror(errno));
 }
 
+static bool is_below(const char *directory, const char *path) {
+  return directory != NULL && strncmp(path, directory, strlen(directory)) == 0 &&
+         path[strlen(directory)] == '/';
+}
+
 bool find_place(const char *path, struct place *place, struct problem *problem) {
-  size_t length = strlen(pods_directory);
+  const char *directory = is_below(kubelet_directory, path) ? kubelet_directory : pods_directory;
+  size_t length = strlen(directory);
   place->shown = path;
-  if (strncmp(path, pods_directory, length) != 0 || path[length] != '/' ||
-      !has_plain_parts(path + length + 1)) {
+  if (!is_below(directory, path) || !has_plain_parts(path + length + 1)) {
     return fail(problem, EINVAL,
                 "The path %.300s is not below %s, or one of its parts is empty, \".\" or \"..\"", path,
-                pods_directory);
+                directory);
   }
-  return split(pods_directory, path + length + 1, place, problem);
+  return split(directory, path + length + 1, place, problem);
 }
 
 bool find_cgroup(const char *path, struct place *place, struct problem *problem) {

@@ -2,8 +2,8 @@
 #pragma once
 #include "../problem.h"
 
-/* All paths of requests must be below `pods`, and all cgroups below `cgroups`/kubepods. */
-void set_directories(const char *pods, const char *cgroups);
+/* Paths of requests must be below `pods` or `kubelet` (may be NULL), and cgroups below `cgroups`/kubepods. */
+void set_directories(const char *pods, const char *kubelet, const char *cgroups);
 
 /* A path of a request, split at its last slash. Both parts are relative to the open `directory`. */
 struct place {
@@ -16,7 +16,7 @@ struct place {
   const char *shown;
 };
 
-/* Checks that a path is below the pods' directory, and opens this directory. */
+/* Checks that a path is below the pods' or the kubelet's directory, and opens this directory. */
 bool find_place(const char *path, struct place *place, struct problem *problem);
 
 /* Like find_place(), but for a cgroup, which must be `/kubepods` or below it. */

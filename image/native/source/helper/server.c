@@ -26,8 +26,9 @@ enum { max_connections = 32 };
 enum { max_request_bytes = 32 << 20 };
 
 static const char usage[] =
-    "usage: helper --directory DIRECTORY [--cgroups DIRECTORY] [--listen PATH]\n"
+    "usage: helper --directory DIRECTORY [--kubelet DIRECTORY] [--cgroups DIRECTORY] [--listen PATH]\n"
     "  --directory  all paths in requests must be below this directory\n"
+    "  --kubelet    or below this one, where other programs expect the volumes of pods\n"
     "  --cgroups    where cgroup v2 is mounted; default: /sys/fs/cgroup\n"
     "  --listen     creates a socket there. By default, systemd passes the socket\n";
 
@@ -166,25 +167,28 @@ static void prepare_process(void) {
 int run_helper(int count, char **arguments) {
   static const struct option options[] = {
       {"directory", required_argument, NULL, 'd'},
+      {"kubelet", required_argument, NULL, 'k'},
       {"cgroups", required_argument, NULL, 'c'},
       {"listen", required_argument, NULL, 'l'},
       {0},
   };
-  const char *directory = NULL, *cgroups = "/sys/fs/cgroup", *path = NULL;
+  const char *directory = NULL, *kubelet = NULL, *cgroups = "/sys/fs/cgroup", *path = NULL;
   int option;
   while ((option = getopt_long(count, arguments, "", options, NULL)) != -1) {
     if (option == 'd') directory = optarg;
+    else if (option == 'k') kubelet = optarg;
     else if (option == 'c') cgroups = optarg;
     else if (option == 'l') path = optarg;
     else break;
   }
-  if (option != -1 || optind != count || directory == NULL || directory[0] != '/' || cgroups[0] != '/') {
+  if (option != -1 || optind != count || directory == NULL || directory[0] != '/' || cgroups[0] != '/' ||
+      (kubelet != NULL && kubelet[0] != '/')) {
     fputs(usage, stderr);
     return 2;
   }
   int listener = path != NULL ? listen_at(path) : inherited_socket();
   if (listener < 0) return 1;
-  set_directories(directory, cgroups);
+  set_directories(directory, kubelet, cgroups);
   prepare_process();
   accept_all(listener);
   return 1;
