@@ -13,6 +13,7 @@ import type { Informers } from '../controllers/machinery/informers.ts';
 import { openWorkQueue } from '../controllers/machinery/work-queue.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
+import type { GrantDevices } from './devices/device-grant.ts';
 import type { CriClient } from './engine/cri-client.ts';
 import { CriError } from './engine/cri-error.ts';
 import { eventTeller } from './events.ts';
@@ -21,7 +22,7 @@ import { Drains } from './hooks/drains.ts';
 import { ContainerEnds } from './hooks/end-containers.ts';
 import { StartHooks } from './hooks/start-hooks.ts';
 import { ImageCollector } from './images/collect-images.ts';
-import { Images } from './images/provide-image.ts';
+import { Images, type PullSupport } from './images/provide-image.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
 import { isFinal } from './plan/phase.ts';
@@ -54,6 +55,10 @@ export interface RunPodsOptions {
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
   readonly node: PodActorParts['node'];
+  readonly pulls?: PullSupport;
+  readonly grantDevices?: GrantDevices;
+  /** The sysctls that pods may set besides the safe ones: names, or prefixes such as `net.core.*`. */
+  readonly allowedSysctls?: readonly string[];
   /** Default: depends on the size of the disk. */
   readonly logLimits?: LogLimits;
   /** Default: reads the state of this machine. */
@@ -118,6 +123,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const observer = {
     findPod,
     podsBefore,
+    allowedSysctls: options.allowedSysctls ?? [],
     podEngine,
     directories,
     probes: new Probes(duties),
@@ -132,7 +138,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     (pods.lister.all() as unknown as readonly Pod[]).filter(
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
-  const images = new Images({ engine, api, tell });
+  const images = new Images({ engine, api, tell, clock, pulls: options.pulls });
   const actor: PodActorParts = {
     engine,
     api,
@@ -148,6 +154,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ends,
     startHooks,
     images,
+    grantDevices: options.grantDevices,
     turns: new Turns(startsAtOnce),
   };
 

@@ -20,7 +20,11 @@ const safeSysctls = new Set([
 ]);
 
 /** @param earlier the other pods of this node that came before this one, and have not ended */
-export function refusePod(pod: Pod, earlier: readonly Pod[]): PodEnd | null {
+export function refusePod(
+  pod: Pod,
+  earlier: readonly Pod[],
+  allowedSysctls: readonly string[] = [],
+): PodEnd | null {
   const spec = pod.spec ?? { containers: [] };
   const { os, hostNetwork, hostIPC, securityContext } = spec;
   if (os !== undefined && os.name !== 'linux')
@@ -33,16 +37,26 @@ export function refusePod(pod: Pod, earlier: readonly Pod[]): PodEnd | null {
       `the AppArmor profile "${profile.localhostProfile}" cannot be enforced, because this node has no AppArmor profiles of its own`,
     );
   for (const { name: written } of securityContext?.sysctls ?? []) {
-    // Both `net.ipv4.x` and `net/ipv4/x` are allowed.
-    const name = written.replaceAll('/', '.');
-    if (!safeSysctls.has(name))
-      return refusal('SysctlForbidden', `the sysctl "${name}" can harm other pods, so no node allows it`);
+    const name = dottedSysctl(written);
+    const isAllowed = allowedSysctls.some((one) =>
+      one.endsWith('*') ? name.startsWith(one.slice(0, -1)) : one === name,
+    );
+    if (!safeSysctls.has(name) && !isAllowed)
+      return refusal(
+        'SysctlForbidden',
+        `the sysctl "${name}" can harm other pods. To allow it, add it to the setting node.allowedSysctls`,
+      );
     if (name.startsWith('net.') && hostNetwork === true)
       return refusal('SysctlForbidden', `the sysctl "${name}" is not allowed with hostNetwork`);
-    if (name.startsWith('kernel.') && hostIPC === true)
+    if (/^(kernel|fs\.mqueue)\./.test(name) && hostIPC === true)
       return refusal('SysctlForbidden', `the sysctl "${name}" is not allowed with hostIPC`);
   }
   return refusePorts(pod, earlier);
+}
+
+/** Converts `net/ipv4/conf/eth0.1/x` to the form that the engine expects: `net.ipv4.conf.eth0/1.x`. */
+export function dottedSysctl(name: string): string {
+  return /^[^.]*\//.test(name) ? name.replace(/[./]/g, (sign) => (sign === '.' ? '/' : '.')) : name;
 }
 
 /**
@@ -63,6 +77,6 @@ function refusePorts({ spec = { containers: [] } }: Pod, earlier: readonly Pod[]
   return null;
 }
 
-function refusal(reason: string, message: string): PodEnd {
+export function refusal(reason: string, message: string): PodEnd {
   return { reason, message: `Pod was rejected: ${message}`, graceSeconds: null };
 }

@@ -2,6 +2,7 @@
 import type { Pod, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { Machine } from '../container/resources.ts';
+import type { GrantDevices } from '../devices/device-grant.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { TellEvent } from '../events.ts';
 import type { AskHelper } from '../helper.ts';
@@ -28,6 +29,7 @@ export interface PodActorParts {
   readonly ends: ContainerEnds;
   readonly startHooks: StartHooks;
   readonly images: Images;
+  readonly grantDevices: GrantDevices | undefined;
   /** Limits how many sandboxes and containers start at the same time. */
   readonly turns: Turns;
   readonly node: () => {

@@ -22,6 +22,7 @@ export interface PodObserverParts {
   readonly findPod: (uid: string) => Pod | null;
   /** The other pods of this node that came before this one, and have not ended. */
   readonly podsBefore: (pod: Pod) => readonly Pod[];
+  readonly allowedSysctls: readonly string[];
   readonly podEngine: PodEngine;
   readonly directories: PodDirectories;
   readonly probes: Probes;
@@ -68,7 +69,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
       endByShutdown(directories, pod) ??
       // Refuse only new pods. A new version of the agent must not end a pod that an earlier version has
       // started.
-      (sandboxes.length === 0 ? refusePod(pod, parts.podsBefore(pod)) : null),
+      (sandboxes.length === 0 ? refusePod(pod, parts.podsBefore(pod), parts.allowedSysctls) : null),
     deadlineInMs: parts.podEnds.inMs(pod),
   };
 }

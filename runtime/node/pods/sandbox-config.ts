@@ -5,6 +5,7 @@ import { cgroupOf } from '../container/pod-groups.ts';
 import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
 import { allContainersOf } from '../plan/observed.ts';
+import { dottedSysctl } from '../plan/refuse-pod.ts';
 import { graceAnnotation, labelsOfPod } from './labels.ts';
 
 /** Pods with the same value of this annotation share one shim of containerd, which saves 7 MB per pod. */
@@ -34,7 +35,9 @@ export function sandboxConfig(
     },
     linux: {
       cgroupParent: cgroupOf(spec, uid),
-      sysctls: Object.fromEntries((securityContext.sysctls ?? []).map((one) => [one.name, one.value])),
+      sysctls: Object.fromEntries(
+        (securityContext.sysctls ?? []).map((one) => [dottedSysctl(one.name), one.value]),
+      ),
       securityContext: {
         namespaceOptions: namespacesOf(spec),
         supplementalGroups: supplementalGroupsOf(spec).map(Number),

@@ -6,6 +6,7 @@ import { ApiError } from '../../apiserver/status.ts';
 import { messageOf } from '../../message-of.ts';
 import type { PodSurroundings } from '../container/downward-api.ts';
 import { environmentOf } from '../container/environment.ts';
+import { withDevices } from '../devices/device-grant.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { addressOf, type ObservedPod, type ObservedSandbox } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
@@ -62,12 +63,13 @@ export async function startContainer(
       machine: parts.node().machine,
     });
   };
+  const grants = (await parts.grantDevices?.(pod, container)) ?? [];
   await parts.turns.take(async () => {
     const config = await prepare().catch(toStartError);
     const { containerId } = await engine
       .createContainer({
         podSandboxId: sandboxId,
-        config,
+        config: withDevices(config, grants),
         sandboxConfig: sandboxOnThisMachine(pod, sandbox.attempt, places.logs, parts.node().dnsAddress),
       })
       .catch((error: unknown) => {

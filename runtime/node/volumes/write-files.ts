@@ -72,7 +72,7 @@ function linkNames(directory: string, names: ReadonlySet<string>): void {
     if (!name.startsWith('..') && !names.has(name)) unlinkSync(path.join(directory, name));
   const present = new Set(entries.map(({ name }) => name));
   for (const name of names)
-    if (!present.has(name))    symlinkSync(`${dataLink}/${name}`, path.join(directory, name));
+    if (!present.has(name)) symlinkSync(`${dataLink}/${name}`, path.join(directory, name));
 }
 
 function linkTarget(file: string): string | null {
