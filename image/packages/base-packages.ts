@@ -30,6 +30,7 @@ export function basePackages(
     'containerd',
     'crun',
     'nftables',
+    'iptables',
     'iproute2',
     'wireguard-tools',
     architecture.kernelPackages[flavour],

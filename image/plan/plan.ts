@@ -3,6 +3,7 @@
  * device's configuration. The plan depends only on the recipe, the builder's version and the chosen
  * architecture.
  */
+
 import { createHash } from 'node:crypto';
 import { stringify } from 'yaml';
 import {
@@ -17,8 +18,9 @@ import { type Architecture, type ArchitectureName, architectureOf } from '../arc
 import { basePackages } from '../packages/base-packages.ts';
 import type { RecipeFile } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
+import { moduleSets, modulesOf } from '../recipe/module-sets.ts';
 import type { ParsedRecipe } from '../recipe/parse.ts';
-import { type Target, targetOf } from '../targets.ts';
+import { type KernelFlavour, type Target, targetOf } from '../targets.ts';
 
 /** A symbolic link that the plan adds to the root file system. */
 interface PlannedLink {
@@ -32,6 +34,7 @@ export interface ImagePlan {
   readonly version: string;
   readonly architecture: Architecture;
   readonly target: Target;
+  readonly kernelFlavour: KernelFlavour;
   /** The name of the image's files, without an extension. */
   readonly fileName: string;
   /** The Debian archive areas from which packages come. */
@@ -97,20 +100,17 @@ export function planImage(
   const name = recipe.architecture.length > 1 ? `${recipe.name}-${architecture.name}` : recipe.name;
   const sizes = sizesOf(recipe, target, architecture);
   const wifi = recipe.network.wifi !== undefined;
+  const kernelFlavour = recipe.kernel.flavour ?? target.kernelFlavour;
   const { encrypt } = recipe.data;
   return {
     name,
     version,
     architecture,
     target,
+    kernelFlavour,
     fileName: `trivet-${name}-${version}`,
     components: [...new Set(['main', ...target.components, ...recipe.debian.components])],
-    basePackages: basePackages(
-      architecture,
-      target,
-      recipe.kernel.flavour ?? target.kernelFlavour,
-      encrypt !== undefined,
-    ),
+    basePackages: basePackages(architecture, target, kernelFlavour, encrypt !== undefined),
     extraPackages: [...recipe.packages, ...(wifi ? wifiParts.packages : [])].sort(),
     enabledUnits: recipe.enable,
     settings: settings(recipe),
@@ -119,7 +119,11 @@ export function planImage(
     updates: { ...recipe.update, source: recipe.update.source ?? null },
     files: recipe.files,
     images: recipe.images,
-    extraModules: [...recipe.kernel.modules, ...(wifi ? wifiParts.modules : [])],
+    extraModules: [
+      ...recipe.kernel.modules,
+      ...modulesOf(recipe.kernel.moduleSets, architectureName),
+      ...(wifi ? wifiParts.modules : []),
+    ],
     ...(encrypt === undefined ? {} : { dataEncryption: encrypt }),
     commandLine: commandLine(recipe.console ?? target.consoles(architecture), [
       ...target.kernelWords,
@@ -171,6 +175,11 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
     // The Wi-Fi networks in a machine's own settings replace those of the recipe.
     const content = `[Service]\nBindReadOnlyPaths=-${machinePlace.wifi}:${imagePlace.wifi}\n`;
     files.push({ path: wifiDropIn, content });
+  }
+  const preloaded = recipe.kernel.moduleSets.flatMap((name) => moduleSets[name].preload ?? []);
+  if (preloaded.length > 0) {
+    const content = `[Service]\nExecStartPre=-/usr/sbin/modprobe --all ${preloaded.join(' ')}\n`;
+    files.push({ path: '/usr/lib/systemd/system/containerd.service.d/module-sets.conf', content });
   }
   if (recipe.data.maxSize !== undefined) {
     const content = `[Partition]\nSizeMaxBytes=${recipe.data.maxSize}\n`;

@@ -1,9 +1,11 @@
 /** Finds fields of a recipe that are valid individually but contradict each other. Pure. */
+
 import { type Conflict, findConflicts } from '../../runtime/config/conflicts.ts';
 import { duplicates, networkConflicts } from '../../runtime/config/machine/network-conflicts.ts';
 import { configSchema } from '../../runtime/config/schema.ts';
 import { minDataBytes } from '../disk/data-partition.ts';
 import { targetOf } from '../targets.ts';
+import { moduleSets } from './module-sets.ts';
 import { type Recipe, recipeFields } from './schema.ts';
 
 type Path = Conflict['path'];
@@ -56,6 +58,12 @@ function targetConflicts({ target, architecture, network, data, kernel }: Recipe
       ['kernel', 'flavour'],
       `the cloud kernel has no drivers for the target ${target}: use "full", or leave the flavour out`,
     );
+  for (const [index, name] of kernel.moduleSets.entries())
+    if (moduleSets[name].needsFullKernel && (kernel.flavour ?? kernelFlavour) === 'cloud')
+      add(
+        ['kernel', 'moduleSets', index],
+        `the cloud kernel has no drivers for ${name}: set kernel.flavour to "full"`,
+      );
   const wrong = architecture.find((name) => !architectures.includes(name));
   if (wrong !== undefined)
     add(

@@ -2,6 +2,7 @@
  * The schema of a recipe. The cluster section and the agent's settings use the runtime's own schema. So the
  * builder refuses what a device would refuse at boot.
  */
+
 import * as z from 'zod';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
@@ -14,6 +15,7 @@ import { type TargetName, targetNames } from '../targets.ts';
 import { fileSchema } from './file-schema.ts';
 import { imageSchema } from './images-schema.ts';
 import { manifestsSchema } from './manifests-schema.ts';
+import { moduleSetNames } from './module-sets.ts';
 import { packageName } from './package-name.ts';
 
 const mebibyte = 1024 * 1024;
@@ -136,6 +138,10 @@ export const recipeFields = z.strictObject({
         .array(moduleName)
         .default([])
         .describe('Kernel modules in addition to those of the target, such as `ixgbe`.'),
+      moduleSets: z
+        .array(z.enum(moduleSetNames))
+        .default([])
+        .describe('Named sets of further kernel modules.'),
     })
     .prefault({})
     .describe('The Linux kernel.'),

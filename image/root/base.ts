@@ -4,6 +4,7 @@
  * result is cached. It depends only on the base packages, the kernel modules, the packed engine, whether the
  * data partition is encrypted, and the files in image/root and image/units.
  */
+
 import { createHash } from 'node:crypto';
 import { lstat, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -11,6 +12,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import type { Architecture } from '../architecture.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { placeEngine } from './engine.ts';
+import { placeExpectedFiles } from './expected-files.ts';
 import { addLibraries } from './libraries.ts';
 import { parseAssignments, readList } from './list-file.ts';
 import { type KernelModules, moduleDirectory } from './modules.ts';
@@ -91,6 +93,7 @@ async function composeBase(tree: string, options: BaseOptions): Promise<void> {
     );
   }
   await placeOwnFiles(tree);
+  await placeExpectedFiles(tree);
   if (!options.encryptsData) return;
   for (const file of await listTree(encryptedFiles))
     await placeCopy(tree, file, path.join(encryptedFiles, file));

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import type { Architecture } from '../architecture.ts';
-import type { Target } from '../targets.ts';
+import type { KernelFlavour, Target } from '../targets.ts';
 import { parseAssignments } from './list-file.ts';
 
 /** The stages in the order in which the initrd loads them. */
@@ -21,6 +21,7 @@ export interface ModuleList {
 export interface Place {
   readonly target: Pick<Target, 'name'>;
   readonly architecture: Pick<Architecture, 'name'>;
+  readonly kernelFlavour?: KernelFlavour;
   /** How the data partition is encrypted. Absent when it is not. */
   readonly dataEncryption?: 'tpm2';
 }
@@ -53,11 +54,12 @@ export function selectModuleNames(
 /**
  * Whether a selector includes this kind of machine. A selector is `all`, `TARGET`, `ARCHITECTURE` or
  * `TARGET/ARCHITECTURE`. For encrypted data it can also be `encrypted`, `encrypted/ARCHITECTURE` or
- * `encrypted/TARGET/ARCHITECTURE`.
+ * `encrypted/TARGET/ARCHITECTURE`. `full` selects the full kernel.
  */
-function selects(selector: string, { target, architecture, dataEncryption }: Place): boolean {
+function selects(selector: string, { target, architecture, kernelFlavour, dataEncryption }: Place): boolean {
   const place = `${target.name}/${architecture.name}`;
   const fitting = ['all', target.name, architecture.name, place];
+  if (kernelFlavour === 'full') fitting.push('full');
   if (dataEncryption !== undefined)
     fitting.push('encrypted', `encrypted/${architecture.name}`, `encrypted/${place}`);
   return fitting.includes(selector);

@@ -9,6 +9,9 @@ const names: Readonly<Record<string, string>> = {
   'usr/lib/trivet/helper': 'native',
   'usr/lib/trivet/cni/trivet': '../native',
   'usr/lib/trivet/cni/loopback': '../native',
+  // containerd looks for plugins here, where pods can add their own.
+  'opt/cni/bin/trivet': '/usr/lib/trivet/native',
+  'opt/cni/bin/loopback': '/usr/lib/trivet/native',
 };
 
 /** @param file the compiled program. */

@@ -263,6 +263,10 @@ const containersSchema = z.strictObject({
     .string()
     .default('/run/trivet/cni')
     .describe('The directory in which the agent configures the network plugin.'),
+  kubelet: z
+    .string()
+    .default('/var/lib/kubelet')
+    .describe('The directory in which charts expect the files and sockets of a kubelet.'),
 });
 
 const adminSchema = z.strictObject({

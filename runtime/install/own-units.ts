@@ -76,6 +76,8 @@ function changesOfEngine(engine: Engine | null): readonly Change[] {
   if (engine === null) throw new Error('The unit of the container engine needs its programs.');
   return [
     [/^RequiresMountsFor=.*$/m, `RequiresMountsFor=${places.data}`],
+    // The distribution applies its own sysctls. Applying them again could switch forwarding off.
+    [/^#.*\nExecStartPre=-\S+systemd-sysctl\n/m, ''],
     ['/usr/sbin/modprobe', '/sbin/modprobe'],
     [
       /^ExecStart=\/usr\/bin\/containerd /m,

@@ -19,6 +19,9 @@ export const places = {
   config: '/etc/trivet/trivet.yaml',
   units: '/etc/systemd/system',
   data: '/var/lib/trivet',
+  kubelet: '/var/lib/trivet/kubelet',
+  /** A link to `kubelet`, at the path that charts expect. */
+  kubeletLink: '/var/lib/kubelet',
   podLogs: '/var/log/pods',
   runtime: '/run/trivet',
   /** Exists only on an appliance. */

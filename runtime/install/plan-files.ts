@@ -13,6 +13,8 @@ export interface PlannedFile {
 export interface PlannedLink {
   readonly path: string;
   readonly target: string;
+  /** If true, the link is left out when the machine has something else at its path. */
+  readonly isOptional?: boolean;
 }
 
 export interface InstallationPlan {
@@ -77,6 +79,7 @@ export function planFiles(
       { path: inLibrary('helper'), target: 'native' },
       { path: inLibrary('cni/trivet'), target: '../native' },
       { path: inLibrary('cni/loopback'), target: '../native' },
+      { path: places.kubeletLink, target: places.kubelet, isOptional: true },
       ...(engine.isOwn ? ownLibraries : []),
     ],
   };
@@ -84,7 +87,12 @@ export function planFiles(
 
 function ownConfig(hasContainers: boolean): string {
   const settings = hasContainers
-    ? ['containers:', `  engine: ${engineSocket}`, `  images: ${places.images}`]
+    ? [
+        'containers:',
+        `  engine: ${engineSocket}`,
+        `  images: ${places.images}`,
+        `  kubelet: ${places.kubelet}`,
+      ]
     : ['node:', '  containers: off'];
   return `# Written by "trivet install", which replaces this file. Your own settings belong in ${places.config}.\n${settings.join('\n')}\n`;
 }
@@ -94,6 +102,8 @@ function engineConfig(text: string, { runtime }: Engine): string {
   const changed = text
     .replace(/^root = .*$/m, `root = "${places.data}/containerd"`)
     .replace(/^state = .*$/m, `state = "${places.runtime}/containerd"`)
+    // /opt/cni belongs to the machine's other container engines.
+    .replace('/opt/cni/bin', `${places.library}/cni`)
     .replaceAll('/usr/lib/trivet/', `${places.library}/`)
     // The engine of the distribution keeps its state in /run/containerd/runc.
     .replace(

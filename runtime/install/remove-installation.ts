@@ -2,11 +2,13 @@
  * Removes an installation: stops its units, ends the pods, and deletes the recorded files. The data of the
  * node stays unless the caller wants it deleted.
  */
+
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
 import { places } from './places.ts';
 import type { InstallationRecord } from './record.ts';
+import { isTaken } from './write-installation.ts';
 
 /** Files that the services create while they run. */
 const runtimeFiles = [places.runtime, '/run/trivet-emulation.env'];
@@ -24,7 +26,10 @@ export function removeInstallation(
   machine.run('systemctl', ['stop', ...record.units]);
   const problems = [...removeLeftovers(machine, record)];
   const data = [places.data, places.podLogs];
-  for (const file of [...runtimeFiles, ...(deleteData ? data : []), ...record.files])
+  // Another program may have replaced the link by a directory of its own.
+  const isForeign = isTaken(machine, { path: places.kubeletLink, target: places.kubelet });
+  const files = record.files.filter((file) => !isForeign || file !== places.kubeletLink);
+  for (const file of [...runtimeFiles, ...files, ...(deleteData ? data : [])])
     problems.push(...remove(machine, file));
   // The record is deleted last, so that an interrupted removal can be repeated.
   problems.push(...(problems.length === 0 ? remove(machine, places.record) : []));

@@ -33,7 +33,10 @@ export interface Installation {
 export function writeInstallation(machine: Machine, installation: Installation): boolean {
   const { plan, executable, version, engineArchive } = installation;
   const before = readRecordOrNull(machine);
-  const files = [...plan.files, ...plan.links].map((file) => file.path);
+  const foreign = plan.links.filter((link) => link.isOptional && isTaken(machine, link));
+  const links = plan.links.filter((link) => !foreign.includes(link));
+  const ownBefore = (before?.files ?? []).filter((file) => !foreign.some((link) => link.path === file));
+  const files = [...plan.files, ...links].map((file) => file.path);
   const hasEngine = engineArchive !== null || existsSync(machine.at(places.engine));
   const all = [places.program, places.config, ...files, ...(hasEngine ? [places.engine] : [])];
   const record: InstallationRecord = {
@@ -48,19 +51,26 @@ export function writeInstallation(machine: Machine, installation: Installation):
     kernelSettings: before?.kernelSettings ?? readKernelSettings(machine),
   };
   makeDirectory(machine, places.library);
-  writeRecord(machine, { ...record, files: unique([...record.files, ...(before?.files ?? [])]) });
+  writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
   if (engineArchive !== null) unpackEngine(machine, engineArchive);
   const changes = [
     engineArchive !== null,
     copyProgram(machine, executable),
     ...plan.files.map((file) => writeFile(machine, file)),
-    ...plan.links.map((link) => writeLink(machine, link)),
+    ...links.map((link) => writeLink(machine, link)),
   ];
   allowPrograms(machine);
-  const outdated = (before?.files ?? []).filter((file) => !record.files.includes(file));
+  const outdated = ownBefore.filter((file) => !record.files.includes(file));
   for (const file of outdated) rmSync(machine.at(file), { recursive: true, force: true });
   writeRecord(machine, record);
   return outdated.length > 0 || changes.includes(true);
+}
+
+/** Whether something other than this link is at the link's path. */
+export function isTaken(machine: Machine, link: PlannedLink): boolean {
+  const place = machine.at(link.path);
+  const found = lstatSync(place, { throwIfNoEntry: false });
+  return found !== undefined && !(found.isSymbolicLink() && readlinkSync(place) === link.target);
 }
 
 /**

@@ -2,6 +2,7 @@
  * Runs containers on this node: starts the container engine, registers the images of the root file system,
  * prepares the pod network, and then runs the pods that are assigned to the node.
  */
+
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { UserInfo } from '../apiserver/authentication/user.ts';
@@ -20,6 +21,7 @@ import type { Members } from '../network/members.ts';
 import { runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
+import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
 import { registerImages } from './engine/register-images.ts';
 import { readRootImages } from './engine/root-images.ts';
@@ -41,6 +43,8 @@ export interface NodePlaces {
   readonly logs: string;
   /** The directory with the configuration of the pod network. */
   readonly network: string;
+  /** The directory in which charts expect the files and sockets of a kubelet. */
+  readonly kubelet: string;
 }
 
 export interface NodeOptions {
@@ -173,6 +177,7 @@ async function start(
   const { pods: podRange, services, problem } = ranges();
   if (podRange === null || services === null)
     throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
+  makeKubeletDirectories(places.kubelet);
   const api = apiClient({ server, user: userOf(own.name), userAgent: 'kubelet/v1.32' });
   const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, places.helper);
   const podRanges = await preparePodNetwork(api, own.name, places.network, ask);

@@ -1,10 +1,13 @@
 /** Writes the configuration of the pod network for the network plugin (`image/native/`). */
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+
+import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Node } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
+import { readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
 import type { AskHelper } from '../helper.ts';
+import { planPluginList } from './plugin-list.ts';
 import { firstAddress } from './ranges.ts';
 
 /** The maximum size of a pod's packets. The tunnel between machines needs 80 of the usual 1500 bytes. */
@@ -25,12 +28,10 @@ export async function preparePodNetwork(
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
   await ask({ operation: 'ip', input: `${lines.join('\n')}\n` });
-  const plugin = { type: 'trivet', mtu, ranges };
-  const text = JSON.stringify({ cniVersion: '1.0.0', name: 'trivet', plugins: [plugin] }, null, 2);
+  const file = path.join(directory, '10-trivet.conflist');
+  const text = planPluginList(readTextIfPresent(file), { type: 'trivet', mtu, ranges });
   mkdirSync(directory, { recursive: true });
   // containerd may read the directory at any time, so the file must be complete when it appears.
-  const file = path.join(directory, '10-trivet.conflist');
-  writeFileSync(`${file}.new`, text);
-  renameSync(`${file}.new`, file);
+  if (text !== null) writeFileDurably(file, text, 0o644);
   return ranges.map(({ pods }) => pods);
 }

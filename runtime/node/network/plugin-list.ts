@@ -1,0 +1,28 @@
+/**
+ * Plans the CNI configuration list. Service meshes append their own plugins to this file, so the agent owns
+ * only its own entry. Pure.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+
+const listSchema = z.looseObject({ plugins: z.array(z.looseObject({ type: z.string() })) });
+type PluginList = z.infer<typeof listSchema>;
+
+/**
+ * @param before the text of the file; null if there is none
+ * @returns the new text; null if the file is correct
+ */
+export function planPluginList(before: string | null, own: PluginList['plugins'][number]): string | null {
+  const list = parseList(before ?? '');
+  const chained = (list?.plugins ?? []).filter(({ type }) => type !== own.type);
+  const wanted = { cniVersion: '1.0.0', name: 'trivet', ...list, plugins: [own, ...chained] };
+  return isDeepStrictEqual(wanted, list) ? null : JSON.stringify(wanted, null, 2);
+}
+
+function parseList(text: string): PluginList | null {
+  try {
+    return listSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
