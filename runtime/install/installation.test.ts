@@ -103,6 +103,16 @@ t.test('the units start programs of the installation, and need nothing that only
   t.match(String(settings?.content), /BinaryName = "\/usr\/bin\/runc"/);
 });
 
+t.test('an installation leaves the directories of other container software alone', async (t) => {
+  const machine = fakeMachine(t);
+  machine.write('/var/lib/kubelet/config.yaml', 'of somebody else');
+  const before = machine.list();
+  install(t, machine, null);
+  t.notOk(machine.list().some((file) => file.includes('/opt/cni')));
+  t.same(remove(machine, true), []);
+  t.same(machine.list(), before);
+});
+
 t.test('an interrupted installation can be removed', async (t) => {
   const machine = fakeMachine(t);
   const before = machine.list();

@@ -35,6 +35,7 @@ export const engineUnit = 'trivet-containerd.service';
 
 const changesOfAll: readonly Change[] = [
   [/\/usr\/lib\/trivet\//g, `${places.library}/`],
+  [/\/var\/lib\/kubelet/g, places.kubelet],
   [/journal\+console/g, 'journal'],
   // systemd before version 257 does not know "disconnected".
   ['PrivateTmp=disconnected', 'PrivateTmp=yes'],

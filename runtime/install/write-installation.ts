@@ -100,6 +100,9 @@ export function startUnits(machine: Machine, { units }: InstallationPlan, hasCha
   control(machine, ['daemon-reload']);
   control(machine, ['enable', '--quiet', ...own]);
   const others = own.filter((name) => name !== 'trivet.service');
+  // A socket unit gets new addresses only when it starts, and it cannot start while its service runs.
+  if (hasChanged && others.includes('trivet-dns.socket'))
+    control(machine, ['stop', 'trivet-dns.socket', 'trivet.service']);
   control(machine, ['start', ...others]);
   // Restart the container engine and the helper if something has changed. Pods continue to run meanwhile.
   const started = units.filter((unit) => unit.wantedBy === null).map((unit) => unit.name);

@@ -52,6 +52,8 @@ export interface NodeOptions {
   readonly places: NodePlaces;
   /** Facts about this machine; null until it is a member of a cluster. */
   readonly observe: () => ObservedNode | null;
+  /** Called when the status of the Node should be reported again. */
+  readonly onChange: () => void;
   /** Tells which members of the cluster are online. Default: all. */
   readonly members?: Members;
   /** The cluster's ranges of addresses. */
@@ -90,7 +92,9 @@ export interface RunningNode {
   readonly stop: () => Promise<void>;
 }
 
-const retryMilliseconds = 1_000;
+/** The pause between attempts to start grows by this step, up to the limit. */
+const retryStepMilliseconds = 25;
+const maxRetryMilliseconds = 1_000;
 /** systemd gives the agent 30 seconds to stop. The other parts of the agent need the remaining 10. */
 const shutdownMilliseconds = 20_000;
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
@@ -123,15 +127,15 @@ export function startNode(options: NodeOptions): RunningNode {
   writeFileSync(places.request, '');
   let pods: RunningPods | null = null;
   const run = async (): Promise<void> => {
-    while (!signal.aborted) {
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
         pods = await start(options, engine, state, signal);
-        return;
+        return options.onChange();
       } catch (error) {
         if (state.problem !== messageOf(error))
           log.info({ error: messageOf(error) }, 'containers cannot run yet');
         state.problem = messageOf(error);
-        await pause(clock, retryMilliseconds, signal);
+        await pause(clock, Math.min(attempt * retryStepMilliseconds, maxRetryMilliseconds), signal);
       }
     }
   };

@@ -19,6 +19,8 @@ export interface ContainersOptions {
   readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory'>;
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly observe: () => ObservedNode | null;
+  /** Called when the status of the Node should be reported again. */
+  readonly onChange: () => void;
   readonly members: Members;
   readonly ranges: () => ClusterRanges;
   readonly clock: Clock;
@@ -32,28 +34,15 @@ export interface Containers {
   readonly problem: () => string;
 }
 
-export function openContainers({
-  config,
-  server,
-  observe,
-  members,
-  ranges,
-  clock,
-  log,
-}: ContainersOptions): Containers {
+export function openContainers({ config, ...options }: ContainersOptions): Containers {
   const why = whyNot(config);
   if (why !== null) {
-    log.info(`this node runs no containers: ${why}`);
+    options.log.info(`this node runs no containers: ${why}`);
     return { node: null, problem: () => why };
   }
   const { containers, dataDirectory } = config;
   const node = startNode({
-    server,
-    observe,
-    members,
-    ranges,
-    clock,
-    log,
+    ...options,
     places: { ...containers, pods: path.join(dataDirectory, 'pods') },
     machine: {
       memoryBytes: os.totalmem(),

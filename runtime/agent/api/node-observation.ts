@@ -2,9 +2,11 @@
  * Describes this machine and its condition for its Node object in the Kubernetes API.
  * (pkg/kubelet/nodestatus/setters.go)
  */
-import { readFileSync, statfsSync } from 'node:fs';
+
+import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import os from 'node:os';
 import type { NodeObservation, ObservedCondition } from '../../controllers/nodes/node-object.ts';
+import { plentifulDiskBytes } from '../../node/images/plentiful-disk.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 
 export interface ObservedMember {
@@ -73,15 +75,15 @@ export function observeMachine(
       storageBytes: capacity.storageBytes * 0.9,
       pods: maxPods,
     },
-    conditions: conditionsOf(disk.bavail / disk.blocks, problem),
+    conditions: conditionsOf(disk, problem),
   };
 }
 
-function conditionsOf(freeDiskShare: number, problem: string): readonly ObservedCondition[] {
+function conditionsOf({ bavail, blocks, bsize }: StatsFs, problem: string): readonly ObservedCondition[] {
   const [processes, limit] = countProcesses();
   const low = {
     memory: availableMemoryBytes() < minFreeMemoryBytes,
-    disk: freeDiskShare < minFreeDiskShare,
+    disk: bavail / blocks < minFreeDiskShare && bavail * bsize < plentifulDiskBytes,
     processes: limit > 0 && 1 - processes / limit < minFreeProcessShare,
   };
   return [

@@ -26,7 +26,7 @@ export interface NodeAgentOptions {
 }
 
 const everyMilliseconds = 10_000;
-const firstRetryMilliseconds = 200;
+const firstRetryMilliseconds = 50;
 /**
  * For this long after it starts, a node that is not ready checks itself every second, because pods are
  * waiting for the node. The period is limited, because some nodes never become ready, for example without a
@@ -35,41 +35,66 @@ const firstRetryMilliseconds = 200;
 const startMilliseconds = 600_000;
 const startEveryMilliseconds = 1_000;
 
-export function startNodeAgentApi(options: NodeAgentOptions): { readonly stop: () => Promise<void> } {
+export interface OwnNode {
+  /** Reports without waiting for the next turn. */
+  readonly reportNow: () => void;
+  readonly stop: () => Promise<void>;
+}
+
+export function startNodeAgentApi(options: NodeAgentOptions): OwnNode {
   const stopping = new AbortController();
-  const done = keepReporting(options, stopping.signal);
+  let round = new AbortController();
+  const done = keepReporting(options, stopping.signal, () => {
+    round = new AbortController();
+    return round.signal;
+  });
   return {
+    reportNow: () => round.abort(),
     stop: async () => {
       stopping.abort();
+      round.abort();
       await done;
     },
   };
 }
 
-async function keepReporting(options: NodeAgentOptions, signal: AbortSignal): Promise<void> {
+/** @param beginRound returns a signal that ends the pause after this round */
+async function keepReporting(
+  options: NodeAgentOptions,
+  stopping: AbortSignal,
+  beginRound: () => AbortSignal,
+): Promise<void> {
   const { clock = realClock, log } = options;
   const beganMs = clock.now();
   const isStarting = (): boolean => clock.now() - beganMs < startMilliseconds;
   let retryMilliseconds = firstRetryMilliseconds;
   let renewedMs: number | null = null;
-  while (!signal.aborted) {
+  const backOff = async (signal: AbortSignal): Promise<void> => {
+    await pause(clock, retryMilliseconds, signal);
+    const longest = isStarting() ? startEveryMilliseconds : everyMilliseconds;
+    retryMilliseconds = Math.min(retryMilliseconds * 1.5, longest);
+  };
+  while (!stopping.aborted) {
+    const signal = beginRound();
     try {
       const nowMs = clock.now();
       const isDue = renewedMs === null || nowMs - renewedMs >= renewLeaseMilliseconds;
       const observation = await options.observe();
-      if (observation !== null) await report(options, observation, isDue);
-      if (observation !== null && isDue) renewedMs = nowMs;
+      if (observation === null) {
+        await backOff(signal);
+        continue;
+      }
+      await report(options, observation, isDue);
+      if (isDue) renewedMs = nowMs;
       retryMilliseconds = firstRetryMilliseconds;
-      const isReady = observation?.conditions.some(({ type, holds }) => type === 'Ready' && holds) ?? false;
+      const isReady = observation.conditions.some(({ type, holds }) => type === 'Ready' && holds);
       await pause(clock, isReady || !isStarting() ? everyMilliseconds : startEveryMilliseconds, signal);
     } catch (error) {
       log.debug(
         { error: String(error) },
         'this node could not update its Node object or lease in the Kubernetes API',
       );
-      await pause(clock, retryMilliseconds, signal);
-      const longest = isStarting() ? startEveryMilliseconds : everyMilliseconds;
-      retryMilliseconds = Math.min(retryMilliseconds * 2, longest);
+      await backOff(signal);
     }
   }
 }

@@ -1,10 +1,12 @@
 /** When the disk is nearly full, removes images that no container uses. */
+
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { MachineState } from '../pressure/machine-state.ts';
 import { chooseUnused } from './choose-unused.ts';
+import { plentifulDiskBytes } from './plentiful-disk.ts';
 
 export interface ImageCollectorOptions {
   readonly engine: CriClient;
@@ -56,7 +58,7 @@ export class ImageCollector {
     this.#lastUsedMs.clear();
     for (const { id, lastUsedMs } of known) this.#lastUsedMs.set(id, lastUsedMs);
     const { usedDisk, diskBytes } = readState();
-    if (usedDisk < highShare) return;
+    if (usedDisk < highShare || (1 - usedDisk) * diskBytes >= plentifulDiskBytes) return;
     for (const { id } of chooseUnused(known, (usedDisk - lowShare) * diskBytes, nowMs)) {
       await engine.removeImage({ image: { image: id } });
       const name = known.find((one) => one.id === id)?.name;
