@@ -145,7 +145,7 @@ export function startNode(options: NodeOptions): RunningNode {
     problem: () => state.problem,
     localPods: () => ({
       engine,
-      directories: { pods: places.pods, logs: places.logs },
+      directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
       nowMs: clock.wallNow,
     }),
     stop: async () => {
@@ -214,7 +214,7 @@ async function start(
     endpointSlices: readerInformers.of(resources.endpointSlices),
     engine,
     ask,
-    directories: { pods: places.pods, logs: places.logs },
+    directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
     node: () => {
       const { addresses, allocatable } = observe() ?? own;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress };
