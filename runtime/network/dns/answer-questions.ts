@@ -1,6 +1,7 @@
 /** Answers DNS questions about the cluster's own names, and forwards all others. */
+
 import { decode, encode, type Answer as ReadRecord } from 'dns-packet';
-import { type ClusterNames, type Found, findName, ttlSeconds, zone } from './cluster-names.ts';
+import { type ClusterNames, type Found, findName } from './cluster-names.ts';
 import {
   type Answer,
   codes,
@@ -8,16 +9,18 @@ import {
   type Question,
   readQuestion,
   recordTypes,
-  writeAddress,
   writeAnswer,
   writeError,
   writeName,
+  writeQuestion,
 } from './message.ts';
 import type { Upstream } from './upstream.ts';
+import { startOfAuthority, ttlSeconds } from './zone.ts';
 
 /** Returns null if the message must not be answered. */
 export type AnswerQuestion = (message: Buffer, isTcp: boolean) => Promise<Buffer | null>;
 
+const failure: Answer = { code: codes.failed, records: [] };
 const maxTcpBytes = 0xffff;
 /** A Service can be an alias of another Service. A longer chain of aliases is probably a loop. */
 const maxAliases = 8;
@@ -30,17 +33,30 @@ export function answerFrom(cluster: ClusterNames, upstream: Upstream): AnswerQue
     const found = findName(question.name, question.type, cluster);
     const maxBytes = isTcp ? maxTcpBytes : question.maxBytes;
     const write = (answer: Answer): Buffer => writeAnswer(question, answer, maxBytes);
-    if (found.kind === 'foreign')
-      return (await upstream.ask(message, isTcp)) ?? write({ code: codes.failed, records: [] });
+    if (question.extensionVersion !== 0) return write({ code: codes.badVersion, records: [] });
+    if (found.kind === 'foreign') return (await upstream.ask(message, isTcp)) ?? write(failure);
+    if (!question.isInternet) return write({ code: codes.refused, records: [] });
     if (found.kind !== 'alias') return write(answerOf(found));
     return write(await followAlias(question, found.target, cluster, upstream));
   };
 }
 
 function answerOf(found: Exclude<Found, { kind: 'alias' | 'foreign' }>): Answer {
-  const records = found.kind === 'records' ? found.records : [];
-  const code = found.kind === 'missing' ? codes.missing : codes.ok;
-  return records.length > 0 ? { code, records } : { code, records, authority: startOfAuthority };
+  if (found.kind === 'records' && found.records.length > 0)
+    return { code: codes.ok, records: shuffled(found.records), additional: found.additional ?? [] };
+  return {
+    code: found.kind === 'missing' ? codes.missing : codes.ok,
+    records: [],
+    authority: startOfAuthority,
+  };
+}
+
+/** Many clients use only the first record. A random order spreads these clients over all endpoints. */
+function shuffled(records: readonly DnsRecord[]): readonly DnsRecord[] {
+  return records
+    .map((record) => ({ record, rank: Math.random() }))
+    .sort((one, other) => one.rank - other.rank)
+    .map(({ record }) => record);
 }
 
 /** Answers with the alias and the records of its target, because clients expect both. */
@@ -55,11 +71,11 @@ async function followAlias(
   let target = first;
   while (records.length < maxAliases) {
     records.push({ name, type: recordTypes.CNAME, ttlSeconds, data: writeName(target) });
-    if (type === recordTypes.CNAME) break;
+    if (type === recordTypes.CNAME) return { code: codes.ok, records };
     const found = findName(target, type, cluster);
     if (found.kind === 'foreign') {
-      records.push(...(await foreignRecords(target, type, upstream)));
-      break;
+      const outside = await askOutside(target, type, upstream);
+      return { ...outside, records: [...records, ...outside.records] };
     }
     if (found.kind !== 'alias') {
       const own = answerOf(found);
@@ -69,46 +85,34 @@ async function followAlias(
     name = target;
     target = found.target;
   }
-  return { code: codes.ok, records };
+  return failure;
 }
 
-/** Returns the addresses of a name outside of the cluster, with the aliases that lead to them. */
-async function foreignRecords(name: string, type: number, upstream: Upstream): Promise<readonly DnsRecord[]> {
-  const wanted = type === recordTypes.AAAA ? 'AAAA' : 'A';
-  if (type !== recordTypes[wanted]) return [];
-  const question = encode({ type: 'query', flags: 0x100, questions: [{ type: wanted, name }] });
-  const answer = await upstream.ask(question, false);
-  if (answer === null) return [];
-  return (readAnswers(answer) ?? []).flatMap((record) => {
-    const { name: owner, type: kind } = record;
-    if (kind !== 'A' && kind !== 'AAAA' && kind !== 'CNAME') return [];
-    const data = kind === 'CNAME' ? writeName(record.data) : writeAddress(record.data);
-    return [{ name: owner, type: recordTypes[kind], ttlSeconds: record.ttl ?? 0, data }];
-  });
-}
-
-/** Returns null if the other server's answer cannot be decoded. */
-function readAnswers(message: Buffer): readonly ReadRecord[] | null {
+/** Asks for a name outside of the cluster. The other server's code is kept, so clients can tell an outage. */
+async function askOutside(name: string, type: number, upstream: Upstream): Promise<Answer> {
+  const message = await upstream.ask(writeQuestion(name, type), true);
+  if (message === null) return failure;
   try {
-    return decode(message).answers ?? [];
+    const { flags = 0, answers = [], authorities = [] } = decode(message);
+    const start = authorities.find((record) => record.type === 'SOA');
+    return {
+      code: flags & 0xf,
+      records: answers.map(copyRecord),
+      ...(start && { authority: copyRecord(start) }),
+    };
   } catch {
-    return null;
+    return failure;
   }
 }
 
-const startOfAuthority: DnsRecord = {
-  name: zone,
-  type: recordTypes.SOA,
-  ttlSeconds,
-  data: Buffer.concat([
-    writeName(`ns.dns.${zone}`),
-    writeName(`hostmaster.${zone}`),
-    // The first four numbers are serial, refresh, retry and expiry, which only secondary servers use. The
-    // last number says how long clients may remember that a name does not exist.
-    ...[1, 7200, 1800, 86_400, ttlSeconds].map((number) => {
-      const bytes = Buffer.alloc(4);
-      bytes.writeUInt32BE(number);
-      return bytes;
-    }),
-  ]),
-};
+/** Encodes a record of any type again, because names in its data can point into the original message. */
+function copyRecord(record: ReadRecord): DnsRecord {
+  // Skip the header and the empty name. Type, class, time to live, length and data follow.
+  const bytes = encode({ answers: [{ ...record, name: '.' }] }).subarray(13);
+  return {
+    name: record.name,
+    type: bytes.readUInt16BE(0),
+    ttlSeconds: bytes.readUInt32BE(4),
+    data: bytes.subarray(10),
+  };
+}

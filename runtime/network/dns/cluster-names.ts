@@ -7,13 +7,13 @@ import type { Service } from '../../apiserver/schemas/generated/types/api-core-v
 import type { EndpointSlice } from '../../apiserver/schemas/generated/types/api-discovery-v1.ts';
 import { contains, normalAddress, normalRange, type Range } from '../addresses.ts';
 import { type DnsRecord, recordTypes, writeAddress, writeName, writeService, writeText } from './message.ts';
+import { serverName, startOfAuthority, ttlSeconds, zone } from './zone.ts';
 
-export const zone = 'cluster.local';
 const schemaVersion = '1.1.0';
-/** How long clients may reuse an answer. This time is short, so that they notice changes soon. */
-export const ttlSeconds = 5;
 
 export interface ClusterNames {
+  /** The addresses at which pods reach this server. */
+  readonly serverAddresses: readonly string[];
   /** Null if there is no Service with this key, `NAMESPACE/NAME`. */
   readonly service: (key: string) => Service | null;
   readonly slices: (key: string) => readonly EndpointSlice[];
@@ -27,7 +27,11 @@ export interface ClusterNames {
 
 export type Found =
   /** The name exists. It may have no records of the wanted type. */
-  | { readonly kind: 'records'; readonly records: readonly DnsRecord[] }
+  | {
+      readonly kind: 'records';
+      readonly records: readonly DnsRecord[];
+      readonly additional?: readonly DnsRecord[];
+    }
   /** The name is an alias of another name. */
   | { readonly kind: 'alias'; readonly target: string }
   | { readonly kind: 'missing' }
@@ -42,7 +46,9 @@ export function findName(name: string, type: number, cluster: ClusterNames): Fou
   if (name !== zone && !name.endsWith(`.${zone}`)) return { kind: 'foreign' };
   const labels = name.slice(0, -zone.length - 1).split('.');
   const kind = labels.pop();
-  if (kind === '') return ofType(type, []);
+  if (kind === '') return ofType(type, [startOfAuthority, recordOf(recordTypes.NS, writeName(serverName))]);
+  if (name === serverName) return ofType(type, addressRecords(cluster.serverAddresses));
+  if (kind === 'dns' && labels.length === 0) return ofType(type, []);
   if (kind === 'dns-version' && labels.length === 0)
     return ofType(type, [recordOf(recordTypes.TXT, writeText(schemaVersion))]);
   if (kind === 'pod') return findPod(labels, type);
@@ -60,23 +66,24 @@ function findService(key: string, inner: readonly string[], type: number, cluste
   const { spec = {} } = service;
   if (spec.type === 'ExternalName')
     return inner.length === 0 ? { kind: 'alias', target: nameWithoutDot(spec.externalName ?? '') } : missing;
-  const endpoints = spec.clusterIP === 'None' ? endpointsOf(key, cluster) : null;
   const [first = '', second] = inner;
-  if (first.startsWith('_')) return findPort(key, service, endpoints, [first, second], type);
-  if (inner.length > 1) return missing;
-  if (endpoints === null)
-    return inner.length === 0
-      ? ofType(type, addressRecords(spec.clusterIPs ?? [spec.clusterIP ?? '']))
-      : missing;
-  const wanted = endpoints.filter(({ hostname }) => inner.length === 0 || hostname === first);
-  return wanted.length === 0 ? missing : ofType(type, addressRecords(wanted.map(({ address }) => address)));
+  const isPort = first.startsWith('_');
+  if (inner.length > (isPort ? 2 : 1)) return missing;
+  const isEndpoint = inner.length > 0 && !isPort;
+  const all =
+    isEndpoint || spec.clusterIP === 'None' ? endpointsOf(key, cluster) : clusterHosts(key, service);
+  if (isPort) return findPort(service, all, [first, second], type);
+  const hosts = isEndpoint ? all.filter(({ name }) => name.startsWith(`${first}.`)) : all;
+  if (hosts.length === 0) return missing;
+  if (type !== recordTypes.SRV) return ofType(type, addressRecords(hosts.map(({ address }) => address)));
+  // Databases find their peers with this question, also if their Service has no ports.
+  return serviceRecords(hosts, ({ ports }) => (ports.size === 0 ? [0] : [...ports.values()]));
 }
 
 /** Answers for `_PORT._PROTOCOL.SERVICE`. */
 function findPort(
-  key: string,
   { spec }: Service,
-  endpoints: readonly NamedEndpoint[] | null,
+  hosts: readonly Host[],
   [protocol, portLabel]: readonly [string, string | undefined],
   type: number,
 ): Found {
@@ -88,37 +95,53 @@ function findPort(
   if (portLabel === undefined) return ofType(type, []);
   const port = ports.find(({ name }) => name !== undefined && `_${name}` === portLabel);
   if (port === undefined) return missing;
-  const base = nameOf(key);
-  const targets =
-    endpoints === null
-      ? [writeService(port.port, base)]
-      : endpoints.flatMap(({ hostname, ports: own }) => {
-          const number = own.get(port.name ?? '');
-          return number === undefined ? [] : [writeService(number, `${hostname}.${base}`)];
-        });
-  return targets.length === 0
-    ? missing
-    : ofType(
-        type,
-        targets.map((data) => recordOf(recordTypes.SRV, data)),
-      );
+  const { name = '' } = port;
+  const serving = hosts.filter((host) => host.ports.has(name));
+  if (serving.length === 0) return missing;
+  if (type !== recordTypes.SRV && type !== recordTypes.ANY) return ofType(type, []);
+  return serviceRecords(serving, (host) => [host.ports.get(name) ?? 0]);
 }
 
-interface NamedEndpoint {
+/** Returns one SRV record for each name and port, and the addresses of these names. */
+function serviceRecords(hosts: readonly Host[], portsOf: (host: Host) => readonly number[]): Found {
+  const named = [...Map.groupBy(hosts, ({ name }) => name)];
+  return {
+    kind: 'records',
+    records: named.flatMap(([name, same]) =>
+      [...new Set(same.flatMap(portsOf))].map((port) => recordOf(recordTypes.SRV, writeService(port, name))),
+    ),
+    additional: named.flatMap(([name, same]) =>
+      addressRecords(same.map(({ address }) => address)).map((record) => ({ ...record, name })),
+    ),
+  };
+}
+
+/** An address of a Service or of an endpoint, with its full DNS name. */
+interface Host {
   readonly address: string;
-  readonly hostname: string;
+  readonly name: string;
   /** The port numbers, by port name. */
   readonly ports: ReadonlyMap<string, number>;
 }
 
-function endpointsOf(key: string, cluster: ClusterNames): readonly NamedEndpoint[] {
+function clusterHosts(key: string, { spec = {} }: Service): readonly Host[] {
+  const ports = new Map((spec.ports ?? []).map(({ name, port }) => [name ?? '', port]));
+  return (spec.clusterIPs ?? [spec.clusterIP ?? '']).map((address) => ({
+    address,
+    name: nameOf(key),
+    ports,
+  }));
+}
+
+function endpointsOf(key: string, cluster: ClusterNames): readonly Host[] {
+  const domain = nameOf(key);
   return cluster.slices(key).flatMap(({ endpoints, ports }) => {
     const numbers = new Map((ports ?? []).map(({ name, port }) => [name ?? '', port ?? 0]));
     return (endpoints ?? []).flatMap(({ addresses, conditions, hostname, nodeName }) => {
       const address = normalAddress(addresses?.[0] ?? '')?.text;
       if (address === undefined || conditions?.ready === false) return [];
       if (cluster.isLost(nodeName ?? '', address)) return [];
-      return [{ address, hostname: hostname || address.replace(/[.:]/g, '-'), ports: numbers }];
+      return [{ address, name: `${hostname || address.replace(/[.:]/g, '-')}.${domain}`, ports: numbers }];
     });
   });
 }
@@ -140,7 +163,7 @@ function findAddress(name: string, type: number, cluster: ClusterNames): Found {
   const names = cluster.servicesAt(address).flatMap((key) => {
     if (cluster.service(key)?.spec?.clusterIP !== 'None') return [nameOf(key)];
     const own = endpointsOf(key, cluster).filter((endpoint) => endpoint.address === address);
-    return own.map(({ hostname }) => `${hostname}.${nameOf(key)}`);
+    return own.map((endpoint) => endpoint.name);
   });
   if (names.length > 0)
     return ofType(

@@ -2,8 +2,26 @@
 import { isIPv6 } from 'node:net';
 import { normalAddress } from '../addresses.ts';
 
-export const recordTypes = { A: 1, CNAME: 5, SOA: 6, PTR: 12, TXT: 16, AAAA: 28, SRV: 33, ANY: 255 } as const;
-export const codes = { ok: 0, malformed: 1, failed: 2, missing: 3, unsupported: 4 } as const;
+export const recordTypes = {
+  A: 1,
+  NS: 2,
+  CNAME: 5,
+  SOA: 6,
+  PTR: 12,
+  TXT: 16,
+  AAAA: 28,
+  SRV: 33,
+  ANY: 255,
+} as const;
+export const codes = {
+  ok: 0,
+  malformed: 1,
+  failed: 2,
+  missing: 3,
+  unsupported: 4,
+  refused: 5,
+  badVersion: 16,
+} as const;
 
 export interface Question {
   readonly id: number;
@@ -14,6 +32,10 @@ export interface Question {
   /** The largest answer that the client accepts over UDP. */
   readonly maxBytes: number;
   readonly hasExtension: boolean;
+  /** The version of EDNS. Only 0 is defined. */
+  readonly extensionVersion: number;
+  /** Whether the question has the class IN or ANY. */
+  readonly isInternet: boolean;
   /** The question as the client wrote it, which the answer repeats. */
   readonly bytes: Buffer;
 }
@@ -27,7 +49,7 @@ export interface DnsRecord {
 }
 
 const headerBytes = 12;
-const internetClass = 1;
+const [internetClass, anyClass] = [1, 255];
 const extensionType = 41;
 /**
  * The size limits of a UDP answer. Every client accepts `minUdpBytes`. Packets above `maxUdpBytes` may be
@@ -63,6 +85,8 @@ export function readQuestion(message: Buffer): Question | number | null {
     wantsRecursion: (message.readUInt8(2) & 1) !== 0,
     maxBytes: Math.min(Math.max(accepted, minUdpBytes), maxUdpBytes),
     hasExtension,
+    extensionVersion: hasExtension ? (message[end + 6] ?? 0) : 0,
+    isInternet: [internetClass, anyClass].includes(message.readUInt16BE(at + 3)),
     bytes: message.subarray(headerBytes, end),
   };
 }
@@ -72,6 +96,8 @@ export interface Answer {
   readonly records: readonly DnsRecord[];
   /** Tells the client how long it may remember that there are no records. */
   readonly authority?: DnsRecord;
+  /** The addresses of the names in the records. They are sent only if all of them fit. */
+  readonly additional?: readonly DnsRecord[];
 }
 
 /**
@@ -80,7 +106,7 @@ export interface Answer {
  */
 export function writeAnswer(question: Question, answer: Answer, maxBytes: number): Buffer {
   const authority = answer.authority === undefined ? [] : [writeRecord(answer.authority)];
-  const extension = question.hasExtension ? [writeExtension()] : [];
+  const extension = question.hasExtension ? [writeExtension(answer.code)] : [];
   const written = answer.records.map(writeRecord);
   const fixed = [question.bytes, ...authority, ...extension].reduce(
     (sum, part) => sum + part.length,
@@ -93,14 +119,27 @@ export function writeAnswer(question: Question, answer: Answer, maxBytes: number
   });
   const records = fitting < 0 ? written : written.slice(0, fitting);
   const isCut = records.length < written.length;
+  const addresses = (answer.additional ?? []).map(writeRecord);
+  const hasRoom = addresses.reduce((sum, { length }) => sum + length, size) <= maxBytes;
+  const additional = [...(hasRoom ? addresses : []), ...extension];
   const header = Buffer.alloc(headerBytes);
   header.writeUInt16BE(question.id, 0);
   // The flags mean: an authoritative answer, perhaps truncated, and recursion is available.
   header.writeUInt8(0x84 | (isCut ? 2 : 0) | (question.wantsRecursion ? 1 : 0), 2);
-  header.writeUInt8(0x80 | answer.code, 3);
-  for (const [index, count] of [1, records.length, authority.length, extension.length].entries())
+  header.writeUInt8(0x80 | (answer.code & 0xf), 3);
+  for (const [index, count] of [1, records.length, authority.length, additional.length].entries())
     header.writeUInt16BE(count, 4 + index * 2);
-  return Buffer.concat([header, question.bytes, ...records, ...authority, ...extension]);
+  return Buffer.concat([header, question.bytes, ...records, ...authority, ...additional]);
+}
+
+/** Writes a question that asks for recursion. */
+export function writeQuestion(name: string, type: number): Buffer {
+  const [header, end] = [Buffer.alloc(headerBytes), Buffer.alloc(4)];
+  header.writeUInt8(1, 2);
+  header.writeUInt16BE(1, 4);
+  end.writeUInt16BE(type, 0);
+  end.writeUInt16BE(internetClass, 2);
+  return Buffer.concat([header, writeName(name), end]);
 }
 
 /** Writes an answer without a question, for a message that could not be read. */
@@ -121,10 +160,12 @@ function writeRecord({ name, type, ttlSeconds, data }: DnsRecord): Buffer {
   return Buffer.concat([name === '' ? questionPointer : writeName(name), fixed, data]);
 }
 
-function writeExtension(): Buffer {
+/** The header has only four bits for the code. The higher bits are in this record. */
+function writeExtension(code: number): Buffer {
   const extension = Buffer.alloc(11);
   extension.writeUInt16BE(extensionType, 1);
   extension.writeUInt16BE(maxUdpBytes, 3);
+  extension.writeUInt8(code >> 4, 5);
   return extension;
 }
 

@@ -1,7 +1,7 @@
 /** Chooses the DNS settings of a pod, which become its /etc/resolv.conf. (pkg/kubelet/network/dns) Pure. */
 import type { PodDNSConfigOption, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { zone } from './cluster-names.ts';
 import type { DnsSettings } from './machine-dns.ts';
+import { zone } from './zone.ts';
 
 /**
  * The C library uses at most three name servers, and Kubernetes allows 32 search domains. Further entries are

@@ -94,6 +94,7 @@ function clusterNames(options: DnsOptions): ClusterNames {
   services.listen(forget);
   const byAddress = followAddresses(services);
   return {
+    serverAddresses: dnsAddressesOf(options.serviceRanges).filter((address) => !address.includes(':')),
     service: services.service,
     slices: services.slices,
     hasNamespace: services.hasNamespace,

@@ -2,6 +2,7 @@
  * Keeps this node's rules for Services up to date. Reads Services, EndpointSlices and Nodes, and changes the
  * kernel through the helper. (pkg/proxy/nftables)
  */
+
 import { networkInterfaces } from 'node:os';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringsAt } from '../../apiserver/objects/read-path.ts';
@@ -17,6 +18,7 @@ import { dnsAddressesOf, dnsListener, type NodeRange } from '../node-network.ts'
 import { serviceNetworks } from '../service-networks.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
+import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements } from './host-ports.ts';
 import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
 import { openServiceTable, type ServiceTable } from './service-table.ts';
@@ -24,6 +26,8 @@ import { openServiceTable, type ServiceTable } from './service-table.ts';
 const zoneLabel = 'topology.kubernetes.io/zone';
 /** The agent reads the machine's own addresses at this interval, because it is not told when they change. */
 const interfacesMilliseconds = 5_000;
+/** If the rules could not be written for this long, load balancers are told to avoid this node. */
+const outdatedMilliseconds = 60_000;
 const rules = 'rules';
 
 export function runServices(options: Surroundings): void {
@@ -32,6 +36,8 @@ export function runServices(options: Surroundings): void {
   const tables = options.ranges.map((range) => ({ family: range.family, ...openTable(options, range) }));
   const changed = new Set<string>();
   let view = viewOf(options, nodes.lister.all());
+  let writtenAtMs = Number.NEGATIVE_INFINITY;
+  serveHealthChecks({ ...options, hasRules: () => clock.now() - writtenAtMs < outdatedMilliseconds });
 
   const work = async (): Promise<void> => {
     await Promise.all([services.synced, nodes.synced, pods?.synced]);
@@ -61,6 +67,7 @@ export function runServices(options: Surroundings): void {
         await ask({ operation: 'forgetConnections', address, port });
       });
     }
+    writtenAtMs = clock.now();
   };
   const queue = openWorkQueue({
     clock,

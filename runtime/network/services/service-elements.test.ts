@@ -85,6 +85,18 @@ t.test('serviceElements allows only the clients in loadBalancerSourceRanges', as
   ]);
 });
 
+t.test('serviceElements does not apply loadBalancerSourceRanges to externalIPs', async (t) => {
+  const spec = { loadBalancerSourceRanges: ['10.0.0.0/8'], externalIPs: ['203.0.113.8'] };
+  t.same(elements(spec, []), ['refused 203.0.113.8 . tcp . 80 : ', 'refused : ']);
+});
+
+t.test('serviceElements neither forwards nor refuses the Services of another proxy', async (t) => {
+  for (const label of ['service-proxy-name', 'headless']) {
+    const metadata = { labels: { [`service.kubernetes.io/${label}`]: '' } };
+    t.same(elements({}, [endpoint('10.42.2.7', 'there')], { metadata }), ['handed-over 10.96.0.9 : ']);
+  }
+});
+
 t.test('ElementTable returns only changed elements, and a single value for each element', async (t) => {
   const table = new ElementTable();
   const changes = (): unknown => {

@@ -48,10 +48,27 @@ export function serviceElements(
 ): Elements {
   const { spec = {} } = service;
   const addressType = family === 'ip' ? 'IPv4' : 'IPv6';
-  if (spec.type === 'ExternalName' || spec.clusterIP === 'None') return new Map();
+  if (hasOptOutLabel(service)) {
+    const addresses = addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']);
+    return new Map(addresses.map((address) => [`handed-over ${address}`, '']));
+  }
+  if (!isForwarded(service)) return new Map();
   if (spec.ipFamilies?.includes(addressType) === false) return new Map();
-  const own = slices.filter((slice) => slice.addressType === addressType);
+  const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
   return new Map((spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)));
+}
+
+/** Whether nodes forward connections to this Service. */
+export function isForwarded(service: Service): boolean {
+  return (
+    service.spec?.type !== 'ExternalName' && service.spec?.clusterIP !== 'None' && !hasOptOutLabel(service)
+  );
+}
+
+/** The first label hands an object to another proxy, and the second says that it needs none. */
+function hasOptOutLabel({ metadata }: Service | EndpointSlice): boolean {
+  const labels = metadata?.labels ?? {};
+  return 'service.kubernetes.io/service-proxy-name' in labels || 'service.kubernetes.io/headless' in labels;
 }
 
 type Entry = readonly [element: string, value: string];
@@ -72,13 +89,16 @@ function elementsOfPort(
   const affinitySeconds = affinityOf(service);
   const shared = { affinitySeconds, hasEndpoints: anywhere.length > 0 };
   const end = `${protocol.toLowerCase()} . ${port}`;
-  const external = externalAddresses(service, family).map((address) => `${address} . ${end}`);
+  const keysOf = (addresses: readonly string[]) =>
+    addressesIn(family, addresses).map((address) => `${address} . ${end}`);
+  const balanced = loadBalancerAddresses(service);
+  const external = keysOf([...(spec.externalIPs ?? []), ...balanced]);
   return [
     ...addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((address) =>
       elementsOfKey('', `${address} . ${end}`, { ...shared, inside, outside: null }),
     ),
     ...external.flatMap((key) => elementsOfKey('', key, { ...shared, inside: anywhere, outside })),
-    ...external.flatMap((key) => allowedSources(service, family, key)),
+    ...keysOf(balanced).flatMap((key) => allowedSources(service, family, key)),
     ...(nodePort
       ? elementsOfKey('node-', `${protocol.toLowerCase()} . ${nodePort}`, {
           ...shared,
@@ -162,12 +182,11 @@ function affinityOf({ spec }: Service): number | null {
   return spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? defaultAffinitySeconds;
 }
 
-/** Returns the addresses outside of the Service range at which clients reach the Service. */
-function externalAddresses({ spec, status }: Service, family: Family): readonly string[] {
-  const balanced = (status?.loadBalancer?.ingress ?? [])
+/** Returns the addresses of load balancers that pass packets on without changing their destination. */
+function loadBalancerAddresses({ status }: Service): readonly string[] {
+  return (status?.loadBalancer?.ingress ?? [])
     .filter(({ ipMode }) => ipMode !== 'Proxy')
     .map(({ ip }) => ip ?? '');
-  return addressesIn(family, [...(spec?.externalIPs ?? []), ...balanced]);
 }
 
 function addressesIn(family: Family, texts: readonly string[]): readonly string[] {

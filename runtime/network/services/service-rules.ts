@@ -35,6 +35,7 @@ export const table = 'trivet-services';
 const sets = [
   'pod-ranges',
   'service-ranges',
+  'handed-over',
   'local-pairs',
   'refused',
   'node-refused',
@@ -94,6 +95,7 @@ function declarations(family: Family): string {
   return `table ${family} ${table} {
   set pod-ranges { type ${address}; flags interval; }
   set service-ranges { type ${address}; flags interval; }
+  set handed-over { type ${address}; }
   set local-pairs { type ${address} . ${address}; }
   map links { type ifname : ${address}; }
   map services { type ${service} : verdict; }
@@ -164,7 +166,7 @@ ${places().join('\n')}
     ct status dnat goto translated
     ${service} @refused goto refuse
     ${isNodePort} meta l4proto . th dport @node-refused goto refuse
-    ${family} daddr @service-ranges fib daddr type != local goto refuse
+    ${family} daddr @service-ranges ${family} daddr != @handed-over fib daddr type != local goto refuse
   }
   chain incoming-done {
     ct state new jump done
