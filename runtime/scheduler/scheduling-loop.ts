@@ -2,8 +2,10 @@
  * Works on one pod after the other, while the writes for earlier pods are still on their way to the server.
  * The API server runs in the same process, so the loop regularly yields to the event loop.
  */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ApiError } from '../apiserver/status.ts';
+import { isNamespaceTerminating } from '../controllers/client/answers.ts';
 import type { Clock } from '../controllers/machinery/clock.ts';
 import type { Log } from '../logging/log.ts';
 
@@ -61,13 +63,13 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
 }
 
 /**
- * Logs a failed write as a warning. Conflicts, missing pods and a server without a quorum are normal, so they
- * are only debug messages.
+ * Logs a failed write as a warning. Conflicts, missing pods, namespaces that are being deleted and a server
+ * without a quorum are normal, so they are only debug messages.
  */
 function logFailure(log: Log, pod: string, error: unknown): void {
   const isUsual =
     error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
   const fields = { pod, error: error instanceof Error ? error.message : String(error) };
-  if (isUsual) log.debug(fields, 'the scheduler tries again');
+  if (isUsual || isNamespaceTerminating(error)) log.debug(fields, 'the scheduler tries again');
   else log.warn(fields, 'the scheduler could not write its decision, and tries again');
 }

@@ -36,6 +36,12 @@ export function errorOfStatus(status: unknown): ApiError {
   return new ApiError(reason, stringAt(status, 'message'), details, metadata);
 }
 
+/** Whether the server refused to create an object because its namespace is being deleted. */
+export function isNamespaceTerminating(error: unknown): boolean {
+  const causes = error instanceof ApiError ? (error.details?.causes ?? []) : [];
+  return causes.some(({ reason }) => reason === 'NamespaceTerminating');
+}
+
 function textOf({ body }: HttpAnswer): string {
   if (typeof body === 'function') return '';
   return Buffer.concat([...body]).toString();

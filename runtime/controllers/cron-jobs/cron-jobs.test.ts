@@ -62,8 +62,14 @@ t.test('planCronJob follows the concurrency policy', async (t) => {
   const running = [job('a', null)];
   t.same(changes(cronJob({ concurrencyPolicy: 'Allow' }), running), [`create ${due}`, 'SuccessfulCreate']);
   t.same(changes(cronJob({ concurrencyPolicy: 'Forbid' }), running), ['JobAlreadyActive']);
-  const replaced = ['Background a', `create ${due}`, 'SuccessfulCreate'];
+  const replaced = ['Background a', 'SuccessfulDelete', `create ${due}`, 'SuccessfulCreate'];
   t.same(changes(cronJob({ concurrencyPolicy: 'Replace' }), running), replaced);
+});
+
+t.test('planCronJob reports an active job that was deleted', async (t) => {
+  const waiting = cronJob({ suspend: true }, { active: [{ name: 'a', uid: 'a' }] });
+  t.same(changes(waiting, [job('a', null)]), []);
+  t.same(changes(waiting), ['MissingJob']);
 });
 
 t.test('planCronJob keeps only the newest finished jobs', async (t) => {

@@ -62,7 +62,8 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
   return [
     ...due.events.map((event) => ({ owner: cronJob, event })),
     ...finishedEvents(cronJob, before, jobs),
-    ...(due.replaces ? active.map((job) => ({ owner: cronJob, write: removalWithPods(job) })) : []),
+    ...missingEvents(cronJob, before, jobs),
+    ...(due.replaces ? active.map((job) => deleteJob(cronJob, job)) : []),
     // Create the job first, and then record its time in the status. If a failure comes in between, the retry
     // uses the same job name, so the job is not created twice.
     ...(due.startMs === null ? [] : [createJob(cronJob, due.startMs)]),
@@ -195,6 +196,19 @@ function finishedEvents(
     });
 }
 
+function missingEvents(
+  owner: ApiObject,
+  before: CronJobStatus,
+  jobs: readonly ApiObject[],
+): readonly CronAction[] {
+  return (before.active ?? [])
+    .filter(({ uid }) => !jobs.some(({ metadata }) => metadata.uid === uid))
+    .map(({ name }) => ({
+      owner,
+      event: { type: 'Normal', reason: 'MissingJob', message: `Active job went missing: ${name}` },
+    }));
+}
+
 /** Deletes the oldest finished jobs that exceed the history limits for successful and failed jobs. */
 function oldJobs(cronJob: ApiObject, jobs: readonly ApiObject[]): readonly CronAction[] {
   const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } =
@@ -211,11 +225,15 @@ function oldJobs(cronJob: ApiObject, jobs: readonly ApiObject[]): readonly CronA
       successfulJobsHistoryLimit ?? finished.length,
     ),
   ];
-  return removed.map((job) => ({
+  return removed.map((job) => deleteJob(cronJob, job));
+}
+
+function deleteJob(cronJob: ApiObject, job: ApiObject): CronAction {
+  return {
     owner: cronJob,
     write: removalWithPods(job),
     event: { type: 'Normal', reason: 'SuccessfulDelete', message: `Deleted job ${job.metadata.name}` },
-  }));
+  };
 }
 
 /** Deletes a job together with its pods. By default, the pods would stay and continue to run. */

@@ -111,3 +111,23 @@ t.test('runController checks again after the requested time, and regularly until
   t.equal(looked.length, 6);
   t.equal(clock.timers(), 0);
 });
+
+t.test('runController neither logs nor repeats a write that a terminating namespace refuses', async (t) => {
+  const { informer, finish, tell, surroundings, clock, lines } = setup();
+  const causes = [{ reason: 'NamespaceTerminating', field: 'metadata.namespace', message: '' }] as const;
+  let attempts = 0;
+  const act = async (): Promise<void> => {
+    attempts += 1;
+    throw new ApiError('Forbidden', 'the namespace is being terminated', { causes });
+  };
+  runController(
+    { name: 'c', sources: [{ informer, keysOf }], observe: () => null, plan: () => [1], act },
+    surroundings,
+  );
+  finish();
+  tell(null, object('a', 'x'));
+  await settle();
+  await clock.advance(60_000);
+  await settle();
+  t.same({ attempts, lines }, { attempts: 1, lines: [] });
+});

@@ -8,6 +8,7 @@ import type { QueueMeter } from '../../apiserver/metrics/queue-measures.ts';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import type { Log } from '../../logging/log.ts';
+import { isNamespaceTerminating } from '../client/answers.ts';
 import type { Clock } from './clock.ts';
 import type { Informer } from './informer.ts';
 import { openWorkQueue, type WorkQueue } from './work-queue.ts';
@@ -81,7 +82,7 @@ export function runController<Observed, Action>(
     onFailure,
     signal,
     meter: meterOf?.(name),
-    work: (key) => ready.then(() => work(key)),
+    work: (key) => ready.then(() => work(key)).catch(ignoreTerminating),
   });
   for (const { informer, keysOf } of sources) {
     informer.listen(({ old, next }) => {
@@ -91,6 +92,11 @@ export function runController<Observed, Action>(
   }
   repeat(controller, queue, surroundings);
   return queue;
+}
+
+/** A namespace that is being deleted refuses new objects until it is gone, so a retry is useless. */
+function ignoreTerminating(error: unknown): void {
+  if (!isNamespaceTerminating(error)) throw error;
 }
 
 function repeat<Observed, Action>(

@@ -2,9 +2,10 @@
  * Creates and deletes the pods of a ReplicaSet or DaemonSet, and records an event for each pod on the owner.
  * (pkg/controller/controller_utils.go)
  */
+
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { PodTemplateSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { ApiError } from '../../apiserver/status.ts';
+import { isNamespaceTerminating } from '../client/answers.ts';
 import { keyOf, resources } from '../client/places.ts';
 import { removalOf, type Write } from '../client/writes.ts';
 import type { OwnWrites } from './own-writes.ts';
@@ -77,7 +78,7 @@ export function podMaker({ writes, record, signal }: PodMakerOptions): PodMaker 
       const error: unknown = refused.reason;
       // Report no failure: no pod can be created in a terminating namespace, and the owner will be deleted
       // soon.
-      if (isTerminating(error)) return;
+      if (isNamespaceTerminating(error)) return;
       const message = error instanceof Error ? error.message : String(error);
       failures.set(key, { reason: failure.reason, message });
       record(owner, { type: 'Warning', reason: failure.reason, message: `${failure.text}: ${message}` });
@@ -128,9 +129,4 @@ export function podOf(owner: ApiObject, { metadata = {}, spec }: PodTemplateSpec
 
 function normal(reason: string, message: string): EventText {
   return { type: 'Normal', reason, message };
-}
-
-function isTerminating(error: unknown): boolean {
-  const causes = error instanceof ApiError ? (error.details?.causes ?? []) : [];
-  return causes.some(({ reason }) => reason === 'NamespaceTerminating');
 }
