@@ -41,7 +41,8 @@ t.test(
         written((strategy.fillIn?.(object as ApiObject) ?? object) as JsonObject);
       const filled = fillIn(golden);
       t.same(fillIn(filled), filled, file);
-      const object = (strategy.prepareCreate?.(filled as ApiObject) ?? filled) as ApiObject;
+      const object = (strategy.prepareCreate?.(filled as ApiObject, golden as ApiObject) ??
+        filled) as ApiObject;
       // Golden objects have made-up values, so `check` may refuse them.
       // Each error must name a field and have a message.
       for (const { field, message } of strategy.check?.(object) ?? []) t.ok(field !== '' && message !== '');

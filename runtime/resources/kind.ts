@@ -20,7 +20,8 @@ type Flags = Pick<
 /** Like `Strategy`, but with the type of the kind. */
 interface KindStrategy<T> extends Flags {
   readonly fillIn?: (object: T) => T;
-  readonly prepareCreate?: (object: T) => T;
+  readonly addConstants?: (object: T) => T;
+  readonly prepareCreate?: (object: T, sent: T) => T;
   readonly prepareUpdate?: (next: T, old: T) => T;
   readonly prepareStatusUpdate?: (next: T, old: T) => T;
   readonly check?: (object: T) => readonly FieldError[];

@@ -60,7 +60,7 @@ function callAll(strategy: Strategy, next: ApiObject, before: ApiObject): void {
   const sent = normalize(next);
   const filled = normalize(strategy.fillIn?.(sent) ?? sent);
   for (const object of [sent, filled]) {
-    const made = normalize(strategy.prepareCreate?.(object) ?? object);
+    const made = normalize(strategy.prepareCreate?.(object, object) ?? object);
     const changed = normalize(strategy.prepareUpdate?.(object, old) ?? object);
     normalize(strategy.prepareStatusUpdate?.(object, old) ?? object);
     const errors = [

@@ -3,11 +3,13 @@
  * watches the stored definitions. When the spec of a definition changes, its kinds are created again, and the
  * watches of the old kinds end.
  */
+
 import type { Store } from '../../datastore/store.ts';
 import type { Kinds, ResourceName } from '../handlers/kinds.ts';
 import type { ServedKind } from '../handlers/served-kind.ts';
 import type { GroupVersion, Resource } from '../resources/resource.ts';
 import type { CustomResourceDefinition } from '../schemas/generated/types/apiextensions-v1.ts';
+import { stringifyJson } from '../schemas/json-text.ts';
 import type { OpenApiDocument } from '../schemas/openapi.ts';
 import type { Registry } from '../schemas/registry.ts';
 import { mirrorObjects } from '../storage/mirror.ts';
@@ -126,7 +128,7 @@ function nextServed(old: Served | undefined, definition: CustomResourceDefinitio
   const resources = resourcesOf(definition);
   const { spec, status, metadata } = definition;
   const parts = [metadata?.uid, spec, status?.acceptedNames, resources.length, isTerminating(definition)];
-  const fingerprint = JSON.stringify(parts);
+  const fingerprint = stringifyJson(parts);
   if (old?.fingerprint === fingerprint) return { ...old, definition };
   old?.ending.abort();
   return { definition, fingerprint, resources, kinds: new Map(), ending: new AbortController() };

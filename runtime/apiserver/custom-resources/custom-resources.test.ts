@@ -363,3 +363,42 @@ t.test('watches end when the spec of their definition changes', async (t) => {
   t.equal((await ask('PATCH', `${base}/widgets.ex.io`, { body: change, headers })).code, 200);
   t.match(await ended.promise, /"type":"ADDED"/);
 });
+
+async function defineSpec(t: Test, spec: object): Promise<Server> {
+  const server = await openServer(t);
+  const openAPIV3Schema = { type: 'object', properties: { spec: { type: 'object', ...spec } } };
+  const versions = [{ name: 'v1', served: true, storage: true, schema: { openAPIV3Schema } }];
+  await define(t, server, { ...definition, spec: { ...definition.spec, versions } });
+  return server;
+}
+
+t.test('limits of numbers may be beyond 2^53', async (t) => {
+  const rank = { type: 'integer', minimum: -(2 ** 63), maximum: 2 ** 62, exclusiveMaximum: true };
+  const { ask } = await defineSpec(t, { properties: { rank, step: { type: 'number', multipleOf: 1e17 } } });
+  t.equal((await ask('POST', widgets, { body: widget('a', { rank: 2 ** 61, step: 2e17 }) })).code, 201);
+  for (const spec of [{ rank: 2 ** 62 }, { step: 0.5 }])
+    t.equal((await ask('POST', widgets, { body: widget('b', spec) })).code, 422);
+  const body = (await ask('GET', `${base}/widgets.ex.io`)).text;
+  t.match((await ask('PUT', `${base}/widgets.ex.io`, { body })).text, '"generation":1,', 'nothing changes');
+  for (const path of ['/openapi/v2', '/openapi/v3/apis/ex.io/v1'])
+    t.equal((await ask('GET', path)).code, 200);
+});
+
+t.test('unknown metadata of an embedded object is refused or removed', async (t) => {
+  const { ask } = await defineSpec(t, {
+    'x-kubernetes-embedded-resource': true,
+    'x-kubernetes-preserve-unknown-fields': true,
+  });
+  const metadata = { name: 'inner', namespace: 'd', labels: { a: 'b' } };
+  const body = widget('a', { kind: 'K', apiVersion: 'ex.io/v1', metadata: { ...metadata, foo: 1 } });
+  const refused = await ask('POST', `${widgets}?fieldValidation=Strict`, { body });
+  t.match(messageOf(refused.text), /error: unknown field "spec.metadata.foo"$/);
+  t.same(JSON.parse((await ask('POST', widgets, { body })).text).spec.metadata, metadata);
+});
+
+t.test('rules inside of an atomic map see the old value', async (t) => {
+  const size = { type: 'integer', 'x-kubernetes-validations': [{ rule: 'self == oldSelf' }] };
+  const { ask } = await defineSpec(t, { 'x-kubernetes-map-type': 'atomic', properties: { size } });
+  const made = JSON.parse((await ask('POST', widgets, { body: widget('a', { size: 1 }) })).text);
+  t.equal((await ask('PUT', `${widgets}/a`, { body: { ...made, spec: { size: 2 } } })).code, 422);
+});

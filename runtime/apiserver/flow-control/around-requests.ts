@@ -2,9 +2,11 @@
  * Applies flow control to the requests of a server.
  * (k8s.io/apiserver/pkg/server/filters/priority-and-fairness.go)
  */
+
 import type { Around } from '../http/around.ts';
 import type { HttpAnswer, Stream } from '../http/exchange.ts';
 import { textAnswer } from '../http/plain-answers.ts';
+import { readFlag } from '../request/flags.ts';
 import type { RequestInfo } from '../request/request-info.ts';
 import type { FlowControl, Ticket } from './flow-control.ts';
 import { seatsOf } from './seats.ts';
@@ -47,7 +49,7 @@ function releasing(answer: HttpAnswer, ticket: Ticket, query: URLSearchParams): 
  */
 function hasBeginning(query: URLSearchParams): boolean {
   const version = query.get('resourceVersion') ?? '';
-  return version === '' || version === '0' || query.get('sendInitialEvents') === 'true';
+  return version === '' || version === '0' || readFlag(query, 'sendInitialEvents');
 }
 
 /**

@@ -29,9 +29,6 @@ export async function createObject(
   surroundings: Surroundings,
 ): Promise<StoredObject> {
   checkBody(kind, body, { namespace, name: null });
-  if ((body.metadata.resourceVersion ?? '') !== '') {
-    throw new ApiError('InternalError', 'resourceVersion should not be set on objects to be created');
-  }
   const { generateName = '', name = '' } = body.metadata as { generateName?: string; name?: string };
   const tries = name === '' && generateName !== '' ? nameTries : 1;
   for (let number = 1; ; number += 1) {
@@ -44,6 +41,9 @@ export async function createObject(
     const write = async (free: FreeClaims): Promise<StoredObject | null> => {
       const prepared = await prepare(kind, namespace, given, body, options, surroundings, free);
       wanted = prepared.wanted;
+      // The kube-apiserver finds this fault only when it stores the object, so admission answers first.
+      if ((body.metadata.resourceVersion ?? '') !== '')
+        throw new ApiError('InternalError', 'resourceVersion should not be set on objects to be created');
       if (options.dryRun) return await pretend(kind, place, prepared.object);
       return await kind.objects.create(place, prepared.object);
     };
@@ -86,7 +86,7 @@ async function prepare(
     : accountUpdate(kind, null, filled, { manager: options.fieldManager, subresource: '', time });
   const admitted = await options.admission.mutate({ ...asked, object: accounted });
   const { prepareCreate, stamp } = strategy;
-  const first = normalized(kind, prepareCreate, admitted);
+  const first = normalized(kind, prepareCreate && ((open) => prepareCreate(open, body)), admitted);
   const writer = { user: options.user, now: time, subresource: '' };
   const prepared = normalized(kind, stamp && ((open) => stamp(open, null, writer)), first);
   const object = allocated(kind, prepared, surroundings, free);

@@ -1,4 +1,5 @@
 /** Reads `metav1.DeleteOptions` from a request. */
+import { readFlag } from '../request/flags.ts';
 import { isObject, type JsonObject } from '../schemas/protobuf/json-value.ts';
 import type { ApiType, Registry } from '../schemas/registry.ts';
 import { ApiError, invalid } from '../status.ts';
@@ -51,18 +52,35 @@ export function readDeleteOptionsOf(
     const message = `Unsupported value: ${JSON.stringify(propagation)}: supported values: "Foreground", "Background", "Orphan", "nil"`;
     errors.push({ reason: 'FieldValueNotSupported', field: 'propagationPolicy', message });
   }
+  const implied = readOrphanDependents(query, sent);
+  if (implied !== null && propagation !== '') {
+    const message = `Invalid value: ${JSON.stringify(propagation)}: orphanDependents and deletionPropagation cannot be both set`;
+    errors.push({ reason: 'FieldValueInvalid', field: 'propagationPolicy', message });
+  }
   const grace = sent.gracePeriodSeconds ?? query.get('gracePeriodSeconds');
   const graceSeconds = grace === null || grace === undefined || grace === '' ? null : Number(grace);
-  if (graceSeconds !== null && !(Number.isInteger(graceSeconds) && graceSeconds >= 0)) {
-    const message = `Invalid value: ${JSON.stringify(String(grace))}: must be a whole number of seconds, greater than or equal to 0`;
+  if (graceSeconds !== null && !Number.isInteger(graceSeconds)) {
+    const message = `Invalid value: ${JSON.stringify(String(grace))}: must be a whole number of seconds`;
     errors.push({ reason: 'FieldValueInvalid', field: 'gracePeriodSeconds', message });
   }
   if (errors.length > 0) throw invalid({ group: 'meta.k8s.io', kind: 'DeleteOptions' }, '', errors);
   return {
     dryRun: dryRun.length > 0,
-    uid: String(preconditions.uid ?? ''),
-    resourceVersion: String(preconditions.resourceVersion ?? ''),
-    graceSeconds,
-    propagation: propagation === '' ? null : (propagation as DeleteRequest['propagation']),
+    uid: String(preconditions.uid ?? query.get('uid') ?? ''),
+    resourceVersion: String(preconditions.resourceVersion ?? query.get('resourceVersion') ?? ''),
+    graceSeconds: graceSeconds !== null && graceSeconds < 0 ? 1 : graceSeconds,
+    propagation: propagation === '' ? implied : (propagation as DeleteRequest['propagation']),
   };
+}
+
+/**
+ * Returns the propagation policy for which the older option `orphanDependents` stands; null without the option.
+ * @throws ApiError (400)
+ */
+function readOrphanDependents(query: URLSearchParams, sent: JsonObject): DeleteRequest['propagation'] {
+  const name = 'orphanDependents';
+  const orphans = sent[name] ?? (query.has(name) ? readFlag(query, name) : null);
+  if (orphans === null) return null;
+  if (typeof orphans !== 'boolean') throw new ApiError('BadRequest', `${name} must be true or false`);
+  return orphans ? 'Orphan' : 'Background';
 }

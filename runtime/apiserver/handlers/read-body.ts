@@ -1,9 +1,10 @@
 /** Decodes the body of a request from any encoding, and validates its fields. */
+
 import { duplicateFields } from '../objects/duplicate-fields.ts';
 import { deepestNesting, isNestedDeeper } from '../objects/nesting.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { type Encoding, encodingOfBody } from '../request/accept.ts';
-import { parseJson } from '../schemas/json-text.ts';
+import { parseJson, stringifyJson } from '../schemas/json-text.ts';
 import { decodeObject } from '../schemas/protobuf/codec.ts';
 import { CodecError } from '../schemas/protobuf/codec-error.ts';
 import type { JsonObject, JsonValue } from '../schemas/protobuf/json-value.ts';
@@ -145,7 +146,7 @@ function readTextOfYaml(text: string): BodyText {
   try {
     const { value, repeated } = readYaml(text);
     // Convert the value to JSON text and back, so that dates become strings, and `deepestNesting` applies.
-    const json = JSON.stringify(value) ?? 'null';
+    const json = stringifyJson(value ?? null);
     return { ...readJson(json, Buffer.from(json)), repeated };
   } catch (error) {
     if (error instanceof ApiError) throw error;

@@ -79,17 +79,22 @@ async function get(service: Service, kind: ServedKind, request: Served): Promise
 
 async function list(service: Service, kind: ServedKind, request: Served): Promise<Answer> {
   const form = formOf(request, kind);
-  const selection = readSelection(kind, request.query);
-  const word = (name: string): string => request.query.get(name) ?? '';
+  const found = await findListed(kind, request);
+  const pieces = answerList(kind, found, answerOptionsOf(service, request, form));
+  return { code: 200, mediaType: form.mediaType, pieces };
+}
+
+/** Returns the objects that the `ListOptions` in the query select. */
+function findListed(kind: ServedKind, { query, info }: Served): ReturnType<typeof listSelected> {
+  const selection = readSelection(kind, query);
+  const word = (name: string): string => query.get(name) ?? '';
   const plan = planList({
     resourceVersion: word('resourceVersion'),
     resourceVersionMatch: word('resourceVersionMatch'),
     continue: word('continue'),
     limit: word('limit'),
   });
-  const found = await listSelected(kind, belowOf(request.info), plan, selection);
-  const pieces = answerList(kind, found, answerOptionsOf(service, request, form));
-  return { code: 200, mediaType: form.mediaType, pieces };
+  return listSelected(kind, belowOf(info), plan, selection);
 }
 
 async function create(service: Service, kind: ServedKind, request: Served): Promise<Answer> {
@@ -165,9 +170,10 @@ async function remove(service: Service, kind: ServedKind, request: Served): Prom
  */
 async function removeAll(service: Service, kind: ServedKind, request: Served): Promise<Answer> {
   const form = formOf(request, kind);
-  const options = readDeleteOptions(service.registry, request);
-  const selection = readSelection(kind, request.query);
-  const found = await listSelected(kind, belowOf(request.info), { kind: 'newest', limit: 0 }, selection);
+  // Here, `resourceVersion` in the query belongs to the list. It is no precondition for each object.
+  const query = new URLSearchParams([...request.query].filter(([name]) => name !== 'resourceVersion'));
+  const options = readDeleteOptions(service.registry, { ...request, query });
+  const found = await findListed(kind, request);
   for (const { place } of found.items) {
     const at = place.lastIndexOf('/');
     const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };

@@ -55,8 +55,16 @@ export interface Strategy {
   readonly livesSeconds?: number;
   /** Fills in the API's defaults for fields that the client left out. Called for every write. */
   readonly fillIn?: (object: ApiObject) => ApiObject;
-  /** Sets the fields of a new object that the server decides, such as its first status. */
-  readonly prepareCreate?: (object: ApiObject) => ApiObject;
+  /**
+   * Adds constant fields that clients see, but that the protobuf schema lacks. They are never stored, because
+   * members of earlier versions would take their absence in an update for a change.
+   */
+  readonly addConstants?: (object: ApiObject) => ApiObject;
+  /**
+   * Sets the fields of a new object that the server decides, such as its first status.
+   * @param sent the object as the client sent it, without defaults
+   */
+  readonly prepareCreate?: (object: ApiObject, sent: ApiObject) => ApiObject;
   /** Changes an updated object: for example, restores the fields that an update cannot change. */
   readonly prepareUpdate?: (next: ApiObject, old: ApiObject) => ApiObject;
   readonly prepareStatusUpdate?: (next: ApiObject, old: ApiObject) => ApiObject;
@@ -138,7 +146,7 @@ export interface ServedKind {
   readonly resource: Resource;
   readonly strategy: Strategy;
   readonly objects: ObjectStore;
-  /** Null if objects are stored in the version that is served. */
+  /** Null if objects are stored in the form that is served. */
   readonly conversion: Conversion | null;
   /** Null for custom resources, which have a schema of their own and no protobuf. */
   readonly type: ApiType | null;
@@ -192,7 +200,9 @@ export function serveKind(options: ServedKindOptions): ServedKind {
   const apiVersion = group === '' ? version : `${group}/${version}`;
   const zero = { kind, apiVersion, ...new Decoder(registry).message(type, Buffer.alloc(0)) };
   const toStored = (object: ApiObject): ApiObject => options.convert(object, storage.kind);
-  const conversion = conversionOf(options, storage.kind);
+  const ofVersions = conversionOf(options, storage.kind);
+  const conversion = ofVersions ?? conversionOfConstants(options);
+  const { addConstants = (same) => same } = strategy;
   return {
     resource,
     strategy,
@@ -202,7 +212,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
     scale: null,
     notice: null,
     ended: null,
-    printer: printerOfStored(printerOf(resource), conversion === null ? null : toStored),
+    printer: printerOfStored(printerOf(resource), ofVersions === null ? null : toStored),
     fieldRules: fieldRulesOf(resource),
     unknownFields: (object) => unknownFields(type, object),
     objects: new ObjectStore({
@@ -213,7 +223,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
       leaseOf: strategy.livesSeconds === undefined ? undefined : sharedLeases(store, strategy.livesSeconds),
     }),
     managed: { shape: shapeOf(type), zero, apiVersion },
-    normalize: (object) => normalizeObject(registry, object),
+    normalize: (object) => addConstants(normalizeObject(registry, object)),
   };
 }
 
@@ -231,6 +241,17 @@ function conversionOf(
   return {
     toServed: (objects) => objects.map((object) => convert(object, { group, version, kind })),
     toStored: (object) => convert(object, stored),
+  };
+}
+
+function conversionOfConstants({
+  registry,
+  strategy: { addConstants },
+}: ServedKindOptions): Conversion | null {
+  if (addConstants === undefined) return null;
+  return {
+    toServed: (objects) => objects.map(addConstants),
+    toStored: (object) => normalizeObject(registry, object),
   };
 }
 

@@ -2,7 +2,9 @@
  * Serves a watch: existing objects, then events and bookmarks, until the client disconnects or the time is
  * over. (k8s.io/apiserver/pkg/endpoints/handlers/watch.go)
  */
+
 import type { Store } from '../../datastore/store.ts';
+import { readFlag } from '../request/flags.ts';
 import { ApiError } from '../status.ts';
 import { watchObjects } from '../storage/object-watch.ts';
 import type { Selects } from '../storage/watch-events.ts';
@@ -55,8 +57,7 @@ export function openWatch(
   const selects = selectsOf(kind, selection);
   const seconds = readTimeout(request.query.get('timeoutSeconds') ?? '', random);
   const frames = watchFrames(kind, answerOptionsOf(service, request, form));
-  const bookmarks =
-    request.query.get('allowWatchBookmarks') === 'true' || request.query.get('allowWatchBookmarks') === '1';
+  const bookmarks = readFlag(request.query, 'allowWatchBookmarks');
   const below = belowOf(request.info);
   const run = async (sink: Sink, signal: AbortSignal): Promise<void> => {
     const over = new AbortController();
@@ -156,9 +157,8 @@ async function sendState(
 function planOf(query: URLSearchParams): WatchPlan {
   const word = (name: string): string => query.get(name) ?? '';
   const truth = (name: string): '' | 'true' | 'false' => {
-    const text = word(name);
-    if (text === '') return '';
-    return text === 'false' || text === '0' ? 'false' : 'true';
+    if (!query.has(name)) return '';
+    return readFlag(query, name) ? 'true' : 'false';
   };
   return planWatch({
     resourceVersion: word('resourceVersion'),

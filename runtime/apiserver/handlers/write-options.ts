@@ -2,6 +2,7 @@
  * Reads and checks the options in the query of a write. (k8s.io/apimachinery/pkg/apis/meta/v1/validation)
  * Pure.
  */
+import { readFlag } from '../request/flags.ts';
 import { type FieldError, invalid } from '../status.ts';
 import type { PatchKind } from './patch.ts';
 import type { WriteOptions } from './surroundings.ts';
@@ -49,7 +50,7 @@ export function readWriteOptions(
       }),
     ),
     fieldManager: manager === '' ? managerOfAgent(userAgent) : manager,
-    force: force === 'true' || force === '1',
+    force: readFlag(query, 'force'),
   };
 }
 

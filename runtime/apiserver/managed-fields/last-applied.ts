@@ -3,6 +3,7 @@
  * annotation causes no conflict, unless somebody has changed the field since then.
  * (k8s.io/apimachinery/pkg/util/managedfields/internal/lastappliedmanager.go)
  */
+import { parseJson } from '../schemas/json-text.ts';
 import { isObject, type JsonObject } from '../schemas/protobuf/json-value.ts';
 import { difference, emptySet, type FieldSet, isEmptySet, union } from './field-set.ts';
 import { compareObjects, fieldsOf } from './object-fields.ts';
@@ -41,7 +42,7 @@ function readLastApplied({ metadata }: JsonObject): JsonObject | null {
   const text = isObject(annotations) ? annotations[annotation] : undefined;
   if (typeof text !== 'string') return null;
   try {
-    const read: unknown = JSON.parse(text);
+    const read: unknown = parseJson(text);
     return isObject(read) ? read : null;
   } catch {
     return null;

@@ -2,6 +2,7 @@
  * Finds the verb, resource, namespace and name of a request from its method, path and query. Authorization,
  * audit and flow control use them. (k8s.io/apiserver/pkg/endpoints/request/requestinfo.go) Pure.
  */
+import { readFlag } from './flags.ts';
 
 export type Verb =
   | 'create'
@@ -124,16 +125,12 @@ function refine(place: Place, verb: Verb, query: URLSearchParams): Place & { ver
   if (place.name !== '') return { ...place, verb };
   if (verb === 'delete') return { ...place, verb: 'deletecollection' };
   if (verb !== 'get' && verb !== 'watch') return { ...place, verb };
-  const watches = verb === 'watch' || isTrue(query.get('watch'));
+  const watches = verb === 'watch' || readFlag(query, 'watch');
   const name = nameOfSelector(query.get('fieldSelector') ?? '');
   return { ...place, verb: watches ? 'watch' : 'list', name };
 }
 
 /** True for any value except `0` and `false`, as in kube-apiserver. */
-function isTrue(value: string | null): boolean {
-  return value !== null && value.toLowerCase() !== 'false' && value !== '0';
-}
-
 function nameOfSelector(selector: string): string {
   return /(?:^|,)metadata\.name==?([a-z0-9]([-a-z0-9.:]*[a-z0-9])?)(?:,|$)/i.exec(selector)?.[1] ?? '';
 }

@@ -107,13 +107,12 @@ function checkPlace(
     const within = { isRoot: false, uncorrelatable, maxOccurrences, costs: where.costs };
     return next === null ? [] : checkPlace(next, nextValueSchema, at, within);
   };
-  const isAtomic = valueSchema['x-kubernetes-map-type'] === 'atomic';
   return [
     ...inList(ruleSchema['x-kubernetes-validations'], `${field}.x-kubernetes-validations`, (rule, at) =>
       checkRule(rule, valueSchema, at, where),
     ),
     ...Object.entries(ruleSchema.properties ?? {}).flatMap(([name, property]) =>
-      below([property, propertyOf(valueSchema, name)], `properties[${name}]`, { breaks: isAtomic }),
+      below([property, propertyOf(valueSchema, name)], `properties[${name}]`, { breaks: false }),
     ),
     ...below([itemsOf(ruleSchema), itemsOf(valueSchema)], 'items', {
       breaks: listTypeOf(valueSchema) !== 'map',
@@ -123,7 +122,7 @@ function checkPlace(
           : Number(valueSchema.maxItems),
     }),
     ...below([valuesOf(ruleSchema), valuesOf(valueSchema)], 'additionalProperties', {
-      breaks: isAtomic,
+      breaks: false,
       times:
         valueSchema.maxProperties === undefined || valueSchema.maxProperties === null
           ? null

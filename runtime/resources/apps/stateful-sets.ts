@@ -33,6 +33,8 @@ export const statefulSets = kindStrategy<StatefulSet>({
   countsGenerations: true,
   hasStatus: true,
   fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  addConstants: (object) =>
+    withChanged(object, { spec: (spec) => withChanged(spec, { volumeClaimTemplates: each(withKind) }) }),
   prepareCreate: withoutMaxUnavailable,
   prepareUpdate: (next, old) =>
     old.spec?.updateStrategy?.rollingUpdate?.maxUnavailable === undefined
@@ -93,10 +95,12 @@ function fillInStrategy(strategy: StatefulSetUpdateStrategy): StatefulSetUpdateS
   return withChanged(filled, { rollingUpdate: (rolling) => withDefaults(rolling, { partition: 0 }) });
 }
 
+function withKind(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+  return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', ...claim };
+}
+
 function fillInClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   return {
-    kind: 'PersistentVolumeClaim',
-    apiVersion: 'v1',
     ...withChanged(claim, { spec: (spec) => withDefaults(spec, { volumeMode: 'Filesystem' }) }),
     status: withDefaults(claim.status ?? {}, { phase: 'Pending' }),
   };

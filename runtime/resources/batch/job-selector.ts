@@ -27,7 +27,7 @@ function ownLabels({ metadata }: Job): Readonly<Record<string, string>> {
  * Adds `ownLabels` to the pod template, and a selector for the label with the job's UID. If `manualSelector`
  * is true, the client writes the labels and the selector itself.
  */
-export function withSelector(job: Job): Job {
+export function withSelector(job: Job, sent: Job): Job {
   const { spec, metadata } = job;
   if (!spec) return job;
   const { template } = spec;
@@ -37,9 +37,11 @@ export function withSelector(job: Job): Job {
       : { ...ownLabels(job), ...template?.metadata?.labels };
   // If a job has no labels, kube-apiserver gives it the labels of its pod template each time it reads the
   // job. `fillInJob` has already copied the labels, but that was before `ownLabels` were added to the
-  // template. So copy them again, unless the job has labels that differ from the template's.
+  // template. So copy them again, unless the client or a webhook has given the job labels of its own.
   const isOpen =
-    Object.keys(metadata?.labels ?? {}).length === 0 || isSame(metadata?.labels, template?.metadata?.labels);
+    Object.keys(metadata?.labels ?? {}).length === 0 ||
+    (Object.keys(sent.metadata?.labels ?? {}).length === 0 &&
+      isSame(metadata?.labels, template?.metadata?.labels));
   const named = isOpen && labels ? { ...job, metadata: { ...metadata, labels } } : job;
   if (spec.manualSelector === true) return named;
   const selector = {

@@ -59,10 +59,8 @@ t.test('a new pod with ephemeral containers, or without containers, is refused',
 
 t.test('a client gets warnings when it creates a pod, but not when it updates the pod', async (t) => {
   const { create, update, warnings } = await openKind(t, '', 'pods', false, pods);
-  await create({ ...pod, spec: { ...pod.spec, terminationGracePeriodSeconds: -1 } });
-  const sentence =
-    'spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1';
-  t.same(warnings, [sentence]);
+  await create({ ...pod, spec: { ...pod.spec, imagePullSecrets: [{ name: '' }] } });
+  t.match(warnings, [/^spec.imagePullSecrets\[0\].name: invalid empty name/]);
   await update(merging({ metadata: { labels: { a: 'b' } } }));
   t.equal(warnings.length, 1);
 });
@@ -105,4 +103,11 @@ t.test('a node can be created with its status', async (t) => {
   t.equal(kind.resource.namespaced, false);
   const node = { kind: 'Node', apiVersion: 'v1', metadata, status: { capacity: { cpu: '4' } } };
   t.match(await create(node), { status: { allocatable: { cpu: '4' } } });
+});
+
+t.test("a pod's negative grace period is stored as 1", async (t) => {
+  const { create, update } = await openKind(t, '', 'pods', false, pods);
+  const spec = { ...pod.spec, terminationGracePeriodSeconds: -1 };
+  t.has((await create({ ...pod, spec })).spec, { terminationGracePeriodSeconds: 1 });
+  t.has((await update(merging({ spec }))).spec, { terminationGracePeriodSeconds: 1 });
 });

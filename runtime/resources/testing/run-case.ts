@@ -60,7 +60,9 @@ export function storedObject({ resource, strategy }: Kind, object: object): ApiO
   const keepsStatus = status !== undefined && (!strategy.hasStatus || strategy.takesFirstStatus === true);
   const sent = normalize({ ...others, metadata, ...(keepsStatus ? { status } : {}) });
   const filled = strategy.fillIn === undefined ? sent : normalize(strategy.fillIn(sent));
-  return strategy.prepareCreate === undefined ? filled : normalize(strategy.prepareCreate(filled));
+  return strategy.prepareCreate === undefined
+    ? filled
+    : normalize(strategy.prepareCreate(filled, normalize(object)));
 }
 
 /**

@@ -35,7 +35,7 @@ export function withDefaults({ fillIn }: Strategy, object: object): ApiObject {
 export function created(strategy: Strategy, object: object): ApiObject {
   const metadata = { uid: 'u', namespace: 'd', ...(object as ApiObject).metadata };
   const sent = withDefaults(strategy, { ...object, metadata });
-  return normalize(strategy.prepareCreate?.(sent) ?? sent);
+  return normalize(strategy.prepareCreate?.(sent, normalize(object)) ?? sent);
 }
 
 /** Returns an updated object as it would be stored, whether it is valid or not. */

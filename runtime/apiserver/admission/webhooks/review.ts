@@ -1,8 +1,10 @@
 /** Builds the AdmissionReview for a webhook, and reads its response (`admission.k8s.io/v1`). Pure. */
+
 import type { UserInfo } from '../../authentication/user.ts';
 import type { ApiObject } from '../../objects/object-bytes.ts';
 import { listAt, objectAt, stringAt, stringsAt, textEntriesAt } from '../../objects/read-path.ts';
 import type { Resource } from '../../resources/resource.ts';
+import { parseJson } from '../../schemas/json-text.ts';
 import type { GroupVersionKind } from '../../schemas/registry.ts';
 import type { Asked } from '../plugin.ts';
 
@@ -117,7 +119,7 @@ function readPatch(response: unknown, mayPatch: boolean): unknown {
   if (type === '') throw new ReviewError('webhook returned response.patch but not response.patchType');
   if (type !== 'JSONPatch') throw new ReviewError(`invalid response.patchType ${JSON.stringify(type)}`);
   try {
-    const operations: unknown = JSON.parse(Buffer.from(patch, 'base64').toString());
+    const operations: unknown = parseJson(Buffer.from(patch, 'base64').toString());
     return listAt({ operations }, 'operations').length === 0 ? null : operations;
   } catch (error) {
     throw new ReviewError(`the patch cannot be read: ${(error as Error).message}`, { cause: error });

@@ -8,6 +8,7 @@
 import { messageOf } from '../../../message-of.ts';
 import type { ApiObject, ObjectMetadata } from '../../objects/object-bytes.ts';
 import type { CustomResourceDefinition } from '../../schemas/generated/types/apiextensions-v1.ts';
+import { stringifyJson } from '../../schemas/json-text.ts';
 import { isObject, isSameJson, type JsonObject, type JsonValue } from '../../schemas/protobuf/json-value.ts';
 import { ApiError } from '../../status.ts';
 import type { ConvertObjects } from '../served/custom-kind.ts';
@@ -56,7 +57,7 @@ function inBatches(objects: readonly ApiObject[]): readonly (readonly ApiObject[
   const batches: ApiObject[][] = [[]];
   let characters = 0;
   for (const object of objects) {
-    const own = JSON.stringify(object).length;
+    const own = stringifyJson(object).length;
     if (characters > 0 && characters + own > batchCharacters) {
       batches.push([]);
       characters = 0;

@@ -71,7 +71,7 @@ function walk(run: Run, tree: RuleTree, place: Place): void {
     const known = tree.properties.get(name);
     const next = known ?? tree.values;
     const at = known === undefined ? within(path, name) : below(path, name);
-    if (next !== null) enter(next, item as JsonValue, oldProperty(old, tree.schema, name), at);
+    if (next !== null) enter(next, item as JsonValue, oldProperty(old, name), at);
   }
 }
 

@@ -6,9 +6,8 @@ import { isObject, type JsonValue } from '../../schemas/protobuf/json-value.ts';
 import { listKeysOf, listTypeOf, propertyOf, type Schema } from './schema.ts';
 
 /** Returns undefined if no old value corresponds. */
-export function oldProperty(old: JsonValue | undefined, schema: Schema, name: string): JsonValue | undefined {
-  if (schema['x-kubernetes-map-type'] === 'atomic' || !isObject(old) || !Object.hasOwn(old, name))
-    return undefined;
+export function oldProperty(old: JsonValue | undefined, name: string): JsonValue | undefined {
+  if (!isObject(old) || !Object.hasOwn(old, name)) return undefined;
   return old[name];
 }
 

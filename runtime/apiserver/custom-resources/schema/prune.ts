@@ -49,7 +49,8 @@ function pruneValue(value: JsonValue, schema: Schema | null, path: string, unkno
   }
   if (!isObject(value)) return value;
   return mapProperties(value, path, (name, item, at) => {
-    if (schema !== null && isResource(schema) && ownProperties.has(name)) return item;
+    if (schema !== null && isResource(schema) && ownProperties.has(name))
+      return pruneOwn(name, item, at, unknown);
     const property = schema === null ? null : propertyOf(schema, name);
     if (property !== null) return pruneValue(item, property, at, unknown);
     if (schema !== null && allowsOthers(schema)) return pruneValue(item, valuesOf(schema), at, unknown);
@@ -57,6 +58,33 @@ function pruneValue(value: JsonValue, schema: Schema | null, path: string, unkno
     return undefined;
   });
 }
+
+/** Prunes the metadata of an embedded object. The handlers check the metadata of the root themselves. */
+function pruneOwn(name: string, item: JsonValue, path: string, unknown: string[]): JsonValue {
+  return name === 'metadata' && path !== name ? pruneValue(item, metadataSchema, path, unknown) : item;
+}
+
+function keptProperties(names: string): Record<string, Schema> {
+  return Object.fromEntries(
+    names.split(/\s+/).map((name) => [name, { 'x-kubernetes-preserve-unknown-fields': true }]),
+  );
+}
+
+/** The fields of `metav1.ObjectMeta`. */
+const metadataSchema: Schema = {
+  properties: {
+    ...keptProperties(`name generateName namespace selfLink uid resourceVersion generation creationTimestamp
+      deletionTimestamp deletionGracePeriodSeconds labels annotations finalizers`),
+    ownerReferences: {
+      items: { properties: keptProperties('apiVersion kind name uid controller blockOwnerDeletion') },
+    },
+    managedFields: {
+      items: {
+        properties: keptProperties('manager operation apiVersion time fieldsType fieldsV1 subresource'),
+      },
+    },
+  },
+};
 
 function allowsOthers({ additionalProperties }: Schema): boolean {
   return (
@@ -76,7 +104,7 @@ function keepMost(value: JsonValue, schema: Schema, path: string, unknown: strin
   }
   if (!isObject(value)) return value;
   return mapProperties(value, path, (name, item, at) => {
-    if (isResource(schema) && ownProperties.has(name)) return item;
+    if (isResource(schema) && ownProperties.has(name)) return pruneOwn(name, item, at, unknown);
     const known = propertyOf(schema, name) ?? valuesOf(schema);
     return known === null ? item : pruneValue(item, known, at, unknown);
   });

@@ -162,7 +162,7 @@ function* checkObject(
   }
   for (const name of names) {
     const of = propertyOf(schema, name) ?? valuesOf(schema);
-    if (of !== null) yield* check(object[name] as JsonValue, of, here + name, oldProperty(old, schema, name));
+    if (of !== null) yield* check(object[name] as JsonValue, of, here + name, oldProperty(old, name));
     else if (additionalProperties === false)
       yield invalidAt(path, '', `${here}${name} in body is a forbidden property`);
   }

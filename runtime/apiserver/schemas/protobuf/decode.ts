@@ -2,6 +2,7 @@
  * Decodes a protobuf message to the JSON that a Kubernetes API server would write. Names, order and empty
  * values (`null`, `{}`, `""`) are those of Go's encoder. Unknown fields are ignored, as in Kubernetes.
  */
+import { parseJson } from '../json-text.ts';
 import type { ApiField, ApiType, FieldType, Registry, ScalarType } from '../registry.ts';
 import { CodecError } from './codec-error.ts';
 import type { Decoding } from './coding.ts';
@@ -140,7 +141,8 @@ export class Decoder implements Decoding {
       case 'bytes':
         return reader.bytes().toString('base64');
       case 'double':
-        return finite(reader.double(), field);
+        // A large double becomes a bigint, as when its JSON is read. Otherwise, the two would not be equal.
+        return parseJson(String(finite(reader.double(), field)));
       case 'bool':
         return reader.boolean();
       case 'int32':

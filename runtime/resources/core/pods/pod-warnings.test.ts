@@ -61,7 +61,6 @@ t.test('pods.warn returns the warnings of kube-apiserver', async (t) => {
       },
       [
         'spec.nodeSelector[beta.kubernetes.io/os]: deprecated since v1.14; use "kubernetes.io/os" instead',
-        'spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1',
         'spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector: a null labelSelector results in matching no pod',
       ],
     ],
@@ -96,12 +95,7 @@ t.test('pods.warn returns the warnings of kube-apiserver', async (t) => {
         'spec.imagePullSecrets[2].name: invalid empty name ""',
       ],
     ],
-    [
-      { terminationGracePeriodSeconds: -1 },
-      [
-        'spec.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1',
-      ],
-    ],
+    [{ terminationGracePeriodSeconds: -1 }, []],
     [
       {
         topologySpreadConstraints: [{ maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule' }],

@@ -48,7 +48,7 @@ function graceSeconds(object: ApiObject, requested: number | null): number {
   const hasEnded = status?.phase === 'Succeeded' || status?.phase === 'Failed';
   if (!spec?.nodeName || hasEnded) return 0;
   const seconds = requested ?? Number(spec.terminationGracePeriodSeconds ?? defaultGraceSeconds);
-  // A pod may have a negative `terminationGracePeriodSeconds`, which counts as 1.
+  // A pod from an earlier version may have a negative grace period, which counts as 1.
   return seconds < 0 ? 1 : seconds;
 }
 
@@ -67,7 +67,10 @@ function fillIn(object: ApiObject): ApiObject {
     kept.length === Object.keys(annotations).length
       ? object.metadata
       : { ...object.metadata, annotations: Object.fromEntries(kept) };
-  return { ...object, metadata, spec: fillInSpecOfPod(podSpecOf(object)), status: fillInStatus(object) };
+  const spec = fillInSpecOfPod(podSpecOf(object));
+  // A negative grace period becomes 1 in pods. Templates keep it, because a change would replace their pods.
+  const grace = (spec.terminationGracePeriodSeconds ?? 0) < 0 ? { terminationGracePeriodSeconds: 1 } : {};
+  return { ...object, metadata, spec: { ...spec, ...grace }, status: fillInStatus(object) };
 }
 
 /**
