@@ -2,6 +2,7 @@
  * Serves `pods/eviction`: deletes a pod if the disruption budgets allow it.
  * (pkg/registry/core/pod/storage/eviction.go)
  */
+import { warningsOfFields } from '../apiserver/differences/field-warnings.ts';
 import { noAdmission } from '../apiserver/handlers/admission.ts';
 import { admitCreate } from '../apiserver/handlers/admit.ts';
 import { deleteObject } from '../apiserver/handlers/delete.ts';
@@ -39,6 +40,7 @@ export const serveEviction: SpecialHandler = async (asked) => {
   }
   const sent = object.deleteOptions as JsonValue | undefined;
   const options = readDeleteOptionsOf(asked.request.query, isObject(sent) ? sent : {});
+  const ignored = warningsOfFields('DeleteOptions', isObject(sent) ? sent : {}, 'deleteOptions.');
   await checkThere(asked);
   await admitted.validate();
   const seen = await takeFromBudget(asked, options.dryRun);
@@ -59,7 +61,10 @@ export const serveEviction: SpecialHandler = async (asked) => {
     },
     asked.service.surroundings,
   );
-  return answerWith(asked, created, { code: 201, warnings: [...body.warnings, ...admitted.warnings] });
+  return answerWith(asked, created, {
+    code: 201,
+    warnings: [...body.warnings, ...admitted.warnings, ...ignored],
+  });
 };
 
 /** @throws ApiError 404 if the pod does not exist */

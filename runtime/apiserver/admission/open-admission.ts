@@ -2,6 +2,7 @@
  * Creates all admission plugins once, and runs them for every write, in the order of kube-apiserver.
  * (pkg/kubeapiserver/options/plugins.go)
  */
+
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
@@ -26,6 +27,7 @@ import {
   refuseClaimResize,
   taintNewNodes,
 } from './small-plugins.ts';
+import { warnOfUnusedObjects } from './unused-objects.ts';
 import { type WebhookOptions, webhookPlugins } from './webhooks/webhooks.ts';
 
 export interface AdmissionOptions {
@@ -94,6 +96,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(reads),
+    warnOfUnusedObjects(reads),
     ...more,
     mutating,
     admissionPolicies({ reads, authorizer, equivalents, findParams: options.findParams }),

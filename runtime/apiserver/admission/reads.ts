@@ -19,6 +19,7 @@ export const readResources = {
   policies: { group: webhooks, version: 'v1', resource: 'validatingadmissionpolicies' },
   policyBindings: { group: webhooks, version: 'v1', resource: 'validatingadmissionpolicybindings' },
   pods: { group: '', version: 'v1', resource: 'pods' },
+  services: { group: '', version: 'v1', resource: 'services' },
   nodes: { group: '', version: 'v1', resource: 'nodes' },
 } as const satisfies Readonly<Record<string, ResourceName>>;
 

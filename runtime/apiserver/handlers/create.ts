@@ -1,4 +1,5 @@
 /** Creates an object. (k8s.io/apiserver/pkg/registry/rest/create.go) */
+import { warningsOfWrite } from '../differences/field-warnings.ts';
 import { checkMetadata } from '../objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../objects/object-bytes.ts';
 import { encodeForStore } from '../objects/object-bytes.ts';
@@ -78,7 +79,8 @@ async function prepare(
   const about = { operation: 'CREATE', resource, subresource: '', namespace, name, old: null } as const;
   const { dryRun, sent = {}, warn, nameInPath } = options;
   const asked = { ...about, nameInPath, dryRun, warn, options: sent };
-  const filled = normalized(kind, strategy.fillIn, kind.normalize(wanted));
+  const given = kind.normalize(wanted);
+  const filled = normalized(kind, strategy.fillIn, given);
   // Update the managed fields first, so that the client does not become the owner of the fields that the
   // server sets below.
   const accounted = options.isAccounted
@@ -99,6 +101,7 @@ async function prepare(
   ];
   if (errors.length > 0) throw invalid(resource, name, errors);
   for (const sentence of strategy.warn?.(object, null) ?? []) options.warn(sentence);
+  for (const sentence of warningsOfWrite(kind.type, { sent: given, next: object, old: null })) warn(sentence);
   await options.admission.validate({ ...asked, object });
   return { object, wanted: prepared };
 }

@@ -1,4 +1,5 @@
 /** Reads `metav1.DeleteOptions` from a request. */
+import { warningsOfFields } from '../differences/field-warnings.ts';
 import { readFlag } from '../request/flags.ts';
 import { isObject, type JsonObject } from '../schemas/protobuf/json-value.ts';
 import type { ApiType, Registry } from '../schemas/registry.ts';
@@ -14,9 +15,16 @@ import { checkDryRun } from './write-options.ts';
  */
 export function readDeleteOptions(
   registry: Registry,
-  { query, body, contentType }: Pick<ApiRequest, 'query' | 'body' | 'contentType'>,
+  {
+    query,
+    body,
+    contentType,
+    warn,
+  }: Pick<ApiRequest, 'query' | 'body' | 'contentType'> & Pick<DeleteRequest, 'warn'>,
 ): Omit<DeleteRequest, 'name' | 'namespace' | 'user' | 'admission' | 'warn'> {
-  return readDeleteOptionsOf(query, body.length === 0 ? {} : readSent(registry, body, contentType));
+  const sent = body.length === 0 ? {} : readSent(registry, body, contentType);
+  for (const sentence of warningsOfFields('DeleteOptions', sent)) warn(sentence);
+  return readDeleteOptionsOf(query, sent);
 }
 
 /** The options may be in protobuf even if the deleted kind has no protobuf. */

@@ -2,6 +2,7 @@
  * Replaces or patches an object. The new object is computed from the stored one, and computed again if
  * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
+import { warningsOfWrite } from '../differences/field-warnings.ts';
 import { checkMetadata, checkMetadataUpdate } from '../objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../objects/object-bytes.ts';
 import { isSameJson, type JsonObject, type JsonValue } from '../schemas/protobuf/json-value.ts';
@@ -72,6 +73,8 @@ async function decideUpdate(
   if (request.subresource === '') {
     for (const sentence of kind.strategy.warn?.(next, current) ?? []) request.warn(sentence);
   }
+  for (const sentence of warningsOfWrite(kind.type, { sent: inherited, next, old: current }))
+    request.warn(sentence);
   await request.admission.validate({ ...asked, object: next });
   const isLast = isOver(kind, next);
   return { decision: isLast ? { kind: 'delete' } : { kind: 'store', object: next }, wanted: prepared };

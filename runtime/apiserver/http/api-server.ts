@@ -2,6 +2,7 @@
  * Handles a request: authentication, impersonation, authorization, then the answer.
  * (k8s.io/apiserver/pkg/server/config.go, DefaultBuildHandlerChain)
  */
+
 import type { Store } from '../../datastore/store.ts';
 import type { Aggregation } from '../aggregation/open-aggregation.ts';
 import type { Identity } from '../authentication/authenticate.ts';
@@ -11,6 +12,7 @@ import type { UserInfo } from '../authentication/user.ts';
 import { attributesOf, forbiddenRequest } from '../authorization/attributes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import { impersonate } from '../authorization/impersonation.ts';
+import { warningsOfQuery } from '../differences/option-warnings.ts';
 import type { Admission } from '../handlers/admission.ts';
 import type { ApiRequest, Service } from '../handlers/api-request.ts';
 import { type ConnectionHandlers, mayUpgrade } from '../handlers/connections.ts';
@@ -195,7 +197,8 @@ async function answerFor(
   const elsewhere = options.aggregation?.serve(request, user) ?? null;
   if (elsewhere !== null) return await elsewhere;
   if (info.kind === 'nonResource') return await answerPath(options, request);
-  return await answerResource(options, request, info, { user, annotations });
+  const served = await answerResource(options, request, info, { user, annotations });
+  return withWarnings(served, warningsOfQuery(options.registry, info, request.query));
 }
 
 async function answerPath(options: ApiServerOptions, request: HttpRequest): Promise<HttpAnswer> {
@@ -390,9 +393,13 @@ async function toApiRequest(
 const noCache = { 'cache-control': 'no-cache, private' };
 
 function toHttp({ code, mediaType, warnings, pieces }: ApiAnswer): HttpAnswer {
-  const all = warnings.map((sentence) => `299 - ${quote(sentence)}`);
-  const warning = all.length === 0 ? {} : { warning: all };
-  return { code, headers: { 'content-type': mediaType, ...warning }, body: pieces };
+  return withWarnings({ code, headers: { 'content-type': mediaType }, body: pieces }, warnings);
+}
+
+function withWarnings(answer: HttpAnswer, warnings: readonly string[]): HttpAnswer {
+  if (warnings.length === 0) return answer;
+  const all = [answer.headers.warning ?? [], warnings.map((sentence) => `299 - ${quote(sentence)}`)];
+  return { ...answer, headers: { ...answer.headers, warning: [...new Set(all.flat())] } };
 }
 
 /** Header values can contain neither line breaks nor non-ASCII characters. (RFC 7234, 5.5) */

@@ -20,7 +20,7 @@ export async function inTime(
   answering: () => Promise<HttpAnswer>,
 ): Promise<HttpAnswer> {
   if (isLong(info)) return await answering();
-  const milliseconds = readTimeout(request.query.get('timeout') ?? '');
+  const milliseconds = readTimeout(request.query.get('timeout') ?? timeoutOfList(request, info));
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
     timer = setTimeout(() => reject(tooLate()), milliseconds);
@@ -30,6 +30,12 @@ export async function inTime(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Returns the option `timeoutSeconds` of a list as a duration, or ''. */
+function timeoutOfList({ query }: HttpRequest, { verb }: RequestInfo): string {
+  const seconds = query.get('timeoutSeconds') ?? '';
+  return (verb === 'list' || verb === 'deletecollection') && /^\d{1,9}$/.test(seconds) ? `${seconds}s` : '';
 }
 
 function isLong(info: RequestInfo): boolean {

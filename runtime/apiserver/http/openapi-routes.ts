@@ -1,8 +1,10 @@
 /** Serves the OpenAPI documents at `/openapi/v2` and `/openapi/v3`. (k8s.io/kube-openapi/pkg/handler3) */
+
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
 import type { WholeSwagger } from '../aggregation/whole-swagger.ts';
 import { withCustomResources } from '../custom-resources/openapi/version-two.ts';
+import { stringifyJson } from '../schemas/json-text.ts';
 import { type OpenApiDocument, openApiV2, openApiV3, unpacked } from '../schemas/openapi.ts';
 import { encodeSwagger } from '../schemas/openapi-protobuf.ts';
 import type { JsonObject } from '../schemas/protobuf/json-value.ts';
@@ -100,7 +102,7 @@ function wholeVersionTwo(custom: readonly OpenApiDocument[], swagger: WholeSwagg
     builtIn ??= openApiV2('json');
     return builtIn;
   }
-  if (made?.of !== of) made = { of, gzip: gzipSync(JSON.stringify(own())) };
+  if (made?.of !== of) made = { of, gzip: gzipSync(stringifyJson(own())) };
   return made.gzip;
 }
 

@@ -190,3 +190,10 @@ t.test(
     t.match(plan('example.com/path', 'c'), [{ object: { metadata: { annotations } } }]);
   },
 );
+
+t.test("a new local volume gets its class's mount options", async (t) => {
+  const claim = { kind: 'PersistentVolumeClaim', apiVersion: 'v1', metadata: { name: 'c', uid: 'u' } };
+  const storageClass = { ...localClass, mountOptions: ['noexec'] };
+  const writes = planBinding({ claim, volumes: [], storageClass, node: { name: 'one', labels: {} } });
+  t.has(writes, [{ object: { spec: { mountOptions: ['noexec'] } } }]);
+});

@@ -142,7 +142,7 @@ function phaseOf(claim: ApiObject, phase: string): Write {
 function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string): Write {
   const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
   const name = `pvc-${claim.metadata.uid}`;
-  const { reclaimPolicy } = storageClass as unknown as StorageClass;
+  const { reclaimPolicy, mountOptions } = storageClass as unknown as StorageClass;
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] };
   const object = {
     kind: 'PersistentVolume',
@@ -158,6 +158,7 @@ function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string
       claimRef: referenceOf(claim),
       // This path is set only because the API requires one. The node itself knows where its directories are.
       local: { path: `/var/lib/trivet/pods/claims/${name}` },
+      ...(mountOptions && { mountOptions }),
       nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } },
       persistentVolumeReclaimPolicy: reclaimPolicy ?? 'Delete',
       storageClassName,

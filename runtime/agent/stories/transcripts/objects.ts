@@ -64,7 +64,11 @@ export const generators: Transcript = {
     },
     { command: 'create service clusterip in -n {ns} --tcp=80:8080', says: /service\/in created/ },
     { command: 'create service nodeport out -n {ns} --tcp=80', says: /service\/out created/ },
-    { command: 'create service loadbalancer lb -n {ns} --tcp=443', says: /service\/lb created/ },
+    {
+      command: 'create service loadbalancer lb -n {ns} --tcp=443',
+      says: /service\/lb created/,
+      warns: /no load balancer/,
+    },
     {
       command: 'create service externalname ext -n {ns} --external-name=example.com',
       says: /service\/ext created/,

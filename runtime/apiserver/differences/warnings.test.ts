@@ -1,0 +1,141 @@
+/** Tests the warnings as a client gets them. */
+import t, { type Test } from 'tap';
+import { ask as admissionOf, readsOf } from '../admission/testing/ask.ts';
+import { warnOfUnusedObjects } from '../admission/unused-objects.ts';
+import { openServer } from '../http/testing/open-server.ts';
+import { fieldTable } from './field-table.ts';
+import { namesIn } from './support.ts';
+
+const core = '/api/v1/namespaces/d';
+const container = { name: 'c', image: 'i' };
+const metadata = { name: 'a' };
+const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+
+/** Returns a function that sends a request, and returns the fields that its warnings name. */
+async function openClient(t: Test) {
+  const { ask } = await openServer(t);
+  return async (method: string, path: string, body?: object, type = 'json'): Promise<readonly string[]> => {
+    const { code, text, headers } = await ask(method, path, {
+      body,
+      headers: { 'content-type': `application/${type}` },
+    });
+    if (code >= 300) throw new Error(text);
+    return [...String(headers.warning ?? '').matchAll(/299 - "([^:]+):/g)]
+      .map(([, field = '']) => field)
+      .sort();
+  };
+}
+
+t.test('a pod gets warnings for ignored and dropped fields, but not for harmless values', async (t) => {
+  const send = await openClient(t);
+  const create = (spec: object) =>
+    send('POST', `${core}/pods?dryRun=All`, { metadata, spec: { containers: [container], ...spec } });
+  const harmless = { seLinuxOptions: {}, appArmorProfile: { type: 'Unconfined' } };
+  t.same(await create({ hostUsers: true, securityContext: harmless }), []);
+  const nfs = { server: 's', path: '/' };
+  const initContainers = [{ ...container, name: 'i', securityContext: { seLinuxOptions: { type: 't' } } }];
+  t.same(await create({ hostUsers: false, initContainers, volumes: [{ name: 'v', nfs }] }), [
+    'spec.hostUsers',
+    'spec.initContainers[0].securityContext.seLinuxOptions',
+    'spec.volumes[0].nfs',
+  ]);
+  await t.rejects(create({ volumes: [{ name: 'v', image: { reference: 'i' } }] }), /specify a volume type/);
+  const volumes = Array.from({ length: 500 }, (_, index) => ({ name: `v${index}`, nfs }));
+  t.equal((await create({ volumes })).length, 21, 'the number of warnings is limited');
+});
+
+t.test('templates get warnings when they are applied or changed', async (t) => {
+  const send = await openClient(t);
+  const labels = { a: 'b' };
+  const spec = {
+    selector: { matchLabels: labels },
+    template: { metadata: { labels }, spec: { containers: [container], hostUsers: false } },
+    volumeClaimTemplates: [{ metadata, spec: { ...claim, volumeMode: 'Block' } }],
+  };
+  const path = '/apis/apps/v1/namespaces/d/statefulsets/a?fieldManager=m';
+  const set = { kind: 'StatefulSet', apiVersion: 'apps/v1', metadata, spec };
+  const [dropped, kept] = ['spec.template.spec.hostUsers', 'spec.volumeClaimTemplates[0].spec.volumeMode'];
+  t.same(await send('PATCH', path, set, 'apply-patch+yaml'), [dropped, kept]);
+  t.same(await send('PATCH', path, set, 'apply-patch+yaml'), [dropped]);
+  t.same(await send('PATCH', path, { metadata: { labels } }, 'merge-patch+json'), []);
+  t.same(await send('PATCH', path, { spec: { replicas: 2 } }, 'merge-patch+json'), [kept]);
+});
+
+t.test('volumes get warnings unless another provisioner is responsible', async (t) => {
+  const send = await openClient(t);
+  const clone = { ...claim, dataSource: { kind: 'PersistentVolumeClaim', name: 'b' } };
+  const claims = `${core}/persistentvolumeclaims?dryRun=All`;
+  t.same(await send('POST', claims, { metadata, spec: clone }), ['spec.dataSource', 'spec.dataSourceRef']);
+  t.same(await send('POST', claims, { metadata, spec: { ...clone, storageClassName: 'other' } }), []);
+  const { accessModes, resources } = claim;
+  const spec = {
+    accessModes,
+    capacity: resources.requests,
+    hostPath: { path: '/a' },
+    persistentVolumeReclaimPolicy: 'Delete',
+  };
+  const volumes = '/api/v1/persistentvolumes?dryRun=All';
+  t.same(await send('POST', volumes, { metadata, spec }), ['spec.persistentVolumeReclaimPolicy']);
+  const annotations = { 'pv.kubernetes.io/provisioned-by': 'example.com/other' };
+  t.same(await send('POST', volumes, { metadata: { ...metadata, annotations }, spec }), []);
+});
+
+t.test('options get warnings in the query and in the body', async (t) => {
+  const send = await openClient(t);
+  const option = 'ignoreStoreReadErrorWithClusterBreakingPotential';
+  t.same(await send('DELETE', `${core}/pods?${option}=true`), [option]);
+  t.same(await send('DELETE', `${core}/pods?${option}=False`), []);
+  t.same(await send('DELETE', `${core}/pods`, { [option]: true }), [option]);
+  t.same(await send('GET', `${core}/pods?sendInitialEvents=true&timeoutSeconds=50`), ['sendInitialEvents']);
+});
+
+t.test('the API refuses the fields of ephemeral containers that the table lists as refused', async (t) => {
+  const send = await openClient(t);
+  await send('POST', `${core}/pods`, { metadata, spec: { containers: [container] } });
+  const action = { exec: { command: ['true'] } };
+  const values: Readonly<Record<string, unknown>> = {
+    ports: [{ containerPort: 80 }],
+    resources: { limits: { cpu: '1' } },
+    restartPolicy: 'Always',
+    lifecycle: { preStop: action },
+  };
+  const names = namesIn(fieldTable.EphemeralContainerCommon?.refused?.[0]?.fields);
+  t.ok(names.length > 0);
+  for (const name of names) {
+    const spec = { ephemeralContainers: [{ ...container, name: 'e', [name]: values[name] ?? action }] };
+    await t.rejects(
+      send('PATCH', `${core}/pods/a/ephemeralcontainers`, { spec }, 'merge-patch+json'),
+      new RegExp(`${name}: Forbidden`),
+    );
+  }
+});
+
+t.test('a new object gets a warning unless the cluster has a controller for it', async (t) => {
+  const warned = async (path: string, object: object, cluster = {}, more = {}): Promise<string> => {
+    const found: string[] = [];
+    const asked = admissionOf(path, object, { warn: (text) => void found.push(text), ...more });
+    await warnOfUnusedObjects(readsOf(cluster)).validate?.(asked);
+    return found.join();
+  };
+  const [policies, ingresses] = ['networkpolicies.networking.k8s.io', 'ingresses.networking.k8s.io'];
+  t.match(await warned(policies, {}), /does not enforce/);
+  t.equal(await warned(policies, {}, {}, { operation: 'UPDATE' }), '');
+  t.equal(await warned(policies, {}, {}, { resource: { group: 'ex.io', kind: 'NetworkPolicy' } }), '');
+  t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
+  t.match(await warned('csidrivers.storage.k8s.io', {}), /CSI/);
+  const door = { 'ingressClasses door': {} };
+  t.match(await warned(ingresses, {}), /no IngressClass/);
+  t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, door), /no IngressClass/);
+  t.equal(await warned(ingresses, { spec: { ingressClassName: 'door' } }, door), '');
+  const balanced = { spec: { type: 'LoadBalancer' } };
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+  t.equal(await warned('services', {}), '');
+  t.match(await warned('services', balanced, {}, { operation: 'UPDATE', old: {} }), /no load balancer/);
+  t.equal(await warned('services', balanced, { 'services d/b': { status } }), '');
+  const classes = 'storageclasses.storage.k8s.io';
+  t.match(await warned(classes, { provisioner: 'kubernetes.io/aws-ebs' }), /creates no volumes/);
+  t.equal(await warned(classes, { provisioner: 'kubernetes.io/no-provisioner' }), '');
+  const own = { 'storageClasses kept': { provisioner: 'trivet.local/directory' } };
+  const spec = { storageClassName: 'kept', volumeMode: 'Block' };
+  t.match(await warned('persistentvolumeclaims', { spec }, own), /only directories/);
+});
