@@ -37,6 +37,11 @@ const questions: readonly Question[] = [
   { name: 'dns', text: 'Name servers' },
   { name: 'ntp', text: 'Time servers' },
   { name: 'proxy', text: 'HTTP proxy, such as http://proxy.example.net:3128' },
+  {
+    name: 'proxyBypass',
+    text: 'Servers to reach without the proxy, such as registry.example.net',
+    isFor: ({ proxy }) => proxy !== undefined,
+  },
 ];
 
 /** @param mayHaveWifi false: the image cannot use Wi-Fi, so do not ask for a network */

@@ -24,6 +24,7 @@ const settingNames: readonly (keyof GivenSettings)[] = [
   'wifiPassword',
   'wifiCountry',
   'proxy',
+  'proxyBypass',
 ];
 
 export const builderCommands: readonly Command[] = [
@@ -136,6 +137,7 @@ export const builderCommands: readonly Command[] = [
         'Country code, such as DE. Needed for Wi-Fi channels that only some countries allow',
       ],
       ['--proxy <url>', 'HTTP proxy for registries and other servers outside of the site'],
+      ['--proxy-bypass <names>', 'Servers to reach without the proxy, such as a registry of the site'],
       [
         '--machine <file>',
         'Write these settings of the machine to the boot partition, as machine.yaml; the options above override them',
@@ -194,7 +196,7 @@ export const builderCommands: readonly Command[] = [
       ],
       [
         '--machines <file>',
-        'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, serial; all are optional (batch)',
+        'Give each device its own settings. The file is a CSV table with the columns name, address, gateway, dns, ntp, wifi, wifi password, wifi country, proxy, proxy bypass, serial; all are optional (batch)',
       ],
       [
         '--key <file>',

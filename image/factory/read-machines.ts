@@ -26,6 +26,7 @@ const headings: Readonly<Record<MachineValueName, readonly string[]>> = {
   wifiPassword: ['wifipassword', 'wifikey'],
   wifiCountry: ['wificountry'],
   proxy: ['proxy', 'httpproxy'],
+  proxyBypass: ['proxybypass', 'noproxy'],
 };
 const valueNames = Object.keys(headings) as readonly MachineValueName[];
 /** Shorter headings get no "did you mean", because they are similar to too many other words. */

@@ -67,3 +67,10 @@ t.test(
       t.match(findValueFault(values), { name, message }, JSON.stringify(values));
   },
 );
+
+t.test('machineFields lists the servers that bypass the proxy', async (t) => {
+  const values = { proxy: 'http://proxy:3128', proxyBypass: 'registry.lan, .example.net' };
+  t.match(machineFields(values), { proxy: { no: ['registry.lan', '.example.net'] } });
+  t.equal(findValueFault({ ...values, proxyBypass: 'http://a' })?.name, 'proxyBypass');
+  t.match(findValueFault({ proxyBypass: 'a' })?.message, /give the proxy too/);
+});

@@ -15,7 +15,8 @@ export type MachineValueName =
   | 'wifi'
   | 'wifiPassword'
   | 'wifiCountry'
-  | 'proxy';
+  | 'proxy'
+  | 'proxyBypass';
 
 /** Several addresses or servers are separated by commas or spaces. */
 export type MachineValues = Readonly<Partial<Record<MachineValueName, string>>>;
@@ -39,6 +40,7 @@ const fields: readonly (readonly [field: RegExp, name: MachineValueName])[] = [
   [/^network\.wifi\.networks\.0\.password/, 'wifiPassword'],
   [/^network\.wifi/, 'wifi'],
   [/^time/, 'ntp'],
+  [/^proxy\.no/, 'proxyBypass'],
   [/^proxy/, 'proxy'],
 ];
 
@@ -49,6 +51,8 @@ export function findValueFault(values: MachineValues): ValueFault | null {
     return { name: 'gateway', message: 'is only for a machine with a fixed address: give the address too' };
   if (wifi === undefined && (wifiPassword ?? wifiCountry) !== undefined)
     return { name: 'wifi', message: 'is missing: give the name of the network too' };
+  if (values.proxy === undefined && values.proxyBypass !== undefined)
+    return { name: 'proxyBypass', message: 'is only for a machine with a proxy: give the proxy too' };
   const { error } = machineSchema.safeParse(machineFields(values));
   const issue = error?.issues[0];
   if (issue === undefined) return null;
@@ -66,7 +70,8 @@ export function findClusterFault(field: 'name' | 'secret', text: string): string
  * otherwise to the first network card.
  */
 export function machineFields(values: MachineValues): Readonly<Record<string, unknown>> {
-  const { name, address, gateway, dns, ntp, wifi, wifiPassword, wifiCountry, proxy } = values;
+  const { name, address, gateway, dns, ntp, wifi, wifiPassword, wifiCountry, proxy, proxyBypass } = values;
+  const bypass = proxyBypass === undefined ? {} : { no: listOf(proxyBypass) };
   const link = {
     name: wifi === undefined ? 'eth0' : 'wlan0',
     dhcp: false,
@@ -87,7 +92,7 @@ export function machineFields(values: MachineValues): Readonly<Record<string, un
     ...(name === undefined ? {} : { hostname: name }),
     ...(Object.keys(network).length === 0 ? {} : { network }),
     ...(ntp === undefined ? {} : { time: { servers: listOf(ntp) } }),
-    ...(proxy === undefined ? {} : { proxy: { http: proxy, https: proxy } }),
+    ...(proxy === undefined ? {} : { proxy: { http: proxy, https: proxy, ...bypass } }),
   };
 }
 

@@ -18,6 +18,7 @@ export function relocate(written: Written, from: string, to: string): Written {
   }
   const moveSources = (files: unknown): unknown => changeEach(files, 'source', move);
   if (moved.has('files')) moved.set('files', moveSources(moved.get('files')));
+  if (moved.has('registries')) moved.set('registries', changeEach(moved.get('registries'), 'ca', move));
   if (moved.has('images')) {
     const images = changeEach(moved.get('images'), 'archive', move);
     moved.set('images', changeEach(images, 'files', moveSources));

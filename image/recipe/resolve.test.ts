@@ -1,6 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { rootCertificates } from 'node:tls';
 import t from 'tap';
+import { parse } from 'yaml';
 import { planImage } from '../plan/plan.ts';
 import { parseRecipe } from './parse.ts';
 import { formatResolvedRecipe, resolveRecipe } from './resolve.ts';
@@ -59,4 +61,13 @@ t.test('resolveRecipe makes container images independent of other files, except 
     code: 'recipe',
     message: /images: the archive shop has the digest sha256:abab.*, but the recipe requires sha256:cdcd/,
   });
+});
+
+t.test('resolveRecipe puts the CA of a registry into the configuration of the image', async (t) => {
+  const ca = rootCertificates[0]!;
+  const file = path.join(t.testdir({ 'ca.pem': ca, 'a.txt': 'text', 'b.bin': '' }), 'r.yaml');
+  const resolve = (name: string) =>
+    resolveRecipe(parseRecipe(`${text}registries: [{ host: a.lan, ca: ${name} }]`, file), file);
+  t.same(parse(planImage(await resolve('ca.pem'), '1').configuration).registries, [{ host: 'a.lan', ca }]);
+  await t.rejects(resolve('a.txt'), { message: /a\.txt must be a certificate/ });
 });

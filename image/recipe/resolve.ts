@@ -2,10 +2,12 @@
  * Makes a recipe self-contained, by embedding the files that it refers to. The result is kept beside the
  * image and builds the same image anywhere.
  */
+
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { stringify } from 'yaml';
 import type { Operator } from '../../runtime/config/operators-schema.ts';
+import { findCaFault, isCaFile, type Registry } from '../../runtime/config/registries-schema.ts';
 import { BuildError } from '../build-error.ts';
 import { archiveDigest } from '../containers/oci-layout.ts';
 import type { RecipeFile } from './file-schema.ts';
@@ -23,6 +25,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const files = await Promise.all(recipe.files.map((one) => withContent(one, directory)));
   const images = await Promise.all(recipe.images.map((one) => resolveImage(one, directory)));
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
+  const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
   const manifests = await readManifests(recipe.manifests, directory);
   // Leave out `keys`, because its directory may exist only where the image was built. Leave out `extends`,
   // because the extended recipe is merged already.
@@ -30,6 +33,7 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const lists = {
     ...(files.length === 0 ? {} : { files }),
     ...(certificates.length === 0 ? {} : { certificates }),
+    ...(registries.length === 0 ? {} : { registries }),
     ...(manifests === null ? {} : { manifests: [{ content: manifests }] }),
   };
   // An archive is too large to embed. The archive must be beside the recipe when the image is built again.
@@ -85,6 +89,15 @@ async function certificateText(name: string, directory: string): Promise<string>
   if (name.includes('-----BEGIN')) return name;
   const from = ' (it is relative to the recipe)';
   return readInput(path.resolve(directory, name), { what: 'certificates:', code: 'recipe', from });
+}
+
+async function withCaText(registry: Registry, directory: string): Promise<Registry> {
+  if (!isCaFile(registry.ca)) return registry;
+  const [file, what] = [path.resolve(directory, registry.ca), `registries: ${registry.host}: ca:`];
+  const ca = await readInput(file, { what, code: 'recipe', from: ' (it is relative to the recipe)' });
+  const fault = findCaFault(ca);
+  if (fault !== null) throw new BuildError('recipe', `${what} ${file} ${fault}.`);
+  return { ...registry, ca };
 }
 
 async function withContent(file: RecipeFile, directory: string): Promise<RecipeFile> {

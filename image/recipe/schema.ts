@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
+import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
 import { channelSchema } from '../../runtime/fleet/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
@@ -120,6 +121,9 @@ export const recipeFields = z.strictObject({
     .array(imageSchema)
     .default([])
     .describe('Container images that are part of the appliance image. Pods can use them without a registry.'),
+  registries: recipeRegistriesSchema
+    .default([])
+    .describe('Mirrors, CAs and credentials for the registries of container images.'),
   manifests: manifestsSchema,
   kernel: z
     .strictObject({

@@ -12,6 +12,7 @@ const names = [
   'state.db-shm',
   'snapshots',
   'settings.json',
+  'registries.json',
   'ranges.json',
 ];
 const joinsOnlyName = 'joins-only';

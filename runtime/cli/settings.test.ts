@@ -1,3 +1,4 @@
+import { rootCertificates } from 'node:tls';
 import t from 'tap';
 import { formatChange, formatSettings, readValue, settingsCommand } from './settings.ts';
 
@@ -65,4 +66,13 @@ of.a.newer.version: [ a, { b: 1 } ]  # unknown to this version, which keeps it u
     formatSettings({ settings: [] }),
     /^No setting is set in the cluster\. Possible settings: roles\.voters, /,
   );
+});
+
+t.test('readValue reads the CA of a registry from a file', async (t) => {
+  const ca = rootCertificates[0]!;
+  const directory = t.testdir({ 'ca.pem': ca });
+  t.same(readValue('registries', `[{ host: a, ca: "${directory}/ca.pem" }]`), [{ host: 'a', ca }]);
+  t.throws(() => readValue('registries', '[{ host: a, ca: no.pem }]'), {
+    message: /^registries: ca: "no.pem" is not a readable/,
+  });
 });

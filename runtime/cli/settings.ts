@@ -2,12 +2,15 @@
  * `trivet config set`, `unset` and `settings`: change and list the settings that the cluster keeps for all
  * nodes. They work on any member.
  */
+import { readFileSync, statSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
-import { explainUnknown, settableFields, treeOf } from '../config/cluster-settings.ts';
+import { requireText } from '../config/checked-yaml.ts';
+import { explainUnknown, longestPartCharacters, settableFields, treeOf } from '../config/cluster-settings.ts';
 import { checkPartialConfig } from '../config/partial.ts';
-import { YamlFaultsError } from '../config/yaml-faults.ts';
+import { isCaFile } from '../config/registries-schema.ts';
+import { refuseText, YamlFaultsError } from '../config/yaml-faults.ts';
 import { usageError } from './words/command-error.ts';
 
 export interface SettingsOptions {
@@ -62,12 +65,30 @@ export function readValue(key: string, written: string): unknown {
   let value: unknown;
   try {
     value = key.endsWith('Bytes') ? readBytes(written) : parse(written, { logLevel: 'error' });
+    if (key === 'registries' && Array.isArray(value)) value = value.map(withCaText);
     checkPartialConfig(JSON.stringify(treeOf(key, value)), 'value');
   } catch (error) {
     const problem = error instanceof YamlFaultsError ? error.message : `${key}: this is not YAML: ${written}`;
     throw usageError(`${problem.replace(/^value, line 1: /gm, '')}. Nothing was changed.`);
   }
   return value;
+}
+
+/** Replaces the path in the field `ca` of a registry by the text of the file. Throws `YamlFaultsError`. */
+function withCaText(registry: { readonly ca?: unknown } | null): unknown {
+  if (!isCaFile(registry?.ca)) return registry;
+  const file = registry.ca;
+  try {
+    const found = statSync(file);
+    if (found.isFile() && found.size <= longestPartCharacters.registries)
+      return { ...registry, ca: requireText(readFileSync(file), file) };
+  } catch {
+    // The message below covers a missing, unreadable or binary file.
+  }
+  throw refuseText(
+    'value',
+    `registries: ca: ${JSON.stringify(file.slice(0, 200))} is not a readable PEM file of at most 64 KiB`,
+  );
 }
 
 const bytesOf: Readonly<Record<string, number>> = {
@@ -95,7 +116,7 @@ export function formatChange({ settings }: SettingsAnswer, key: string): string 
     const when = isNow ? 'from now on' : 'from its next start on (an update, or a restart of the machine)';
     return `${key} is not set in the cluster any more: each node uses its own configuration, ${when}.\n`;
   }
-  const value = JSON.stringify(set.value);
+  const value = JSON.stringify(set.value, (name, inner) => (name === 'ca' ? '(certificate)' : inner));
   if (set.takes === 'now') return `${key} is ${value} in the whole cluster now.\n`;
   return `${key} is ${value} in the whole cluster: each node uses it from its next start on (an update, or a restart of the machine).\n`;
 }

@@ -41,7 +41,7 @@ import {
 import { RosterKeeper } from './members/roster-keeper.ts';
 import { StatusObserver } from './members/status-observer.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
-import { readSettings } from './settings.ts';
+import { hearOwnSettings, readSettings, registriesFor } from './settings.ts';
 import { adoptKeys, foundingRecords } from './vouchers/desk.ts';
 import type { OwnCharter } from './vouchers/proof.ts';
 
@@ -147,6 +147,7 @@ export class LeaderDuties {
       clock: this.#context.clock.now(),
       features: [...readFeatures(this.#context.replica.machine.view)],
       settings: leading ? readSettings(this.#context.replica.machine.view).text : null,
+      registries: leading ? registriesFor(this.#context.replica.machine.view, report.registries) : undefined,
       ranges: this.#ranges.ranges,
       ...(leading ? this.#context.enrolmentKey.answer() : { enrolmentKey: null, enrolmentOpen: true }),
     };
@@ -218,7 +219,7 @@ export class LeaderDuties {
     if (this.#rests(status)) return;
     removed.learn(readRemoved(replica.machine.view).map(({ id }) => id));
     const leading = status.role === 'leader';
-    if (leading) this.#context.settings.hear(readSettings(replica.machine.view).text);
+    if (leading) hearOwnSettings(this.#context);
     if (leading) this.#context.ranges.hear(this.#ranges.ranges);
     const ids = leading ? this.#roster.members().map((member) => member.id) : [];
     this.#liveness.update(ids, leading ? status : null, performance.now());

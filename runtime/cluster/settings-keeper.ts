@@ -3,12 +3,15 @@
  * the node can also start without its peers. Settings that can change while the node runs take effect at
  * once.
  */
+import { hash } from 'node:crypto';
 import {
   type ConfigInForce,
+  joinParts,
   judgeSettings,
   overlaySettings,
   parseSettings,
   type Settings,
+  type SettingsPart,
 } from '../config/cluster-settings.ts';
 import { settingsFile } from '../config/member-file.ts';
 import type { Config } from '../config/schema.ts';
@@ -17,7 +20,7 @@ import { readTextIfPresent } from '../files/durable.ts';
 import type { Log } from '../logging/log.ts';
 
 /** The sections with settings that can change while the node runs. */
-export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates' | 'scheduler'>;
+export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates' | 'scheduler' | 'registries'>;
 
 export interface SettingsKeeper {
   /** The settings that can change while the node runs. */
@@ -26,20 +29,22 @@ export interface SettingsKeeper {
    * Takes the settings as text. The leader reads them from its own state, and other nodes get them from the
    * leader.
    */
-  hear(text: string): void;
+  hear(text: string, part?: SettingsPart): void;
+  /** Identifies the text of a part that this node has. */
+  digestOf(part: SettingsPart): string;
   /** Resolves when the settings that were heard last are on the disk, or could not be saved. */
   readonly saved: Promise<void>;
 }
 
 export function openSettingsKeeper(
-  { dataDirectory, base, roles, cluster, updates, scheduler }: ConfigInForce,
+  { dataDirectory, base, roles, cluster, updates, scheduler, registries }: ConfigInForce,
   files: BackgroundFiles,
   log: Log,
   onChange: (now: LiveSettings, settings: Settings) => void,
 ): SettingsKeeper {
-  const file = settingsFile(dataDirectory);
-  let known = readTextIfPresent(file) ?? '{}';
-  let now: LiveSettings = { roles, cluster, updates, scheduler };
+  const read = (part: SettingsPart): string => readTextIfPresent(settingsFile(dataDirectory, part)) ?? '{}';
+  const known = { settings: read('settings'), registries: read('registries') };
+  let now: LiveSettings = { roles, cluster, updates, scheduler, registries };
   let saved = Promise.resolve();
   return {
     get now() {
@@ -48,21 +53,26 @@ export function openSettingsKeeper(
     get saved() {
       return saved;
     },
-    hear: (text) => {
-      if (text === known) return;
-      const settings = parseSettings(text);
-      if (settings === null) return;
-      known = text;
+    digestOf: (part) => settingsDigest(known[part]),
+    hear: (text, part = 'settings') => {
+      const heard = text === known[part] ? null : parseSettings(text, part);
+      if (heard === null) return;
+      known[part] = text;
+      const settings = joinParts((each) => known[each]);
       now = overlaySettings(base, settings);
       onChange(now, settings);
-      log.info({ settings }, 'the cluster’s settings have changed');
-      for (const problem of judgeSettings(settings).problems)
-        log.warn(`a setting of the cluster: ${problem}`);
-      saved = files.write(file, text).catch((error: unknown) => {
+      // The certificates of registries would fill the console.
+      log.info(part === 'settings' ? { settings: heard } : {}, `the cluster’s ${part} have changed`);
+      for (const problem of judgeSettings(heard).problems) log.warn(`a setting of the cluster: ${problem}`);
+      saved = files.write(settingsFile(dataDirectory, part), text).catch((error: unknown) => {
         // The disk may be full. The settings take effect all the same, and after a restart the leader reports
         // them again.
         log.warn(`The cluster’s settings could not be kept for the next start: ${(error as Error).message}`);
       });
     },
   };
+}
+
+export function settingsDigest(text: string): string {
+  return hash('sha256', text).slice(0, 16);
 }

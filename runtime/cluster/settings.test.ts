@@ -1,12 +1,14 @@
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { rootCertificates } from 'node:tls';
 import t, { type Test } from 'tap';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import { configSchema } from '../config/schema.ts';
+import { lookAtSettings } from '../config/source-files.ts';
 import { BackgroundFiles } from '../files/background-files.ts';
 import { createLog } from '../logging/log.ts';
 import type { MemberContext } from './member-context.ts';
-import { type SettingsParams, serveSettings } from './settings.ts';
+import { registriesFor, type SettingsParams, serveSettings } from './settings.ts';
 import { openSettingsKeeper } from './settings-keeper.ts';
 
 interface Operation {
@@ -17,16 +19,19 @@ interface Operation {
  * Simulates a member whose datastore has one value. The member leads unless `role` says otherwise. The first
  * `lost` changes fail, because somebody else changes the value first.
  */
-function makeLeader(text: string | null, lost = 0, role = 'leader') {
+function makeLeader(text: string | null, lost = 0, role = 'leader', part = 'settings') {
   let [stored, revision, writes] = [text, text === null ? 0 : 7, 0];
   const heard: string[] = [];
   const view = {
-    get: () => (stored === null ? null : { value: Buffer.from(stored), modifyRevision: revision }),
+    get: (key: Uint8Array) =>
+      stored === null || !Buffer.from(key).toString().endsWith(part)
+        ? null
+        : { value: Buffer.from(stored), modifyRevision: revision },
   };
   const context = {
     replica: { machine: { view }, status: () => ({ role }) },
     log: createLog(() => {}),
-    settings: { hear: (settings: string) => heard.push(settings) },
+    settings: { hear: (settings: string, of: string) => of === part && heard.push(settings) },
     store: {
       transact: async ({ compare, success }: { compare: { is: number }[]; success: Operation[] }) => {
         writes += 1;
@@ -39,7 +44,7 @@ function makeLeader(text: string | null, lost = 0, role = 'leader') {
     },
   } as unknown as MemberContext;
   const serve = (params: SettingsParams) => serveSettings(context, params);
-  return { serve, heard, stored: () => stored, writes: () => writes };
+  return { view: context.replica.machine.view, serve, heard, stored: () => stored, writes: () => writes };
 }
 
 t.test('serveSettings tries again after a conflict, and keeps settings of newer versions', async (t) => {
@@ -137,4 +142,21 @@ t.test('openSettingsKeeper applies settings even if it cannot save them', async 
   keeper.hear('{"roles.standbys":1}');
   await keeper.saved;
   t.equal(keeper.now.roles.standbys, 1);
+});
+
+t.test('registries have their own key and file, and are sent only to members that lack them', async (t) => {
+  const value = [{ host: 'registry.example.net', ca: rootCertificates.slice(0, 20).join('\n') }];
+  const { serve, view } = makeLeader(null, 0, 'leader', 'registries');
+  const { settings } = await serve({ action: 'set', key: 'registries', value });
+  t.same(settings, [{ key: 'registries', value, takes: 'now' }]);
+  const { keeper, file } = keep(t);
+  keeper.hear(registriesFor(view, keeper.digestOf('registries')) ?? '', 'registries');
+  await keeper.saved;
+  keeper.hear('{"roles.standbys":1}');
+  await keeper.saved;
+  t.same(keeper.now.registries, value);
+  t.equal(registriesFor(view, keeper.digestOf('registries')), undefined);
+  t.equal(registriesFor(view, undefined), undefined, 'an earlier version gets none');
+  t.equal(readFileSync(file, 'utf8'), '{"roles.standbys":1}');
+  t.same(lookAtSettings(path.dirname(file)), { 'roles.standbys': 1, registries: value });
 });

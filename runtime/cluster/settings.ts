@@ -1,17 +1,22 @@
 /**
- * The cluster's own settings in the datastore. They are all under one key. Each change compares the revision
+ * The cluster's own settings in the datastore. Each part has one key. Each change compares the revision
  * of this key, so that two changes cannot overwrite each other. `config/cluster-settings.ts` lists the
  * settings and applies them on a node. Runs on the leader.
  */
+
 import * as z from 'zod';
 import type { SettingsAnswer } from '../admin/protocol.ts';
 import {
   encodeSettings,
   explainUnknown,
-  longestSettingsCharacters,
+  joinParts,
+  longestPartCharacters,
   parseSettings,
+  partOf,
   type Settings,
+  type SettingsPart,
   settableFields,
+  settingsParts,
   treeOf,
 } from '../config/cluster-settings.ts';
 import { partialConfigSchema } from '../config/schema.ts';
@@ -19,9 +24,10 @@ import type { StateView } from '../datastore/state-machine/reading.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { MemberContext } from './member-context.ts';
 import { ownPrefix } from './members/roster.ts';
+import { settingsDigest } from './settings-keeper.ts';
 
 const text = new TextEncoder();
-const settingsKey = text.encode(`${ownPrefix}settings`);
+const keyOf = (part: SettingsPart): Uint8Array => text.encode(`${ownPrefix}${part}`);
 const maxAttempts = 5;
 
 const key = z.string().min(1).max(100);
@@ -36,8 +42,11 @@ export type SettingsParams = z.infer<typeof settingsParams>;
  * Returns the stored text, which is passed on unchanged: a newer version may have written settings that this
  * version does not know.
  */
-export function readSettings(view: StateView): { readonly text: string; readonly revision: number } {
-  const stored = view.get(settingsKey);
+export function readSettings(
+  view: StateView,
+  part: SettingsPart = 'settings',
+): { readonly text: string; readonly revision: number } {
+  const stored = view.get(keyOf(part));
   const read = stored === null ? '{}' : Buffer.from(stored.value).toString('utf8');
   return { text: read, revision: stored?.modifyRevision ?? 0 };
 }
@@ -49,23 +58,39 @@ export async function serveSettings(context: MemberContext, params: SettingsPara
     throw new RpcError('notLeader', 'This node does not lead: try again.');
   if (params.action !== 'list') await change(context, params);
   const view = context.replica.machine.view;
-  const { text } = readSettings(view);
-  context.settings.hear(text);
+  hearOwnSettings(context);
   if (params.action !== 'list') await context.settings.saved;
-  return describe(parseSettings(text) ?? {});
+  return describe(joinParts((part) => readSettings(view, part).text));
+}
+
+/** Applies the stored settings on the leader itself. */
+export function hearOwnSettings({ settings, replica }: MemberContext): void {
+  for (const part of settingsParts) settings.hear(readSettings(replica.machine.view, part).text, part);
+}
+
+/**
+ * Returns the part `registries` for the answer to a report, unless the member has it already. The text contains
+ * certificates, so it is too long to be sent every second.
+ * @param known the digest in the report; undefined for a member of an earlier version
+ */
+export function registriesFor(view: StateView, known: string | undefined): string | undefined {
+  const { text } = readSettings(view, 'registries');
+  return known === undefined || known === settingsDigest(text) ? undefined : text;
 }
 
 async function change(
   context: MemberContext,
   params: Exclude<SettingsParams, { action: 'list' }>,
 ): Promise<void> {
+  const part = partOf(params.key);
+  const settingsKey = keyOf(part);
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
-    const { text: before, revision } = readSettings(context.replica.machine.view);
-    const after = encodeSettings(changed(parseSettings(before) ?? {}, params));
-    if (after.length > longestSettingsCharacters)
+    const { text: before, revision } = readSettings(context.replica.machine.view, part);
+    const after = encodeSettings(changed(parseSettings(before, part) ?? {}, params));
+    if (after.length > longestPartCharacters[part])
       throw new RpcError(
         'invalid',
-        `${params.key} is too long: all settings together can have ${longestSettingsCharacters} characters.`,
+        `${params.key} is too long: all ${part} together can have ${longestPartCharacters[part]} characters.`,
       );
     const { succeeded } = await context.store.transact({
       compare: [{ target: 'modifyRevision', key: settingsKey, is: revision }],

@@ -4,7 +4,7 @@ import {
   encodeSettings,
   explainUnknown,
   judgeSettings,
-  longestSettingsCharacters,
+  longestPartCharacters,
   overlaySettings,
   parseSettings,
   settableFields,
@@ -100,7 +100,7 @@ t.test('explainUnknown suggests the nearest setting, or lists all settings', asy
 });
 
 t.test('parseSettings never throws, and its result can be applied and encoded again', async (t) => {
-  t.equal(parseSettings(`{"a":"${'x'.repeat(longestSettingsCharacters)}"}`), null);
+  t.equal(parseSettings(`{"a":"${'x'.repeat(longestPartCharacters.settings)}"}`), null);
   t.same(parseSettings('{"b":1,"a":2}'), { a: 2, b: 1 });
   t.equal(encodeSettings({ b: 1, a: 2 }), '{"a":2,"b":1}');
   const key = fc.oneof(

@@ -28,6 +28,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'cluster.enrolment.hours': 'now',
   'cluster.enrolment.serials': 'now',
   'manifests.sources': 'now',
+  registries: 'now',
   'updates.automatic': 'now',
   'updates.windows': 'now',
   'updates.timeZone': 'now',
@@ -43,12 +44,30 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'datastore.compactEvery': 'nextStart',
 };
 
-/** The maximum length of all settings together, as encoded text. */
-export const longestSettingsCharacters = 16 * 1024;
+/**
+ * The settings are stored in parts, each with its own key in the datastore and its own file on a node. Released
+ * versions know only the part `settings`, and refuse a longer text for it.
+ */
+export const settingsParts = ['settings', 'registries'] as const;
+export type SettingsPart = (typeof settingsParts)[number];
+
+/** The maximum length of each part, as encoded text. */
+export const longestPartCharacters = { settings: 16 * 1024, registries: 64 * 1024 } as const;
+
+export function partOf(key: string): SettingsPart {
+  return key === 'registries' ? 'registries' : 'settings';
+}
+
+/** Returns the settings of all parts together. An invalid text counts as empty. */
+export function joinParts(textOf: (part: SettingsPart) => string): Settings {
+  return Object.fromEntries(
+    settingsParts.flatMap((part) => Object.entries(parseSettings(textOf(part), part) ?? {})),
+  );
+}
 
 /** Returns null if the text is not a map of settings. */
-export function parseSettings(text: string): Settings | null {
-  if (text.length > longestSettingsCharacters) return null;
+export function parseSettings(text: string, part: SettingsPart = 'settings'): Settings | null {
+  if (text.length > longestPartCharacters[part]) return null;
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : null;

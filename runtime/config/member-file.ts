@@ -24,8 +24,8 @@ export function joinFile(dataDirectory: string): string {
 }
 
 /** The cluster's settings, as this node last received them. */
-export function settingsFile(dataDirectory: string): string {
-  return path.join(dataDirectory, 'settings.json');
+export function settingsFile(dataDirectory: string, part = 'settings'): string {
+  return path.join(dataDirectory, `${part}.json`);
 }
 
 /** The last tags from the machine's cloud. */

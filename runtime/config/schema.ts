@@ -2,6 +2,7 @@
  * The schema of the agent's configuration (`/etc/trivet/config.yaml`). The recipe's `cluster` section uses
  * the same `clusterSchema`, so that the builder refuses every configuration that a device would refuse.
  */
+
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
@@ -11,6 +12,7 @@ import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
 import { manifestSettingsSchema } from './manifests-schema.ts';
 import { operatorsSchema } from './operators-schema.ts';
 import { rangesSchema } from './ranges-schema.ts';
+import { registriesSchema } from './registries-schema.ts';
 import { schedulerSchema } from './scheduler-schema.ts';
 import { updatesSchema } from './updates-schema.ts';
 
@@ -372,6 +374,9 @@ export const configSchema = z.strictObject({
     .prefault({})
     .describe('When and how the cluster updates itself from the update source of its image.'),
   manifests: manifestSettingsSchema.prefault({}).describe('Manifests that the cluster fetches by itself.'),
+  registries: registriesSchema
+    .default([])
+    .describe('Mirrors, CAs and credentials for the registries of container images.'),
   scheduler: schedulerSchema.prefault({}).describe('How the scheduler chooses a node for each pod.'),
   operators: operatorsSchema
     .default([])

@@ -1,7 +1,7 @@
 /** Reads each source of configuration: its text, or why there is none. `layers.ts` merges the sources. */
 import { closeSync, openSync, readdirSync, readFileSync, readSync } from 'node:fs';
 import path from 'node:path';
-import { parseSettings, type Settings } from './cluster-settings.ts';
+import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
 import { decodeTags, type Tags } from './collect/tags.ts';
 import { decodeText } from './decode-text.ts';
@@ -153,8 +153,8 @@ export function lookAtJoin(home: string): readonly ObservedSource[] {
 
 /** Returns the cluster's settings, as this node last received them; null if there are none. */
 export function lookAtSettings(home: string): Settings | null {
-  const settings = parseSettings(readIfPresent(settingsFile(home)) ?? '');
-  return settings === null || Object.keys(settings).length === 0 ? null : settings;
+  const settings = joinParts((part) => readIfPresent(settingsFile(home, part)) ?? '');
+  return Object.keys(settings).length === 0 ? null : settings;
 }
 
 export function readIfPresent(file: string): string | null {

@@ -9,11 +9,13 @@ import type { UserInfo } from '../apiserver/authentication/user.ts';
 import { groups } from '../apiserver/authentication/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import { addressIn, serviceNumbers } from '../cluster-network.ts';
+import type { Registry } from '../config/registries-schema.ts';
 import { apiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
 import type { Clock } from '../controllers/machinery/clock.ts';
 import { pause } from '../controllers/machinery/clock.ts';
 import { openInformers } from '../controllers/machinery/informers.ts';
+import { masterUser } from '../controllers/open-context.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
@@ -43,6 +45,8 @@ export interface NodePlaces {
   readonly logs: string;
   /** The directory with the configuration of the pod network. */
   readonly network: string;
+  /** The directory in which containerd looks for the settings of registries. */
+  readonly registries: string;
   /** The directory in which charts expect the files and sockets of a kubelet. */
   readonly kubelet: string;
 }
@@ -58,6 +62,8 @@ export interface NodeOptions {
   readonly members?: Members;
   /** The cluster's ranges of addresses. */
   readonly ranges: () => NodeRanges;
+  /** The setting in force. */
+  readonly registries: () => readonly Registry[];
   readonly machine: Machine;
   readonly clock: Clock;
   readonly log: Log;
@@ -161,11 +167,12 @@ export function startNode(options: NodeOptions): RunningNode {
 }
 
 async function start(
-  { server, places, observe, members = allOnline, ranges, machine, clock, log }: NodeOptions,
+  options: NodeOptions,
   engine: CriClient,
   state: { version: string; problem: string; registered: string },
   signal: AbortSignal,
 ): Promise<RunningPods> {
+  const { server, places, observe, members = allOnline, ranges, registries, machine, clock, log } = options;
   const { runtimeName, runtimeVersion } = await engine.version({});
   const own = observe();
   if (own === null) throw new Error('this machine is not a member of a cluster yet');
@@ -207,6 +214,8 @@ async function start(
   const volumes = apiClient({ server, user: volumeUser, userAgent: 'kubelet/v1.32' });
   void removeDeletedClaims({ volumes, podsDirectory: places.pods, ask, clock, log, signal });
   const dnsAddress = addressIn(services, serviceNumbers.dns);
+  // A node's own user may read only the Secrets that its pods name.
+  const logins = apiClient({ server, user: masterUser, userAgent: 'kubelet/v1.32' });
   const pods = runPods({
     nodeName: own.name,
     api,
@@ -215,6 +224,7 @@ async function start(
     engine,
     ask,
     directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
+    pulls: { socket: places.engine, directory: places.registries, registries, logins },
     node: () => {
       const { addresses, allocatable } = observe() ?? own;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress };

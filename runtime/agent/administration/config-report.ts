@@ -5,7 +5,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { type Settings, settableFields } from '../../config/cluster-settings.ts';
+import { type Settings, settableFields, settingsParts } from '../../config/cluster-settings.ts';
 import { type ConfigReport, configWarnings, explainConfig } from '../../config/explain.ts';
 import { type OpenConfig, withSettings } from '../../config/layers.ts';
 import { type ConfigPlaces, type LoadedConfig, loadConfig } from '../../config/load.ts';
@@ -109,7 +109,8 @@ export class ConfigReporter {
 
 /** Returns the times and sizes of the sources' files. */
 function stampOf({ image, bootPartition, collected, credentials }: ConfigPlaces, home: string): string {
-  const files = [image, collected, credentials, settingsFile(home), memberFile(home), joinFile(home)];
+  const settings = settingsParts.map((part) => settingsFile(home, part));
+  const files = [image, collected, credentials, ...settings, memberFile(home), joinFile(home)];
   // The file on the boot partition can have several names.
   const onBoot = bootPartition === null ? [] : filesIn(path.dirname(bootPartition));
   return [...files, ...onBoot].map((file) => (file === null ? '' : timeAndSize(file))).join();

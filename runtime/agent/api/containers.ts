@@ -23,6 +23,7 @@ export interface ContainersOptions {
   readonly onChange: () => void;
   readonly members: Members;
   readonly ranges: () => ClusterRanges;
+  readonly registries: () => Config['registries'];
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -43,7 +44,11 @@ export function openContainers({ config, ...options }: ContainersOptions): Conta
   const { containers, dataDirectory } = config;
   const node = startNode({
     ...options,
-    places: { ...containers, pods: path.join(dataDirectory, 'pods') },
+    places: {
+      ...containers,
+      pods: path.join(dataDirectory, 'pods'),
+      registries: path.join(path.dirname(containers.network), 'registries'),
+    },
     machine: {
       memoryBytes: os.totalmem(),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),

@@ -83,6 +83,7 @@ export class ApiPort {
       evictAfterSeconds: config.cluster.evictAfterSeconds,
       updates: config.updates,
       scheduler: config.scheduler,
+      registries: config.registries,
       manifestSources: sourcesSetIn(config.settings ?? {}),
     };
     this.#store = store;

@@ -298,6 +298,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     clock,
     log,
     observe: () => nodeOf(observe()),
+    registries: () => options.settings().registries,
     onChange: () => ownNode.reportNow(),
   });
   const ownNode = startNodeAgentApi({

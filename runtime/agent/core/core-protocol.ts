@@ -7,7 +7,7 @@ import type { Credentials } from '../../peers/trust.ts';
 
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
 export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
-  Pick<Config, 'updates' | 'scheduler'> & {
+  Pick<Config, 'updates' | 'scheduler' | 'registries'> & {
     /**
      * Null if the cluster's settings have no sources of manifests. The machines' own sources are then used.
      */

@@ -386,10 +386,16 @@ export class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds }, updates, scheduler }, settings) =>
+      onSettings: ({ cluster: { evictAfterSeconds }, updates, scheduler, registries }, settings) =>
         this.#send({
           type: 'settings',
-          settings: { evictAfterSeconds, updates, scheduler, manifestSources: sourcesSetIn(settings) },
+          settings: {
+            evictAfterSeconds,
+            updates,
+            scheduler,
+            registries,
+            manifestSources: sourcesSetIn(settings),
+          },
         }),
       onFatal: (message) => this.#fail(new Error(message)),
     });

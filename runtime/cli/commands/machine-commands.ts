@@ -31,6 +31,7 @@ export const machineCommands: readonly Command[] = [
     examples: [
       'trivet config --explain --server 192.0.2.11',
       'trivet config set cluster.evictAfterSeconds 60 --server 192.0.2.11',
+      `trivet config set registries '[{ host: registry.example.net, ca: ca.pem }]'`,
     ],
     place: 'node',
     run: async (input) => {

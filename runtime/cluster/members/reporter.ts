@@ -99,6 +99,7 @@ export class Reporter {
       stores: this.#lastWords === null && (disk?.stores ?? true),
       features: [...knownFeatures],
       isOnTrial: this.#context.isOnTrial(),
+      registries: this.#context.settings.digestOf('registries'),
       wallClock: Date.now(),
     };
   }
@@ -243,6 +244,7 @@ export class Reporter {
     this.#bundleHash = answer.bundleHash;
     this.#context.clock.hear(answer.clock);
     if (answer.settings !== null) this.#context.settings.hear(answer.settings);
+    if (answer.registries !== undefined) this.#context.settings.hear(answer.registries, 'registries');
     this.#context.ranges.hear(answer.ranges);
     this.#context.enrolmentKey.hear(answer.enrolmentKey, answer.enrolmentOpen);
     for (const { id, address } of answer.members) {

@@ -5,7 +5,7 @@
  */
 import * as z from 'zod';
 import type { NodeRole } from '../../admin/protocol.ts';
-import { longestSettingsCharacters } from '../../config/cluster-settings.ts';
+import { longestPartCharacters } from '../../config/cluster-settings.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { clusterRangesSchema } from '../network/ranges-record.ts';
 import { loadSchema } from './load.ts';
@@ -56,6 +56,8 @@ export const reportSchema = z.object({
    * field.
    */
   networks: z.array(z.string().max(32)).max(maxNetworks).nullable().default(null),
+  /** The digest of the part `registries` of the settings that the node has. */
+  registries: z.string().max(64).optional(),
 });
 export type Report = z.infer<typeof reportSchema>;
 
@@ -93,7 +95,9 @@ export const reportAnswerSchema = z.object({
   /**
    * The cluster's own settings, as text; null if the answering node does not lead, or runs an older version.
    */
-  settings: z.string().max(longestSettingsCharacters).nullable().default(null),
+  settings: z.string().max(longestPartCharacters.settings).nullable().default(null),
+  /** The part `registries` of the settings, if it differs from the digest in the report. */
+  registries: z.string().max(longestPartCharacters.registries).optional(),
   /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */
   ranges: clusterRangesSchema.optional(),
 });

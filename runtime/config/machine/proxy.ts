@@ -33,7 +33,7 @@ export const proxySchema = z
       .max(200)
       .default([])
       .describe(
-        'Further servers that the machine reaches directly. Private addresses are always reached directly.',
+        'Further servers that the machine reaches directly. Private addresses need no entry, but host names do, whatever their address.',
       ),
   })
   .refine(({ http, https }) => http !== undefined || https !== undefined, {

@@ -1,4 +1,4 @@
-/** Typed calls of containerd's own API, for `register-images.ts`. All calls throw `CriError`. */
+/** Typed calls of containerd's own API, for work that CRI lacks. All calls throw `CriError`. */
 import {
   type ApiDraft,
   type ApiMessage,
@@ -28,6 +28,14 @@ const methods = {
   statSnapshot: method('snapshots.v1.Snapshots/Stat', 'SnapshotKey', 'StatSnapshotResponse'),
   createLease: method('leases.v1.Leases/Create', 'CreateLeaseRequest', 'Empty'),
   deleteLease: method('leases.v1.Leases/Delete', 'DeleteLeaseRequest', 'Empty'),
+  listLeases: method('leases.v1.Leases/List', 'Empty', 'ListLeasesResponse'),
+  listLeaseResources: method(
+    'leases.v1.Leases/ListResources',
+    'ListResourcesRequest',
+    'ListResourcesResponse',
+  ),
+  contentInfo: method('content.v1.Content/Info', 'InfoRequest', 'InfoResponse'),
+  writeStatus: method('content.v1.Content/Status', 'StatusRequest', 'StatusResponse'),
 } as const;
 
 function method<Q extends ApiMessageName, R extends ApiMessageName>(
@@ -52,7 +60,7 @@ export class ContainerdApi {
 
   /**
    * @param lease the ID of a lease, which protects the objects created by these calls from garbage
-   * collection.
+   * collection. '' for a client that only reads.
    */
   constructor(socket: string, lease: string) {
     this.#connection = new GrpcSocket(socket);

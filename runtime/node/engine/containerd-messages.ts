@@ -1,5 +1,5 @@
 /**
- * The messages of containerd's own API (containerd 1.7) that `register-images.ts` needs: images, content,
+ * The messages of containerd's own API (containerd 1.7) that the node agent needs: images, content,
  * snapshots and leases. Unused fields are left out.
  */
 import * as messages from '../../encoding/message-table.ts';
@@ -24,6 +24,12 @@ const table = {
     labels: 'map<string,string> 7',
   },
   WriteContentResponse: { action: 'int32 1', digest: 'string 6' },
+  InfoRequest: { digest: 'string 1' },
+  InfoResponse: { info: 'ContentInfo 1' },
+  ContentInfo: { size: 'int64 2', labels: 'map<string,string> 5' },
+  StatusRequest: { ref: 'string 1' },
+  StatusResponse: { status: 'WriteStatus 1' },
+  WriteStatus: { offset: 'int64 4' },
 
   PrepareSnapshotRequest: { snapshotter: 'string 1', key: 'string 2', parent: 'string 3' },
   PrepareSnapshotResponse: { mounts: 'repeated SnapshotMount 1' },
@@ -42,6 +48,12 @@ const table = {
   CreateLeaseRequest: { id: 'string 1' },
   /** With `sync`, the call ends after containerd has deleted all unused data. */
   DeleteLeaseRequest: { id: 'string 1', sync: 'bool 2' },
+  ListLeasesResponse: { leases: 'repeated Lease 1' },
+  Lease: { id: 'string 1', createdAt: 'Timestamp 2' },
+  Timestamp: { seconds: 'int64 1', nanos: 'int32 2' },
+  ListResourcesRequest: { id: 'string 1' },
+  ListResourcesResponse: { resources: 'repeated LeaseResource 1' },
+  LeaseResource: { id: 'string 1', type: 'string 2' },
 } as const;
 
 type Table = typeof table;

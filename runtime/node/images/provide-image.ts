@@ -1,18 +1,23 @@
 /**
  * Provides the image of a container, according to the container's `imagePullPolicy`. (pkg/kubelet/images)
  */
-import type { Container, Pod, Secret } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { isDeepStrictEqual } from 'node:util';
+import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { Registry } from '../../config/registries-schema.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
-import { resources } from '../../controllers/client/places.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';
 import { messageOf } from '../../message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
-import { CriError } from '../engine/cri-error.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
-import type { TellEvent } from '../events.ts';
+import { measurePull, type PullProgress } from '../engine/pull-progress.ts';
+import type { PodEvent, TellEvent } from '../events.ts';
 import { StartError } from '../pods/start-error.ts';
-import { Turns } from '../pods/turns.ts';
-import { type Credential, credentialsIn } from './credentials.ts';
+import { parseImageName } from '../registries/endpoints.ts';
+import { writeHostsFiles } from '../registries/hosts-files.ts';
+import { pullCredentials } from '../registries/pull-credentials.ts';
+import { explainPull } from './explain-pull.ts';
+import { PullQueue, type PullTicket } from './pull-queue.ts';
+import { watchPull } from './watch-pull.ts';
 
 export type Image = CriMessage<'Image'>;
 
@@ -20,26 +25,38 @@ export interface ImagesOptions {
   readonly engine: CriClient;
   readonly api: ApiClient;
   readonly tell: TellEvent;
-  readonly clock?: Clock;
+  readonly clock: Clock;
+  /** Default: no settings for registries, and no reports of progress. */
   readonly pulls?: PullSupport | undefined;
 }
 
 export interface PullSupport {
   /** containerd's socket, which reports the progress of downloads. */
   readonly socket: string;
+  /** The directory in which containerd looks for the settings of registries. */
+  readonly directory: string;
+  /** The setting in force. */
+  readonly registries: () => readonly Registry[];
+  /** A client that may read the Secrets of `kube-system`. */
+  readonly logins: Pick<ApiClient, 'get'>;
 }
 
-/**
- * The number of images that are pulled at the same time. More parallel pulls would only make each pull
- * slower.
- */
-const pullsAtOnce = 3;
+interface Pull {
+  readonly pod: Pod;
+  readonly image: string;
+  readonly tell: (event: PodEvent) => void;
+  readonly ticket: PullTicket;
+  /** The reason of the abort is a sentence for the pod's status. */
+  readonly ending: AbortController;
+}
+
+/** A pull that waits longer for its turn gets an event. */
+const silentWaitMilliseconds = 5_000;
 
 export class Images {
   readonly #options: ImagesOptions;
-  readonly #turns = new Turns(pullsAtOnce);
-  /** The abort controllers of running pulls, by the UID of the pod that needs the image. */
-  readonly #pulling = new Map<string, AbortController>();
+  readonly #queue = new PullQueue();
+  readonly #pulls = new Set<Pull>();
 
   constructor(options: ImagesOptions) {
     this.#options = options;
@@ -51,94 +68,122 @@ export class Images {
    * @throws StartError
    */
   async provide(pod: Pod, container: Container, beforePull: () => Promise<void>): Promise<Image> {
-    const { image = '', imagePullPolicy } = container;
-    const present = await this.#find(image);
-    // Pinned images belong to the root file system. They cannot be pulled, even if the policy is `Always`.
-    if (present !== null && (present.pinned || imagePullPolicy !== 'Always')) return present;
-    if (imagePullPolicy === 'Never')
-      throw new StartError(
-        'ErrImageNeverPull',
-        `Container image "${image}" is not present with pull policy of Never`,
-      );
-    await beforePull();
-    const uid = pod.metadata?.uid ?? '';
-    const ending = new AbortController();
-    this.#pulling.set(uid, ending);
-    try {
-      await this.#turns.take(() => this.#pull(pod, container, ending.signal));
-    } finally {
-      this.#pulling.delete(uid);
+    const { name, image = '', imagePullPolicy } = container;
+    const tell = (event: PodEvent): void => this.#options.tell(pod, { ...event, container: name });
+    const present = await this.#findUsable(container, tell);
+    if (present !== null) return present;
+    if (imagePullPolicy === 'Never') {
+      const message = `Container image "${image}" is not present with pull policy of Never`;
+      tell({ type: 'Warning', reason: 'ErrImageNeverPull', message });
+      throw new StartError('ErrImageNeverPull', message);
     }
-    const pulled = await this.#find(image);
-    if (pulled === null)
-      throw new StartError('ErrImagePull', `the image "${image}" disappeared after it was pulled`);
-    return pulled;
+    await beforePull();
+    const pull = { pod, image, tell, ticket: this.#queue.enter(image), ending: new AbortController() };
+    this.#pulls.add(pull);
+    try {
+      await this.#waitForTurn(pull);
+      // Another pod may have pulled the image meanwhile.
+      return (await this.#findUsable(container, tell)) ?? (await this.#pull(pull));
+    } finally {
+      pull.ticket.leave();
+      this.#pulls.delete(pull);
+    }
   }
 
-  /** Cancels the pull for a deleted pod. */
+  /** Cancels the pulls of a deleted pod. */
   cancel(uid: string): void {
-    this.#pulling.get(uid)?.abort();
+    for (const { pod, ending, ticket } of this.#pulls) {
+      if (pod.metadata?.uid !== uid) continue;
+      ending.abort('the pod no longer needs the image');
+      ticket.leave();
+    }
   }
 
   async #find(image: string): Promise<Image | null> {
     return (await this.#options.engine.imageStatus({ image: { image } })).image;
   }
 
-  async #pull(pod: Pod, { name, image = '' }: Container, signal: AbortSignal): Promise<void> {
-    const { tell } = this.#options;
-    tell(pod, { type: 'Normal', reason: 'Pulling', message: `Pulling image "${image}"`, container: name });
-    const startedMs = performance.now();
-    const credentials = await this.#credentials(pod, image);
-    const why = await this.#tryAll(image, credentials, signal);
-    if (why !== null) {
-      const message = `Failed to pull image "${image}": ${why}`;
-      tell(pod, { type: 'Warning', reason: 'Failed', message, container: name });
-      throw new StartError('ErrImagePull', why);
-    }
-    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
-    const message = `Successfully pulled image "${image}" in ${seconds}s`;
-    tell(pod, { type: 'Normal', reason: 'Pulled', message, container: name });
+  async #findUsable({ image = '', imagePullPolicy }: Container, tell: Pull['tell']): Promise<Image | null> {
+    const present = await this.#find(image);
+    // Pinned images belong to the root file system. They cannot be pulled, even if the policy is `Always`.
+    if (present === null || (imagePullPolicy === 'Always' && !present.pinned)) return null;
+    tell({
+      type: 'Normal',
+      reason: 'Pulled',
+      message: `Container image "${image}" already present on machine`,
+    });
+    return present;
   }
 
-  /** Tries the credentials one by one. Returns null after the first success, otherwise the last error. */
-  async #tryAll(
-    image: string,
-    credentials: readonly Credential[],
-    signal: AbortSignal,
-  ): Promise<string | null> {
-    let why = '';
+  async #waitForTurn({ image, ticket, tell, ending }: Pull): Promise<void> {
+    const message = `Waiting to pull image "${image}" after earlier pulls from the same registry`;
+    const callOff = this.#options.clock.after(silentWaitMilliseconds, () =>
+      tell({ type: 'Normal', reason: 'PullWaiting', message }),
+    );
+    await ticket.ready;
+    callOff();
+    if (ending.signal.aborted) throw new StartError('ErrImagePull', ending.signal.reason);
+  }
+
+  async #pull(pull: Pull): Promise<Image> {
+    const { image, tell } = pull;
+    tell({ type: 'Normal', reason: 'Pulling', message: `Pulling image "${image}"` });
+    const startedMs = performance.now();
+    const why = await this.#tryAll(pull);
+    if (why !== null) {
+      tell({ type: 'Warning', reason: 'Failed', message: `Failed to pull image "${image}": ${why}` });
+      const isInvalid = why.startsWith('failed to parse image reference');
+      throw new StartError(isInvalid ? 'InvalidImageName' : 'ErrImagePull', why);
+    }
+    const pulled = await this.#find(image);
+    if (pulled === null)
+      throw new StartError('ErrImagePull', `the image "${image}" disappeared after it was pulled`);
+    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
+    const message = `Successfully pulled image "${image}" in ${seconds}s. Image size: ${pulled.size} bytes.`;
+    tell({ type: 'Normal', reason: 'Pulled', message });
+    return pulled;
+  }
+
+  /** Tries the credentials one by one. Returns null after the first success, otherwise the errors. */
+  async #tryAll(pull: Pull): Promise<string | null> {
+    const { api, pulls } = this.#options;
+    const registries = pulls?.registries() ?? [];
+    if (pulls !== undefined) writeHostsFiles(pulls.directory, registries);
+    const warn = (message: string): void =>
+      this.#options.tell(pull.pod, { type: 'Warning', reason: 'FailedToRetrieveImagePullSecret', message });
+    const sources = { api, logins: pulls?.logins ?? api, registries, warn };
+    const credentials = await pullCredentials(sources, pull.pod, pull.image);
+    const errors = new Set<string>();
     for (const auth of credentials.length === 0 ? [undefined] : credentials) {
+      const done = new AbortController();
       try {
-        await this.#options.engine.pullImage({ image: { image }, auth }, { signal });
+        this.#watch(pull, registries, done.signal);
+        await this.#options.engine.pullImage(
+          { image: { image: pull.image }, auth },
+          { signal: pull.ending.signal },
+        );
         return null;
       } catch (error) {
-        why = whyOf(error);
-        if (signal.aborted) return why;
+        if (pull.ending.signal.aborted) return pull.ending.signal.reason;
+        errors.add(explainPull(messageOf(error), Boolean(process.env.HTTPS_PROXY ?? process.env.HTTP_PROXY)));
+      } finally {
+        done.abort();
       }
     }
-    return why;
+    return [...errors].join('; ');
   }
 
-  /**
-   * Reads the pod's pull secrets. Admission has already added the service account's pull secrets to the pod.
-   */
-  async #credentials(pod: Pod, image: string): Promise<readonly Credential[]> {
-    const { api, tell } = this.#options;
-    const namespace = pod.metadata?.namespace ?? '';
-    const found: Credential[] = [];
-    for (const { name = '' } of pod.spec?.imagePullSecrets ?? []) {
-      try {
-        const secret = (await api.get({ ...resources.secrets, namespace, name })) as unknown as Secret;
-        found.push(...credentialsIn(secret, image));
-      } catch (error) {
-        const message = `Unable to use the image pull secret "${name}": ${messageOf(error)}`;
-        tell(pod, { type: 'Warning', reason: 'FailedToRetrieveImagePullSecret', message });
-      }
-    }
-    return found;
+  /** @param registries the setting with which the pull has begun */
+  #watch({ image, tell, ticket, ending }: Pull, registries: readonly Registry[], signal: AbortSignal): void {
+    const { pulls, clock } = this.#options;
+    if (pulls === undefined) return;
+    const sinceMs = Date.now();
+    const measure = () => measurePull(pulls.socket, parseImageName(image).repository, sinceMs);
+    const onStall = ({ isDownloading }: PullProgress): void => {
+      ticket.giveUpTurn();
+      if (isDownloading && !isDeepStrictEqual(registries, pulls.registries()))
+        ending.abort('the pull has stalled, and is repeated with the changed setting "registries"');
+    };
+    void watchPull({ image, tell, measure, onStall, clock, signal });
   }
-}
-
-function whyOf(error: unknown): string {
-  return error instanceof CriError ? error.message.replace(/^containerd, PullImage: /, '') : String(error);
 }
