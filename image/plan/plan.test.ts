@@ -172,3 +172,16 @@ t.test('describeImage names the update source only if the recipe has one', async
   t.equal(updateFields(`update: { source: "${source}", channel: beta }\n`)[2], 'beta');
   t.throws(() => describe('update: { channel: Beta }\n'), { message: /lower-case letters/ });
 });
+
+t.test('planImage applies module sets, sysctls and the settings of the node', async (t) => {
+  const planOf = (more: string) =>
+    planImage(parseRecipe(`name: a\narchitecture: arm64\ntarget: cloud\n${more}`, 'r.yaml'), '1');
+  const planned = planOf(
+    'kernel: { moduleSets: [iscsi], sysctls: { vm.swappiness: 1 } }\nnode: { maxPods: 9 }',
+  );
+  t.ok(planned.extraModules.includes('iscsi_tcp'));
+  t.match(planned.settings.map(({ content }) => content).join(), /-vm\.swappiness = 1.*--all iscsi_tcp/s);
+  t.match(planned.configuration, 'maxPods: 9');
+  t.throws(() => planOf('kernel: { moduleSets: [graphics] }'), { message: /set kernel\.flavour to "full"/ });
+  t.ok(planOf('kernel: { moduleSets: [graphics], flavour: full }').extraModules.includes('v3d'));
+});

@@ -14,6 +14,7 @@ import {
   timeFiles,
   wifiDropIn,
 } from '../../runtime/config/machine/network-files.ts';
+import { sysctlFiles } from '../../runtime/config/machine/sysctls.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../architecture.ts';
 import { basePackages } from '../packages/base-packages.ts';
 import type { RecipeFile } from '../recipe/file-schema.ts';
@@ -161,7 +162,11 @@ const wifiParts = {
 } as const;
 
 function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
-  const files = [...networkFiles(recipe.network), ...timeFiles(recipe.time.servers)];
+  const files = [
+    ...networkFiles(recipe.network),
+    ...timeFiles(recipe.time.servers),
+    ...sysctlFiles(recipe.kernel.sysctls, 'image'),
+  ];
   // The initrd reads this file.
   files.push({ path: '/usr/lib/trivet/hostname', content: `${recipe.hostname}\n` });
   const consoles = recipe.agent.admin?.consoles ?? [];

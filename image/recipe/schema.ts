@@ -6,6 +6,7 @@
 import * as z from 'zod';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
+import { sysctlsSchema } from '../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
@@ -146,6 +147,7 @@ export const recipeFields = z.strictObject({
         .array(z.enum(moduleSetNames))
         .default([])
         .describe('Named sets of further kernel modules.'),
+      sysctls: sysctlsSchema,
     })
     .prefault({})
     .describe('The Linux kernel.'),
@@ -244,10 +246,10 @@ export const recipeFields = z.strictObject({
       'The operators who may send requests from outside the cluster. By default, the only operator is the person who builds the image. `[]` means no operators.',
     ),
   node: nodeSchema
-    .pick({ containers: true })
+    .omit({ name: true })
     .partial()
     .optional()
-    .describe('Settings of the node. A recipe can set only `containers`.'),
+    .describe('Settings of the node. A recipe can set all but `name`.'),
   agent: agentSchema.prefault({}).describe('Settings of the agent.'),
 });
 

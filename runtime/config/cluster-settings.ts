@@ -37,6 +37,8 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'updates.settleMinutes': 'now',
   'scheduler.percentageOfNodesToScore': 'now',
   'scheduler.profiles': 'now',
+  'node.maxPods': 'nextStart',
+  'node.allowedSysctls': 'nextStart',
   'datastore.spaceLimitBytes': 'nextStart',
   'datastore.historySeconds': 'nextStart',
   'datastore.keepRevisions': 'nextStart',

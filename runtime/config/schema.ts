@@ -10,6 +10,7 @@ import { auditSchema } from './audit-schema.ts';
 import { enrolmentSchema } from './enrolment-schema.ts';
 import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
 import { manifestSettingsSchema } from './manifests-schema.ts';
+import { nodeSettingsSchema } from './node-schema.ts';
 import { operatorsSchema } from './operators-schema.ts';
 import { rangesSchema } from './ranges-schema.ts';
 import { registriesSchema } from './registries-schema.ts';
@@ -242,6 +243,7 @@ export const nodeSchema = z.strictObject({
     .describe(
       'Whether this machine runs containers. `auto`: it does if it has at least 400 MB of memory and 1 GB of space for data. `off`: it is a member of the cluster, but runs no containers.',
     ),
+  ...nodeSettingsSchema.shape,
 });
 
 const containersSchema = z.strictObject({

@@ -8,6 +8,7 @@ import path from 'node:path';
 import type { UserInfo } from '../apiserver/authentication/user.ts';
 import { groups } from '../apiserver/authentication/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
+import type { Pod } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import { addressIn, serviceNumbers } from '../cluster-network.ts';
 import type { Registry } from '../config/registries-schema.ts';
 import { apiClient } from '../controllers/client/api-client.ts';
@@ -15,6 +16,7 @@ import { resources } from '../controllers/client/places.ts';
 import type { Clock } from '../controllers/machinery/clock.ts';
 import { pause } from '../controllers/machinery/clock.ts';
 import { openInformers } from '../controllers/machinery/informers.ts';
+import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { masterUser } from '../controllers/open-context.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
@@ -24,6 +26,7 @@ import { runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
+import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
 import { registerImages } from './engine/register-images.ts';
 import { readRootImages } from './engine/root-images.ts';
@@ -64,6 +67,8 @@ export interface NodeOptions {
   readonly ranges: () => NodeRanges;
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
+  /** The sysctls that pods may set besides the safe ones. */
+  readonly allowedSysctls: readonly string[];
   readonly machine: Machine;
   readonly clock: Clock;
   readonly log: Log;
@@ -81,6 +86,7 @@ export interface NodeRanges {
 
 export interface ObservedNode {
   readonly name: string;
+  readonly bootId: string;
   readonly addresses: readonly string[];
   readonly allocatable: Readonly<Record<string, string>>;
 }
@@ -90,12 +96,21 @@ export interface RunningNode {
   readonly engineVersion: () => string;
   /** The reason why this node cannot run containers now; '' if it can. */
   readonly problem: () => string;
+  readonly devices: () => CountedResources;
   readonly localPods: () => LocalPods;
   /**
    * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
    * that case, they get `shutdownMilliseconds` to end.
    */
   readonly stop: () => Promise<void>;
+}
+
+interface NodeState {
+  version: string;
+  problem: string;
+  /** The run of containerd that has got the images of the root file system. */
+  registered: string;
+  devices: NodeDevices | null;
 }
 
 /** The pause between attempts to start grows by this step, up to the limit. */
@@ -128,7 +143,12 @@ export function startNode(options: NodeOptions): RunningNode {
   const ending = new AbortController();
   const { signal } = ending;
   const engine = openCriClient(places.engine);
-  const state = { version: '', problem: 'the container engine is starting', registered: '' };
+  const state: NodeState = {
+    version: '',
+    problem: 'the container engine is starting',
+    registered: '',
+    devices: null,
+  };
   mkdirSync(path.dirname(places.request), { recursive: true });
   writeFileSync(places.request, '');
   let pods: RunningPods | null = null;
@@ -149,6 +169,7 @@ export function startNode(options: NodeOptions): RunningNode {
   return {
     engineVersion: () => state.version,
     problem: () => state.problem,
+    devices: () => state.devices?.counts() ?? {},
     localPods: () => ({
       engine,
       directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
@@ -169,7 +190,7 @@ export function startNode(options: NodeOptions): RunningNode {
 async function start(
   options: NodeOptions,
   engine: CriClient,
-  state: { version: string; problem: string; registered: string },
+  state: NodeState,
   signal: AbortSignal,
 ): Promise<RunningPods> {
   const { server, places, observe, members = allOnline, ranges, registries, machine, clock, log } = options;
@@ -214,6 +235,16 @@ async function start(
   const volumes = apiClient({ server, user: volumeUser, userAgent: 'kubelet/v1.32' });
   void removeDeletedClaims({ volumes, podsDirectory: places.pods, ask, clock, log, signal });
   const dnsAddress = addressIn(services, serviceNumbers.dns);
+  state.devices = new NodeDevices({
+    kubeletDirectory: places.kubelet,
+    checkpointFile: path.join(path.dirname(places.pods), 'devices.json'),
+    bootId: own.bootId,
+    pods: () => podsOfNode(informers, own.name).lister.all() as unknown as readonly Pod[],
+    onChange: options.onChange,
+    log,
+    signal,
+  });
+  state.devices.listen();
   // A node's own user may read only the Secrets that its pods name.
   const logins = apiClient({ server, user: masterUser, userAgent: 'kubelet/v1.32' });
   const pods = runPods({
@@ -224,6 +255,8 @@ async function start(
     engine,
     ask,
     directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
+    grantDevices: state.devices.grant,
+    allowedSysctls: options.allowedSysctls,
     pulls: { socket: places.engine, directory: places.registries, registries, logins },
     node: () => {
       const { addresses, allocatable } = observe() ?? own;

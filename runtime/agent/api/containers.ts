@@ -44,6 +44,7 @@ export function openContainers({ config, ...options }: ContainersOptions): Conta
   const { containers, dataDirectory } = config;
   const node = startNode({
     ...options,
+    allowedSysctls: config.node.allowedSysctls ?? [],
     places: {
       ...containers,
       pods: path.join(dataDirectory, 'pods'),

@@ -14,7 +14,8 @@ t.test('observeMachine describes this machine, and says why it runs no container
     kernelVersion: /^\d+\.\d+/,
     bootId: /^[0-9a-f-]{36}$/,
   });
-  for (const amount of Object.values(seen.capacity)) t.ok(amount > 0);
+  const { hugePageBytes: _, ...amounts } = seen.capacity;
+  for (const amount of Object.values(amounts)) t.ok(amount > 0);
   t.same(seen.conditions.map(({ type }) => type).sort(), [
     'DiskPressure',
     'MemoryPressure',

@@ -5,9 +5,16 @@
 
 import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
 import os from 'node:os';
-import type { NodeObservation, ObservedCondition } from '../../controllers/nodes/node-object.ts';
+import { sysctlWarnings } from '../../config/machine/sysctls.ts';
+import type { NodeSettings } from '../../config/node-schema.ts';
+import type {
+  CountedResources,
+  NodeObservation,
+  ObservedCondition,
+} from '../../controllers/nodes/node-object.ts';
 import { plentifulDiskBytes } from '../../node/images/plentiful-disk.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
+import { measureCapacity, planAllocatable } from './node-resources.ts';
 
 export interface ObservedMember {
   readonly id: string;
@@ -24,8 +31,6 @@ export interface ObservedMember {
 const minFreeMemoryBytes = 100 * 1024 * 1024;
 const minFreeDiskShare = 0.1;
 const minFreeProcessShare = 0.1;
-/** The maximum number of pods on the node, as in a kubelet's default configuration. */
-const maxPods = 110;
 
 export interface ObservedServices {
   /** The port of the API. */
@@ -34,27 +39,18 @@ export interface ObservedServices {
   readonly engineVersion: string;
   /** Why no containers run now; '' if they do. */
   readonly problem: string;
+  readonly devices?: CountedResources;
 }
-
-/**
- * The memory that is reserved for the system, so that pods cannot starve the datastore. A tenth of a
- * processor and a tenth of the disk are reserved too.
- */
-const reservedMemoryBytes = 200 * 1024 * 1024;
 
 /** @param dataDirectory a directory on the disk that containers use */
 export function observeMachine(
   member: ObservedMember,
   dataDirectory: string,
-  { port, engineVersion, problem }: ObservedServices,
+  { port, engineVersion, problem, devices = {} }: ObservedServices,
+  settings: NodeSettings = {},
 ): NodeObservation {
   const disk = statfsSync(dataDirectory);
-  const capacity = {
-    cpus: os.availableParallelism(),
-    memoryBytes: os.totalmem(),
-    storageBytes: disk.blocks * disk.bsize,
-    pods: maxPods,
-  };
+  const capacity = measureCapacity(dataDirectory, settings);
   return {
     name: member.name,
     memberId: member.id,
@@ -69,14 +65,19 @@ export function observeMachine(
     containerRuntime: engineVersion,
     failureDomain: member.failureDomain ?? '',
     capacity,
-    allocatable: {
-      cpus: capacity.cpus - 0.1,
-      memoryBytes: Math.max(0, capacity.memoryBytes - reservedMemoryBytes),
-      storageBytes: capacity.storageBytes * 0.9,
-      pods: maxPods,
-    },
+    allocatable: planAllocatable(capacity, settings).allocatable,
+    devices,
+    marks: { labels: settings.labels ?? {}, taints: settings.taints ?? [] },
     conditions: conditionsOf(disk, problem),
   };
+}
+
+/** Returns full sentences about settings of this machine that are not in force. */
+export function settingsWarnings(dataDirectory: string, settings: NodeSettings): readonly string[] {
+  return [
+    ...planAllocatable(measureCapacity(dataDirectory, settings), settings).warnings,
+    ...sysctlWarnings((file) => readOrEmpty(file) || null),
+  ];
 }
 
 function conditionsOf({ bavail, blocks, bsize }: StatsFs, problem: string): readonly ObservedCondition[] {

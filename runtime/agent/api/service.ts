@@ -65,7 +65,7 @@ import { kubernetesVersion } from './kubernetes-version.ts';
 import { fetchOnThread } from './manifests-thread.ts';
 import { type ClusterView, followMembers } from './members.ts';
 import { openApiMetrics } from './metrics.ts';
-import { observeMachine } from './node-observation.ts';
+import { observeMachine, settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
 import { identityHeadersOf } from './providers.ts';
 import { resolveServices } from './service-addresses.ts';
@@ -78,7 +78,7 @@ export interface ApiService extends ApiServer {
   stopContainers(): Promise<void>;
   /** Answers an operator's request about the updates of the cluster. */
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
-  /** Returns full sentences about failed updates, and about manifests that are not applied. */
+  /** Returns full sentences about failed updates, and about manifests and settings that are not applied. */
   warnings(): Promise<readonly string[]>;
   close(): Promise<void>;
 }
@@ -282,13 +282,14 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const observe = (): NodeObservation | null => {
     const own = members.member(credentials().nodeId);
     const { node, problem } = containers;
-    return own === null
-      ? null
-      : observeMachine(own, config.dataDirectory, {
-          port: config.api.port,
-          engineVersion: node?.engineVersion() ?? '',
-          problem: problem(),
-        });
+    if (own === null) return null;
+    const services = {
+      port: config.api.port,
+      engineVersion: node?.engineVersion() ?? '',
+      problem: problem(),
+      devices: node?.devices() ?? {},
+    };
+    return observeMachine(own, config.dataDirectory, services, config.node);
   };
   const containers = openContainers({
     config,
@@ -313,7 +314,10 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ...server,
     stopContainers: async () => await containers.node?.stop(),
     serveRollout: updates.serve,
-    warnings: async () => (await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
+    warnings: async () => [
+      ...(await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
+      ...settingsWarnings(config.dataDirectory, config.node),
+    ],
     close: async () => {
       stopCompacting();
       updates.stop();
@@ -332,8 +336,8 @@ export function openApiService(options: ApiServiceOptions): ApiService {
 
 function nodeOf(observation: NodeObservation | null): ObservedNode | null {
   if (observation === null) return null;
-  const { name, addresses, capacity, allocatable = capacity } = observation;
-  return { name, addresses, allocatable: quantitiesOf(allocatable) };
+  const { name, addresses, bootId, capacity, allocatable = capacity } = observation;
+  return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
 }
 
 /** Throws `ApiError` while the cluster has no addresses for Services. */

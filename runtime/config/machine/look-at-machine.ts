@@ -1,6 +1,6 @@
 /**
  * Reads the result of `trivet config machine` for the agent. The settings are in force already. The agent
- * uses only the host name, as the name of the node, and reports problems with the file.
+ * uses only the section `node` and the host name, and reports problems with the file.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import path from 'node:path';
@@ -62,12 +62,17 @@ function lookWithoutState(bootPartition: string, keptFile: string): MachineLook 
 }
 
 /**
- * Returns the text of a configuration that names the node. The name has the same line number as in the
+ * Returns the text of a configuration with the section `node`. Each field has the same line number as in the
  * original file, so that `trivet config --explain` shows the right line. A member keeps the name with which
  * it has joined, because other machines and objects refer to that name.
  */
-function nodeText({ hostName }: MachineState, home: string, isMember: boolean): string {
-  if (hostName === null || !dnsLabelSchema.safeParse(hostName.value).success) return '';
-  if (isMember && readIfPresent(nodeNameFile(home)) !== hostName.value) return '';
-  return `${'\n'.repeat(hostName.line - 1)}node: { name: "${hostName.value}" }\n`;
+function nodeText({ hostName, node = [] }: MachineState, home: string, isMember: boolean): string {
+  const isNamed =
+    hostName !== null &&
+    dnsLabelSchema.safeParse(hostName.value).success &&
+    (!isMember || readIfPresent(nodeNameFile(home)) === hostName.value);
+  const lines: string[] = [];
+  for (const { field, value, line } of [...node, ...(isNamed ? [{ field: 'name', ...hostName }] : [])])
+    lines[line - 1] = `${lines[line - 1] ?? ''} ${field}: ${JSON.stringify(value)},`;
+  return lines.length === 0 ? '' : `node: {${lines.join('\n')} }\n`;
 }

@@ -1,12 +1,15 @@
 /**
  * The schema of `machine.yaml`, a file on the boot partition with the settings of one machine: host name,
- * network and time servers as in a recipe, and a proxy. These settings have a file of their own, because
+ * network, time servers, node and sysctls as in a recipe, and a proxy. They have a file of their own, because
  * earlier versions of Trivet refuse a `trivet.yaml` with unknown fields.
  */
+
 import * as z from 'zod';
+import { nodeSettingsSchema } from '../node-schema.ts';
 import { networkConflicts } from './network-conflicts.ts';
 import { networkSchema, timeSchema } from './network-schema.ts';
 import { proxySchema } from './proxy.ts';
+import { sysctlsSchema } from './sysctls.ts';
 
 /** The name of the file on the boot partition, beside `trivet.yaml`. */
 export const machineFileName = 'machine.yaml';
@@ -37,6 +40,8 @@ export const machineSchema = z
       .describe('The network. Links that are not listed here keep the settings of the image.'),
     time: timeSchema.prefault({}).describe('The clock.'),
     proxy: proxySchema.optional().describe('The HTTP proxy for servers outside of the site.'),
+    node: nodeSettingsSchema.optional().describe('Labels, taints and limits of the node.'),
+    kernel: z.strictObject({ sysctls: sysctlsSchema }).optional().describe('The Linux kernel.'),
   })
   .superRefine(({ network }, context) => {
     for (const { path, message } of networkConflicts(network.interfaces))

@@ -1,9 +1,11 @@
 /** Reads the text of a `machine.yaml`, and lists the systemd files that apply these settings. Pure. */
+
 import { hasOnlyComments, parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
 import type { FieldPath } from '../yaml-faults.ts';
 import { type MachineSettings, machineSchema } from './machine-schema.ts';
 import { machinePlace, networkFiles, type SettingsFile, timeFiles } from './network-files.ts';
 import { proxyFiles } from './proxy.ts';
+import { sysctlFiles } from './sysctls.ts';
 
 export interface ReadSettings {
   readonly settings: MachineSettings;
@@ -34,13 +36,14 @@ export function readSettings(
   return { settings, written, ignored, lineOf };
 }
 
-export function settingsFiles({ network, time, proxy }: MachineSettings): readonly SettingsFile[] {
+export function settingsFiles({ network, time, proxy, kernel }: MachineSettings): readonly SettingsFile[] {
   // An empty list of Wi-Fi networks must not replace the networks of the image.
   const hasNetworks = (network.wifi?.networks ?? []).length > 0;
   const links = hasNetworks ? network : { ...network, wifi: undefined };
   return [
     ...networkFiles(links, machinePlace),
     ...timeFiles(time.servers, machinePlace),
+    ...sysctlFiles(kernel?.sysctls, 'machine'),
     ...proxyFiles(proxy, network),
   ];
 }

@@ -67,6 +67,7 @@ export async function setUpMachine(places: MachinePlaces, limitMilliseconds: num
     ...chosen,
     remarks: [...remarks, ...(read === null ? [] : remarksOn(read, places))],
     hostName,
+    ...(read?.settings.node === undefined ? {} : { node: nodeFieldsIn(read) }),
     imageHostName,
   };
   replaceFile(path.join(places.root, machineStateFile), encodeMachineState(state), 0o600);
@@ -115,6 +116,14 @@ function hostNameIn({ settings, lineOf }: ReadSettings, root: string): MachineSt
   // The initrd makes the image's host name in the same way.
   const id = readFileSync(path.join(root, 'etc/machine-id'), 'utf8').slice(0, 8);
   return { value: settings.hostname.replace('{id}', id), line: lineOf(['hostname']) };
+}
+
+function nodeFieldsIn({ settings, lineOf }: ReadSettings): MachineState['node'] {
+  return Object.entries(settings.node ?? {}).map(([field, value]) => ({
+    field,
+    value,
+    line: lineOf(['node', field]),
+  }));
 }
 
 function remarksOn({ settings, ignored, lineOf }: ReadSettings, { file, root }: MachinePlaces): string[] {

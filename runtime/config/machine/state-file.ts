@@ -20,6 +20,8 @@ const stateSchema = z.strictObject({
   text: z.string().nullable(),
   /** The host name in the settings, and its line. */
   hostName: z.strictObject({ value: z.string(), line: z.int().min(1) }).nullable(),
+  /** The fields of `node` in the settings, and their lines. */
+  node: z.array(z.strictObject({ field: z.string(), value: z.unknown(), line: z.int().min(1) })).optional(),
   /** The host name that the machine has without these settings. */
   imageHostName: z.string(),
 });

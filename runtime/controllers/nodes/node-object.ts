@@ -2,10 +2,12 @@
  * Builds the Node object of a machine, as a kubelet does. (pkg/kubelet/nodestatus, kubelet_node_status.go)
  * Pure.
  */
+
 import { isIP } from 'node:net';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { NodeCondition } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
+import type { NodeMarks } from './plan-node-marks.ts';
 
 /** The report of a machine about itself. */
 export interface NodeObservation {
@@ -30,6 +32,10 @@ export interface NodeObservation {
   readonly capacity: NodeCapacity;
   /** The part of `capacity` that pods may use. Default: all of it. */
   readonly allocatable?: NodeCapacity;
+  /** The resources of device plugins. */
+  readonly devices?: CountedResources;
+  /** The labels and taints of the machine's configuration. */
+  readonly marks?: NodeMarks;
   readonly conditions: readonly ObservedCondition[];
   /** The port of the machine's API, which also answers requests about its pods. */
   readonly port: number;
@@ -40,7 +46,13 @@ export interface NodeCapacity {
   readonly memoryBytes: number;
   readonly storageBytes: number;
   readonly pods: number;
+  /** By names such as `hugepages-2Mi`. */
+  readonly hugePageBytes?: Readonly<Record<string, number>>;
 }
+
+export type CountedResources = Readonly<
+  Record<string, { readonly capacity: number; readonly allocatable: number }>
+>;
 
 export interface ObservedCondition {
   readonly type: 'Ready' | 'MemoryPressure' | 'DiskPressure' | 'PIDPressure';
@@ -58,13 +70,16 @@ export const memberAnnotation = 'trivet-member-id';
  */
 export function newNode(observation: NodeObservation, now: string): ApiObject {
   const { name } = observation;
-  const taints = isReady(observation) ? {} : { taints: [{ key: notReadyKey, effect: 'NoSchedule' }] };
+  const taints = [
+    ...(observation.marks?.taints ?? []),
+    ...(isReady(observation) ? [] : [{ key: notReadyKey, effect: 'NoSchedule' }]),
+  ];
   const annotations = { [memberAnnotation]: observation.memberId };
   return {
     kind: 'Node',
     apiVersion: 'v1',
     metadata: { name, labels: labelsOf(observation), annotations },
-    spec: taints,
+    spec: taints.length === 0 ? {} : { taints },
     status: statusOf(observation, [], now),
   };
 }
@@ -88,7 +103,11 @@ export function labelsOf({
 
 /** @param before the Node's current conditions. An unchanged condition keeps its transition time. */
 export function statusOf(observation: NodeObservation, before: readonly NodeCondition[], now: string) {
-  const { capacity, allocatable = capacity, name, addresses } = observation;
+  const { capacity, allocatable = capacity, name, addresses, devices = {} } = observation;
+  const countsOf = (field: 'capacity' | 'allocatable') =>
+    Object.fromEntries(
+      Object.entries(devices).map(([resource, counts]) => [resource, String(counts[field])]),
+    );
   const own = observation.conditions.map(({ type, holds, reason, message }): NodeCondition => {
     const status = holds ? 'True' : 'False';
     const old = before.find((condition) => condition.type === type);
@@ -103,8 +122,8 @@ export function statusOf(observation: NodeObservation, before: readonly NodeCond
         .map((address) => ({ type: 'InternalIP', address })),
       { type: 'Hostname', address: name },
     ],
-    capacity: quantitiesOf(capacity),
-    allocatable: quantitiesOf(allocatable),
+    capacity: { ...quantitiesOf(capacity), ...countsOf('capacity') },
+    allocatable: { ...quantitiesOf(allocatable), ...countsOf('allocatable') },
     conditions: [...others, ...own],
     daemonEndpoints: { kubeletEndpoint: { Port: observation.port } },
     nodeInfo: {
@@ -128,11 +147,19 @@ export function quantitiesOf({
   memoryBytes,
   storageBytes,
   pods,
+  hugePageBytes = {},
 }: NodeCapacity): Readonly<Record<string, string>> {
   const kibibytes = (bytes: number): string => `${Math.floor(bytes / 1024)}Ki`;
   const cpu = canonicalQuantity(`${Math.round(cpus * 1000)}m`) ?? String(cpus);
   const storage = kibibytes(storageBytes);
-  return { cpu, 'ephemeral-storage': storage, memory: kibibytes(memoryBytes), pods: String(pods) };
+  const hugePages = Object.entries(hugePageBytes).map(([name, bytes]) => [name, kibibytes(bytes)]);
+  return {
+    cpu,
+    'ephemeral-storage': storage,
+    memory: kibibytes(memoryBytes),
+    pods: String(pods),
+    ...Object.fromEntries(hugePages),
+  };
 }
 
 function isReady({ conditions }: NodeObservation): boolean {

@@ -4,7 +4,7 @@ import { listAt } from '../../apiserver/objects/read-path.ts';
 import { createLog } from '../../logging/log.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
-import { openCluster, runControllers } from '../testing/open-cluster.ts';
+import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
 import { type NodeObservation, newNode } from './node-object.ts';
 import { startNodeAgentApi } from './own-node.ts';
 import { planNodeHealth } from './plan-node-health.ts';
@@ -215,3 +215,42 @@ t.test(
     await until('the Node is ready', isReady, 5);
   },
 );
+
+t.test('a node applies changes of its settings and devices, and keeps the changes of others', async (t) => {
+  const { server, client } = await openCluster(t);
+  await client.create(resources.namespaces, namespaceOf('kube-node-lease'));
+  const place = { ...resources.nodes, namespace: '', name: 'pi-1' };
+  const report = async (more: Partial<NodeObservation>): Promise<ApiObject> => {
+    // `stop` waits for the first report.
+    await startNodeAgentApi({
+      server,
+      log: createLog(() => {}),
+      observe: () => ({ ...observation, ...more }),
+    }).stop();
+    return await client.get(place);
+  };
+  const taint = (key: string) => ({ key, effect: 'NoSchedule' });
+  const first = await report({
+    marks: { labels: { room: 'a', old: 'x' }, taints: ['start', 'old'].map(taint) },
+  });
+  t.match(first, { metadata: { labels: { room: 'a' } }, spec: { taints: ['start', 'old'].map(taint) } });
+  await client.patch(place, { kind: 'merge', body: { spec: { taints: ['old', 'admin'].map(taint) } } });
+  const status = { capacity: { 'example.com/dongle': '4', 'hugepages-2Mi': '2Mi' } };
+  await client.patch({ ...place, subresource: 'status' }, { kind: 'merge', body: { status } });
+  const changed = {
+    marks: { labels: { room: 'b' }, taints: ['start', 'new'].map(taint) },
+    devices: { 'example.com/tun': { capacity: 1000, allocatable: 7 } },
+  };
+  const second = await report(changed);
+  t.same([second.metadata.labels?.room, second.metadata.labels?.old], ['b', undefined]);
+  t.same(listAt(second, 'spec', 'taints'), ['admin', 'new'].map(taint));
+  t.has(second.status, {
+    capacity: { 'example.com/tun': '1k' },
+    allocatable: { 'example.com/tun': '7', 'example.com/dongle': '4' },
+  });
+  t.notMatch(JSON.stringify(second.status), 'hugepages');
+  t.same(
+    planOwnNode({ observation: { ...observation, ...changed }, node: second, nowMs: Date.now(), now }),
+    [],
+  );
+});

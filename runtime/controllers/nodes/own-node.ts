@@ -3,6 +3,7 @@
  * lease. The requests have the node's own identity. (pkg/kubelet: kubelet_node_status.go;
  * k8s.io/component-helpers/apimachinery/lease)
  */
+
 import { groups, type UserInfo } from '../../apiserver/authentication/user.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { Log } from '../../logging/log.ts';
@@ -10,7 +11,9 @@ import { type ApiClient, apiClient } from '../client/api-client.ts';
 import { resources } from '../client/places.ts';
 import { perform } from '../client/writes.ts';
 import { type Clock, microTimeOf, pause, realClock, timeOf } from '../machinery/clock.ts';
+import { masterUser } from '../open-context.ts';
 import type { NodeObservation } from './node-object.ts';
+import { planNodeMarks } from './plan-node-marks.ts';
 import { leaseNamespace, nodeLease, planOwnNode, renewLeaseMilliseconds } from './plan-own-node.ts';
 
 export interface NodeAgentOptions {
@@ -109,10 +112,20 @@ async function report(
   const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet/v1.32' });
   const place = { ...resources.nodes, namespace: '', name };
   const nowMs = clock.wallNow();
-  const before = await client.find(place);
+  const findMarked = async () => {
+    const node = await client.find(place);
+    const [write] = node === null ? [] : planNodeMarks(node, observation.marks);
+    if (write === undefined) return node;
+    // A node's own user may neither change taints nor set labels such as node-role.kubernetes.io/worker.
+    await perform(apiClient({ server, user: masterUser, userAgent: 'trivet-settings' }), write);
+    return await client.find(place);
+  };
+  // The taints come before the status, so that a node never becomes ready without them.
+  const before = await findMarked();
   for (const write of planOwnNode({ observation, node: before, nowMs, now: timeOf(nowMs) })) {
     await perform(client, write);
   }
+  if (before === null) await findMarked();
   if (withLease) await renewLease(client, before ?? (await client.get(place)), microTimeOf(nowMs));
 }
 

@@ -2,10 +2,12 @@
  * Plans what a machine writes about itself: it creates its Node object, updates the labels and the status,
  * and renews its lease. Pure.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { NodeCondition } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
 import { placeIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { labelsOf, memberAnnotation, type NodeObservation, newNode, statusOf } from './node-object.ts';
@@ -36,7 +38,7 @@ export interface ObservedNode {
 
 export function planOwnNode({ observation, node, nowMs, now }: ObservedNode): readonly Write[] {
   if (node === null) return [{ kind: 'create', of: resources.nodes, object: newNode(observation, now) }];
-  return [...describe(observation, node), ...report(observation, node, nowMs, now)];
+  return [...report(observation, node, nowMs, now), ...describe(observation, node)];
 }
 
 /** Updates the labels and the annotation that the machine sets. All others are kept. */
@@ -51,12 +53,41 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
 
 function report(observation: NodeObservation, node: ApiObject, nowMs: number, now: string): readonly Write[] {
   const before = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
-  const status = { ...objectAt(node, 'status'), ...statusOf(observation, before, now) };
+  const own = statusOf(observation, before, now);
+  const status = {
+    ...objectAt(node, 'status'),
+    ...own,
+    capacity: resourcesOf(node, 'capacity', own.capacity),
+    allocatable: resourcesOf(node, 'allocatable', own.allocatable),
+  };
   const last = before.find(({ type }) => type === 'Ready')?.lastHeartbeatTime ?? '';
   const isFresh = Math.abs(nowMs - Date.parse(last)) < statusMilliseconds;
   if (isFresh && isDeepStrictEqual(withoutTimes(status), withoutTimes(objectAt(node, 'status')))) return [];
   const place = { ...placeIn(resources.nodes, node.metadata), subresource: 'status' };
-  return [{ kind: 'patch', place, patch: { kind: 'merge', body: { status } } }];
+  // The version keeps this patch from undoing a change of the extended resources that came in between.
+  const metadata = { resourceVersion: node.metadata.resourceVersion };
+  return [{ kind: 'patch', place, patch: { kind: 'merge', body: { metadata, status } } }];
+}
+
+/**
+ * Returns a list of resources as a merge patch. Extended resources that an administrator has added to the
+ * capacity stay, and become allocatable. Other resources that the machine no longer has are removed.
+ */
+function resourcesOf(
+  node: ApiObject,
+  field: 'capacity' | 'allocatable',
+  own: Readonly<Record<string, string>>,
+) {
+  const before = objectAt(node, 'status', field);
+  return Object.fromEntries([
+    ...Object.keys(before).map((name) => [name, null]),
+    ...Object.entries(objectAt(node, 'status', 'capacity')).filter(([name]) => name.includes('/')),
+    // The API stores `1000` as `1k`, which must not count as a change.
+    ...Object.entries(own).map(([name, text]) => [
+      name,
+      canonicalQuantity(text) === before[name] ? before[name] : text,
+    ]),
+  ]);
 }
 
 function withoutTimes(status: object) {

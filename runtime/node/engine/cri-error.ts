@@ -36,11 +36,11 @@ export class CriError extends Error {
 }
 
 /** @param method the call's name, for example `RunPodSandbox` */
-export function toCriError(method: string, error: unknown): CriError {
+export function toCriError(method: string, error: unknown, server = 'containerd'): CriError {
   if (error instanceof CriError) return error;
   const { code, details, message } = error as { code?: unknown; details?: string; message: string };
   const name = typeof code === 'number' ? codes[code] : undefined;
   // If a call inside of containerd failed, the message also contains the code of that call. Remove it.
   const text = (details || message).replace(/rpc error: code = \w+ desc = /g, '');
-  return new CriError(name ?? 'unknown', `containerd, ${method}: ${text}`, { cause: error });
+  return new CriError(name ?? 'unknown', `${server}, ${method}: ${text}`, { cause: error });
 }

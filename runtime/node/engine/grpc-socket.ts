@@ -31,6 +31,8 @@ const channelOptions: grpc.ChannelOptions = {
   'grpc.initial_reconnect_backoff_ms': 100,
   'grpc.max_reconnect_backoff_ms': 1_000,
   'grpc.max_receive_message_length': 64 * 1024 * 1024,
+  // The library would otherwise look at the machine's proxy, even for a unix socket.
+  'grpc.enable_http_proxy': 0,
   'grpc.enable_channelz': 0,
   'grpc.use_local_subchannel_pool': 1,
   'grpc.service_config_disable_resolution': 1,
@@ -40,9 +42,12 @@ const channelOptions: grpc.ChannelOptions = {
 
 export class GrpcSocket {
   readonly #socket: string;
+  readonly #server: string;
   #open: Promise<Open> | null = null;
 
-  constructor(socket: string) {
+  /** @param server the name of the server in messages */
+  constructor(socket: string, server = 'containerd') {
+    this.#server = server;
     this.#socket = socket;
   }
 
@@ -61,7 +66,8 @@ export class GrpcSocket {
         request,
         metadataOf(library, options),
         { deadline: deadlineOf(options) },
-        (error, response) => (error ? reject(toCriError(nameOf(method), error)) : resolve(response!)),
+        (error, response) =>
+          error ? reject(toCriError(nameOf(method), error, this.#server)) : resolve(response!),
       );
       cancelWith(options.signal, call);
     });
@@ -89,7 +95,7 @@ export class GrpcSocket {
     try {
       for await (const response of call) yield response as Response;
     } catch (error) {
-      throw toCriError(nameOf(method), error);
+      throw toCriError(nameOf(method), error, this.#server);
     }
   }
 

@@ -1,0 +1,69 @@
+/** Measures the resources of this machine, and computes the part of them that pods may request. */
+import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
+import type { NodeSettings } from '../../config/node-schema.ts';
+import type { NodeCapacity } from '../../controllers/nodes/node-object.ts';
+import { bytesOf, milliOf } from '../../node/container/resources.ts';
+
+/** As in a kubelet's default configuration. */
+const defaultMaxPods = 110;
+/** By default, these amounts are reserved for the system, so that pods cannot starve the datastore. */
+const defaultReserve = { cpus: 0.1, memoryBytes: 200 * 1024 * 1024, diskShare: 0.1 };
+
+/** @param dataDirectory a directory on the disk that containers use */
+export function measureCapacity(
+  dataDirectory: string,
+  { maxPods = defaultMaxPods }: NodeSettings,
+): NodeCapacity {
+  const { blocks, bsize } = statfsSync(dataDirectory);
+  return {
+    cpus: os.availableParallelism(),
+    memoryBytes: os.totalmem(),
+    storageBytes: blocks * bsize,
+    pods: maxPods,
+    hugePageBytes: readHugePages('/sys/kernel/mm/hugepages'),
+  };
+}
+
+/** Returns the bytes of each size of pages that the machine has, by names such as `hugepages-2Mi`. */
+export function readHugePages(directory: string): Readonly<Record<string, number>> {
+  const entries = (existsSync(directory) ? readdirSync(directory) : []).flatMap((name) => {
+    const kibibytes = Number(/\d+/.exec(name)?.[0]);
+    const count = Number(readFileSync(path.join(directory, name, 'nr_hugepages'), 'utf8'));
+    return count > 0 ? [[`hugepages-${canonicalQuantity(`${kibibytes}Ki`)}`, count * kibibytes * 1024]] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Subtracts the reserves. A reserve that leaves nothing is replaced by the default, with a warning, because
+ * one recipe serves machines of different sizes. Pure.
+ */
+export function planAllocatable(
+  capacity: NodeCapacity,
+  { reserved = {} }: NodeSettings,
+): { readonly allocatable: NodeCapacity; readonly warnings: readonly string[] } {
+  const warnings: string[] = [];
+  const subtract = (field: keyof typeof reserved, total: number, usual: number): number => {
+    const written = reserved[field]?.toString();
+    if (written !== undefined) {
+      const left = total - (field === 'cpu' ? milliOf(written) / 1000 : bytesOf(written));
+      if (left > 0) return left;
+      warnings.push(
+        `node.reserved.${field} is ${written}, which leaves nothing for pods, so the default is used: set a smaller value.`,
+      );
+    }
+    return Math.max(0, total - usual);
+  };
+  const { cpus, memoryBytes, storageBytes, hugePageBytes = {} } = capacity;
+  const hugeBytes = Object.values(hugePageBytes).reduce((sum, bytes) => sum + bytes, 0);
+  const allocatable = {
+    ...capacity,
+    cpus: subtract('cpu', cpus, defaultReserve.cpus),
+    memoryBytes: subtract('memory', memoryBytes - hugeBytes, defaultReserve.memoryBytes),
+    storageBytes: subtract('storage', storageBytes, storageBytes * defaultReserve.diskShare),
+  };
+  return { allocatable, warnings };
+}

@@ -1,0 +1,99 @@
+/**
+ * The fields of `node` that recipes, `machine.yaml` and `trivet.yaml` share (docs/nodes.md). They have no
+ * defaults here, so that a source overrides only the fields that it names.
+ */
+import * as z from 'zod';
+
+const name = '[A-Za-z0-9]([\\w.-]{0,61}[A-Za-z0-9])?';
+const domainPart = '[a-z0-9]([a-z0-9-]*[a-z0-9])?';
+const keyPattern = new RegExp(`^((?=[^/]{1,253}/)${domainPart}(\\.${domainPart})*/)?${name}$`);
+const keyRule = 'must be NAME or DOMAIN/NAME, such as example.com/room, with at most 63 characters in NAME';
+
+const labelValue = z
+  .string()
+  .regex(
+    new RegExp(`^(${name})?$`),
+    'must be at most 63 letters, digits or ._- and start and end with a letter or digit',
+  );
+
+function findLabelFault(key: string): string | null {
+  if (!keyPattern.test(key)) return `the key ${keyRule}`;
+  if (/^(beta\.)?kubernetes\.io\/(arch|os|hostname)$/.test(key))
+    return 'is set by the node itself: leave it out';
+  if (key === 'topology.kubernetes.io/zone')
+    return 'comes from cluster.failureDomain: set that field instead';
+  if (/(^|\.)node-restriction\.kubernetes\.io\//.test(key))
+    return 'is a label that no machine may give itself: set it with "kubectl label node"';
+  return null;
+}
+
+const labelsSchema = z.record(z.string(), labelValue).superRefine((labels, context) => {
+  for (const key of Object.keys(labels)) {
+    const message = findLabelFault(key);
+    if (message !== null) context.addIssue({ code: 'custom', path: [key], message });
+  }
+});
+
+const taintSchema = z.strictObject({
+  key: z
+    .string()
+    .regex(keyPattern, keyRule)
+    .refine(
+      (key) => !key.startsWith('node.kubernetes.io/'),
+      'is managed by the cluster: use a key of your own',
+    )
+    .describe('The key, such as `example.com/dedicated`.'),
+  value: labelValue.optional().describe('The value.'),
+  effect: z
+    .enum(['NoSchedule', 'PreferNoSchedule', 'NoExecute'])
+    .describe('The effect on pods without a toleration.'),
+});
+
+const size = z
+  .string()
+  .regex(/^\d{1,9}(\.\d{1,3})?[MGT]i?$/, 'must be a size with a unit, such as 500Mi or 2Gi');
+
+const reservedSchema = z.strictObject({
+  cpu: z
+    .union([z.string(), z.number().min(0)])
+    .refine(
+      (value) => /^\d{1,6}(m|\.\d{1,3})?$/.test(String(value)),
+      'must be a number of processors, such as 0.5 or 500m',
+    )
+    .optional()
+    .describe('Processors. Default: `100m`.'),
+  memory: size.optional().describe('Memory. Default: `200Mi`.'),
+  storage: size.optional().describe('Space on the data partition. Default: a tenth of it.'),
+});
+
+const podSysctl = z
+  .string()
+  .regex(
+    /^((net|fs\.mqueue)\.([\w./-]*\*|[\w./-]*\w)|kernel\.((shm|msg)\w*\*?|sem))$/,
+    'must be a sysctl that each pod has for itself: one of net.*, fs.mqueue.*, kernel.shm*, kernel.msg* or kernel.sem (set others for the whole machine, in kernel.sysctls)',
+  );
+
+export const nodeSettingsSchema = z.strictObject({
+  labels: labelsSchema.optional().describe('Labels of the Node.'),
+  taints: z
+    .array(taintSchema)
+    .max(50)
+    .refine(
+      (taints) => new Set(taints.map(({ key, effect }) => `${key}:${effect}`)).size === taints.length,
+      'has two taints with the same key and effect: remove one',
+    )
+    .optional()
+    .describe('Taints of the Node.'),
+  reserved: reservedSchema.optional().describe('Resources for the system, which pods cannot request.'),
+  // A node has 256 addresses for pods, and needs a few spare ones while pods are replaced.
+  maxPods: z.int().min(1).max(250).optional().describe('The maximum number of pods. Default: 110.'),
+  allowedSysctls: z
+    .array(podSysctl)
+    .max(100)
+    .optional()
+    .describe(
+      'Sysctls that pods may set besides the safe ones, such as `net.ipv4.ip_forward` or `net.core.*`.',
+    ),
+});
+
+export type NodeSettings = z.infer<typeof nodeSettingsSchema>;
