@@ -73,6 +73,8 @@ export async function makeRootFileSystem(options: RootFileSystemOptions): Promis
     `-C${clusterBytes}`,
     `--compress-hints=${hints}`,
     `-T${tools.sourceDateEpoch}`,
+    // Files of container images keep their dates. The archive gives all other files the date of the build.
+    '--mkfs-time',
     `-U${uuid}`,
     '--tar=f',
     '--quiet',
