@@ -1,5 +1,5 @@
 /**
- * Tests the errors of `trivet boot` for invalid input. `qemu-tests/scenarios/boot-command.test.ts` starts
+ * Tests the errors of `trivet boot` for invalid input. `qemu-tests/scenarios/boot-command.long.test.ts` starts
  * machines with the command.
  */
 import { spawnSync } from 'node:child_process';

@@ -311,7 +311,11 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/admin',
     'runtime/raft',
   ],
-  'qemu-tests/scenarios/one-machine/update.test.ts': ['qemu-tests/rollback', 'qemu-tests', 'runtime/admin'],
+  'qemu-tests/scenarios/one-machine/update.long.test.ts': [
+    'qemu-tests/rollback',
+    'qemu-tests',
+    'runtime/admin',
+  ],
   'qemu-tests/scenarios/one-machine/from-release.long.test.ts': [
     'qemu-tests/rollback',
     'qemu-tests',
@@ -319,7 +323,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   'qemu-tests/bench': ['qemu-tests/targets', 'qemu-tests/lab', 'qemu-tests/machine', 'qemu-tests', 'image'],
   'qemu-tests/targets': ['qemu-tests/lab', 'qemu-tests/machine', 'qemu-tests', 'runtime/admin', 'image'],
-  'qemu-tests/scenarios/one-machine/configuration.test.ts': [
+  'qemu-tests/scenarios/one-machine/configuration.long.test.ts': [
     'runtime/admin',
     'runtime/config',
     'runtime/operator',
@@ -335,7 +339,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'qemu-tests/scenarios/self-update.long.test.ts': ['qemu-tests', 'runtime/raft', 'runtime/admin'],
   'qemu-tests/scenarios/installed.long.test.ts': ['qemu-tests'],
   // This test reads the datastore of a stopped machine from its disk.
-  'qemu-tests/scenarios/zero-touch.test.ts': [
+  'qemu-tests/scenarios/zero-touch.long.test.ts': [
     'runtime/admin',
     'runtime/cluster',
     'runtime/datastore',

@@ -8,8 +8,8 @@ import { configSchema } from '../../runtime/config/schema.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
 import { recipeFields } from '../recipe/schema.ts';
 
-const lines = readFileSync(path.join(import.meta.dirname, 'testing/released-interface.txt'), 'utf8').split(
-  '\n',
+const lines = ['0.1.0', '0.2.0'].flatMap((version) =>
+  readFileSync(path.join(import.meta.dirname, `testing/interface-${version}.txt`), 'utf8').split('\n'),
 );
 
 /** The words of the lines that begin with `kind`. */
@@ -37,7 +37,7 @@ function namesOf({ properties = {}, items, anyOf = [], oneOf = [] }: Field, name
 }
 
 t.test('every released command still has all of its options', async (t) => {
-  t.equal(released('command').length, 29);
+  t.equal(released('command').length, 29 + 38);
   for (const [name = '', ...options] of released('command')) {
     const command = [...builderCommands, ...deviceCommands].find((one) => one.name === name);
     t.ok(command, name);

@@ -1,10 +1,8 @@
 /**
- * `npm test`: runs the unit tests, builds the images, and runs the scenarios on virtual machines. The last
- * line has the totals: `N passed, N failed`.
+ * `npm test`: runs the unit tests, builds an image, and runs one scenario on a virtual machine. The last line
+ * has the totals: `N passed, N failed`.
  * - Four files of unit tests run at a time (see `lanesOf`).
- * - Scenarios with one machine run two at a time, because an emulated machine keeps one processor busy.
- *   Scenarios with several machines run one at a time.
- * - `--unit` runs only the unit tests, and `--vm` only the scenarios.
+ * - `--unit` runs only the unit tests, and `--vm` only the scenario.
  * - `--long` runs the files `*.long.test.ts`, which no other run includes. It also runs all tests of
  *   `partlyLongFiles`.
  */
@@ -18,7 +16,7 @@ import { runTestFiles } from './test-files.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
 /** The images that the scenarios boot. Each is built into out/ under its own name. */
-const recipes = ['recipes/cloud-x86_64.yaml', 'qemu-tests/scenarios/testing/alone.yaml'];
+const [cloudRecipe, aloneRecipe] = ['recipes/cloud-x86_64.yaml', 'qemu-tests/scenarios/testing/alone.yaml'];
 
 interface Sums {
   passed: number;
@@ -126,7 +124,7 @@ async function buildExecutables(): Promise<void> {
  * Builds the images for the scenarios.
  * @returns false when a build fails, because the scenarios cannot run without all images.
  */
-async function buildImages(): Promise<boolean> {
+async function buildImages(recipes: readonly string[]): Promise<boolean> {
   console.log('images for the scenarios');
   for (const recipe of recipes) if (!(await trivet('build', recipe))) return false;
   return true;
@@ -146,8 +144,11 @@ async function trivet(...words: readonly string[]): Promise<boolean> {
  * names a directory in which a scenario can save machines for other scenarios. If a build fails, `work` is
  * not called.
  */
-async function withImages(work: (environment: Record<string, string>) => Promise<void>): Promise<void> {
-  if (!(await buildImages())) return;
+async function withImages(
+  recipes: readonly string[],
+  work: (environment: Record<string, string>) => Promise<void>,
+): Promise<void> {
+  if (!(await buildImages(recipes))) return;
   const savedMachines = mkdtempSync(path.join(checkout, 'out', 'saved-machines-'));
   try {
     await work({ TRIVET_IMAGE_IS_BUILT: '1', TRIVET_SAVED_MACHINES: savedMachines });
@@ -157,21 +158,17 @@ async function withImages(work: (environment: Record<string, string>) => Promise
 }
 
 async function scenarios(): Promise<void> {
-  const several = testFiles('qemu-tests/scenarios/*.test.ts');
-  // In this order, update.test.ts comes first. It takes the longest, and would otherwise run alone at the
-  // end.
-  const single = testFiles('qemu-tests/scenarios/one-machine/*.test.ts').toReversed();
-  console.log(`scenarios on virtual machines: ${several.length + single.length} files`);
-  await withImages(async (environment) => {
-    await runFiles([several], environment);
-    await runFiles([single, []], environment);
-  });
+  const files = testFiles('qemu-tests/scenarios/**/*.test.ts');
+  console.log(`scenarios on virtual machines: ${files.length}`);
+  await withImages([aloneRecipe], (environment) => runFiles([files], environment));
 }
 
 async function longTests(): Promise<void> {
   const files = [...testFiles(longFiles, []), ...partlyLongFiles()];
   console.log(`long tests: ${files.length} files`);
-  await withImages((environment) => runFiles([files], { ...environment, TRIVET_LONG_STORIES: '1' }));
+  await withImages([cloudRecipe, aloneRecipe], (environment) =>
+    runFiles([files], { ...environment, TRIVET_LONG_STORIES: '1' }),
+  );
 }
 
 async function main(parts: readonly string[]): Promise<void> {

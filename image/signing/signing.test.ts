@@ -1,5 +1,5 @@
 /**
- * Tests keys and signatures. qemu-tests/scenarios/one-machine/secure-boot.test.ts shows that firmware accepts
+ * Tests keys and signatures. qemu-tests/scenarios/one-machine/secure-boot.long.test.ts shows that firmware accepts
  * them.
  */
 import { createPublicKey } from 'node:crypto';

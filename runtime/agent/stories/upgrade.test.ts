@@ -2,15 +2,22 @@
  * Upgrades members from a released version to the current version, one after the other, while clients write
  * and watch.
  */
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
 import { realClock } from '../../datastore/clock.ts';
 import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
 import type { Store } from '../../datastore/store.ts';
 import { etcdctl } from '../../datastore/testing/etcdctl.ts';
 import { until } from '../../testing/until.ts';
-import { firstRelease, unpackReleasedMember, unpackReleasedProgram } from './testing/released.ts';
+import { version } from '../../version.ts';
+import {
+  firstRelease,
+  secondRelease,
+  unpackReleasedMember,
+  unpackReleasedProgram,
+} from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -90,10 +97,43 @@ async function hashesOf(nodes: readonly TestNode[]): Promise<readonly string[]> 
   );
 }
 
-t.test('members of the first release can be upgraded and downgraded while clients write', async (t) => {
-  const program = unpackReleasedProgram(t as Test, firstRelease, t.testdir());
+interface Release {
+  readonly commit: string;
+  readonly version: string;
+  /** The features of the cluster that the release knows. */
+  readonly features: readonly string[];
+  /** The settings of the cluster in the release's data directory. */
+  readonly cluster: Record<string, unknown>;
+}
+
+const releases: readonly Release[] = [
+  {
+    commit: firstRelease,
+    version: '0.1.0',
+    features: [],
+    cluster: { name: 'released', secret: 'released-secret-0123456789', expect: 1 },
+  },
+  {
+    commit: secondRelease,
+    version: '0.2.0',
+    features: [leaderLeases],
+    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
+  },
+];
+
+for (const release of releases) {
+  t.test(`members of ${release.version} can be upgraded and downgraded while clients write`, (t) =>
+    upgradeMembers(t as Test, release),
+  );
+  t.test(`the current version finds all objects in the data of a member of ${release.version}`, (t) =>
+    openData(t as Test, release),
+  );
+}
+
+async function upgradeMembers(t: Test, release: Release): Promise<void> {
+  const program = unpackReleasedProgram(t, release.commit, t.testdir());
   if (program === null) return;
-  const nodes = await makeNodes(t as Test, { size: 3, api: true, programOf: () => program });
+  const nodes = await makeNodes(t, { size: 3, api: true, programOf: () => program });
   for (const node of nodes) node.start();
   await untilHighlyAvailable(nodes);
   const store = new EtcdStore({
@@ -115,18 +155,34 @@ t.test('members of the first release can be upgraded and downgraded while client
     await node.stop('SIGTERM');
     node.runBy(to);
     node.start();
-    const expected = to === undefined ? '0.2' : '0.1';
+    const expected = to === undefined ? version : release.version;
     await until(title, async () => (await versionOf(node)).startsWith(expected));
     await untilHighlyAvailable([node]);
     const hashes = await hashesOf(nodes);
     t.equal(new Set(hashes).size, 1, `${title}: all members have the same data`);
     const { features = [] } = await third.status();
-    if (node !== third) t.same(features, [], 'the cluster uses no feature that a member lacks');
+    if (node !== third)
+      t.same(
+        features.filter((name) => !release.features.includes(name)),
+        [],
+        'the cluster uses no feature that a member lacks',
+      );
   }
   await until(
     'the cluster has enabled the new features',
-    async () => ((await third.status()).features ?? []).length > 0,
+    async () => ((await third.status()).features ?? []).length === knownFeatures.length,
   );
+  if (release.features.length < knownFeatures.length) await downgradeToSpare(first, third, program);
+  await clients.stop();
+  const { items } = await store.range({ key: text.encode(prefix), end: text.encode('written0') });
+  const present = new Set(items.map(({ key }) => Buffer.from(key).toString()));
+  const lost = [...clients.acknowledged].filter((key) => !present.has(key));
+  t.ok(clients.acknowledged.size > 100, `${clients.acknowledged.size} writes were acknowledged`);
+  t.same(lost, [], 'no acknowledged write is lost');
+  t.same(clients.seen, [...present].sort(), 'the watch has sent each write once, in order');
+}
+
+async function downgradeToSpare(first: TestNode, third: TestNode, program: string): Promise<void> {
   await third.stop('SIGTERM');
   third.runBy(program);
   third.start();
@@ -143,23 +199,16 @@ t.test('members of the first release can be upgraded and downgraded while client
   third.runBy(undefined);
   third.start();
   await untilHighlyAvailable([first]);
-  await clients.stop();
-  const { items } = await store.range({ key: text.encode(prefix), end: text.encode('written0') });
-  const present = new Set(items.map(({ key }) => Buffer.from(key).toString()));
-  const lost = [...clients.acknowledged].filter((key) => !present.has(key));
-  t.ok(clients.acknowledged.size > 100, `${clients.acknowledged.size} writes were acknowledged`);
-  t.same(lost, [], 'no acknowledged write is lost');
-  t.same(clients.seen, [...present].sort(), 'the watch has sent each write once, in order');
-});
+}
 
-t.test('the current version finds all objects in the data of a member of the first release', async (t) => {
-  const [node] = (await makeNodes(t as Test, {
+async function openData(t: Test, release: Release): Promise<void> {
+  const [node] = (await makeNodes(t, {
     size: 1,
     api: true,
-    clusterOf: () => ({ name: 'released', secret: 'released-secret-0123456789', expect: 1 }),
+    clusterOf: () => release.cluster,
   })) as [TestNode];
   const { directory } = node;
-  if (!unpackReleasedMember(t as Test, firstRelease, directory)) return;
+  if (!unpackReleasedMember(t, release.commit, directory)) return;
   node.start();
   await until('the node leads its cluster', async () => (await node.status()).leader !== null);
   const listed = await etcdctl(`unix:${node.etcdSocket}`, ['get', '/registry/', '--prefix', '--keys-only']);
@@ -174,4 +223,13 @@ t.test('the current version finds all objects in the data of a member of the fir
   }
   await node.put('greeting', 'hello');
   t.equal(await node.get('greeting'), 'hello');
-});
+  if (release.commit !== secondRelease) return;
+  const [sales = ''] = globSync(path.join(node.dataDirectory, 'pods/claims/*/sales'));
+  t.match(readFileSync(sales, 'utf8'), '1234 sales', 'the claim has its data');
+  t.ok(keys.includes(`/registry/persistentvolumes/${path.basename(path.dirname(sales))}`), 'and its volume');
+  t.match(
+    JSON.stringify(await node.request('config.show')),
+    /"evictAfterSeconds"\],"value":45/,
+    'the setting of the cluster applies',
+  );
+}

@@ -9,6 +9,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import type { Test } from 'tap';
 
 export const firstRelease = '6a6d59a';
+export const secondRelease = 'b9ca5c5';
 
 /**
  * Returns the directory with the files of a release. If this machine has none, returns null and reports a

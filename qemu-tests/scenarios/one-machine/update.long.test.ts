@@ -6,7 +6,6 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { askInfo, putKey, readStatus, waitForCluster } from '../../lab/observe.ts';
 import { startCluster } from '../../lab/saved-machines.ts';
 import type { Machine } from '../../machine/machine.ts';
@@ -80,7 +79,7 @@ await t.test('the new version runs from slot b and is marked good', async (t) =>
   await machine.powerOff();
 });
 
-await t.test('the new version stays after a restart', longOnly, async (t) => {
+await t.test('the new version stays after a restart', async (t) => {
   const machine = updated as Machine;
   await machine.powerOn();
   const again = await waitForSystem(
@@ -101,7 +100,7 @@ await t.test(
   },
 );
 
-await t.test('the old version returns after three tries of a kernel that panics', longOnly, async (t) => {
+await t.test('the old version returns after three tries of a kernel that panics', async (t) => {
   const { starts } = await runCell(subject, 'panic', installed);
   t.equal(starts, 4);
 });

@@ -8,7 +8,6 @@ import t from 'tap';
 import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
 import type { ConfigReport } from '../../../runtime/config/explain.ts';
 import { provideOperatorKey } from '../../../runtime/operator/operator-key.ts';
-import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
 import { freePorts } from '../../lab/free-ports.ts';
 import { askInfo, askStatus } from '../../lab/observe.ts';
@@ -112,25 +111,18 @@ await t.test(
   },
 );
 
-await t.test(
-  'the operator reads the current log, and the log from before a power cut',
-  longOnly,
-  async (t) => {
-    const [machine] = lab.machines as [Machine];
-    const server = ['--server', `127.0.0.1:${forwardedPort}`, '--keys', copyOperatorKey(t.testdir({}))];
-    t.match(await trivet(['logs', ...server]), / trivet\[\d+\]: trivet: /);
-    t.match(await trivet(['logs', 'system', ...server]), / kernel: Linux version /);
-    await t.rejects(
-      trivet(['logs', '--previous', ...server]),
-      /No messages were saved before the last start/,
-    );
-    await machine.cutPower();
-    await machine.powerOn();
-    const report = (): string => machine.report();
-    const previous = await waitUntil(
-      { what: 'the machine shows the saved log', limitSeconds: formingLimitSeconds, report },
-      () => trivet(['logs', '--previous', ...server]),
-    );
-    t.match(previous, / trivet\[\d+\]: trivet: /);
-  },
-);
+await t.test('the operator reads the current log, and the log from before a power cut', async (t) => {
+  const [machine] = lab.machines as [Machine];
+  const server = ['--server', `127.0.0.1:${forwardedPort}`, '--keys', copyOperatorKey(t.testdir({}))];
+  t.match(await trivet(['logs', ...server]), / trivet\[\d+\]: trivet: /);
+  t.match(await trivet(['logs', 'system', ...server]), / kernel: Linux version /);
+  await t.rejects(trivet(['logs', '--previous', ...server]), /No messages were saved before the last start/);
+  await machine.cutPower();
+  await machine.powerOn();
+  const report = (): string => machine.report();
+  const previous = await waitUntil(
+    { what: 'the machine shows the saved log', limitSeconds: formingLimitSeconds, report },
+    () => trivet(['logs', '--previous', ...server]),
+  );
+  t.match(previous, / trivet\[\d+\]: trivet: /);
+});

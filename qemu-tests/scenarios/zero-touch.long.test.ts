@@ -13,7 +13,6 @@ import type { ClusterStatus } from '../../runtime/admin/protocol.ts';
 import { readAuthority } from '../../runtime/cluster/members/roster.ts';
 import { StateView } from '../../runtime/datastore/state-machine/reading.ts';
 import { openForReading } from '../../runtime/datastore/state-machine/tables.ts';
-import { longOnly } from '../../runtime/testing/long-run.ts';
 import { askInfo, askStatus, findLeader, putKey, readStatus, waitForHa } from '../lab/observe.ts';
 import { withDataPartition } from '../lab/search-disk.ts';
 import { waitUntil } from '../lab/wait.ts';
@@ -157,7 +156,6 @@ await t.test('three machines with cards of one batch form a highly available clu
 
 await t.test(
   'the cluster refuses a used card and a card of another batch, and their machines report the reason',
-  longOnly,
   async (t) => {
     const [again, foreign] = [await addMachineWithCard(bundle1), await addMachineWithCard(foreignBundle)];
     await Promise.all([again.powerOn(), foreign.powerOn()]);
@@ -218,7 +216,6 @@ await t.test(
 
 await t.test(
   'the cluster keeps every write when all machines lose power and return with new addresses and wrong clocks',
-  longOnly,
   async (t) => {
     const ids = await identities();
     const acknowledged = await writeUntilPowerCut(machines, writesBeforeCut);
@@ -248,7 +245,6 @@ await t.test(
 
 await t.test(
   'the disk of the founding machine contains no secret; the cluster refuses a copy of this disk, and reports both machines',
-  longOnly,
   async (t) => {
     const founder = machines.find(({ console }) =>
       console.lines.some((line) => /starting the cluster/.test(line)),
@@ -316,7 +312,7 @@ function lookForSecrets(machine: Machine): string[] {
   });
 }
 
-await t.test('the cluster refuses the disk of a machine that was removed', longOnly, async (t) => {
+await t.test('the cluster refuses the disk of a machine that was removed', async (t) => {
   const { id } = await askInfo(third);
   const answer = await first.request('node.remove', { node: id }, 90_000);
   t.match(answer, { id, done: true });

@@ -2,7 +2,6 @@
 import t from 'tap';
 import { sectorSize } from '../../../image/formats/gpt/layout.ts';
 import type { ResetAnswer } from '../../../runtime/admin/protocol.ts';
-import { longOnly } from '../../../runtime/testing/long-run.ts';
 import { findPartition, growDisk, offsetOf, readDisk, wipeDisk } from '../../lab/disk-surgery.ts';
 import { askInfo, getKey, putKey, waitForCluster } from '../../lab/observe.ts';
 import { startCluster } from '../../lab/saved-machines.ts';
@@ -49,38 +48,31 @@ function sizes(): { readonly partition: number; readonly fileSystem: number } {
 
 let firstId = '';
 
-await t.test(
-  'a factory reset needs a confirmation, and then gives the machine a new identity',
-  longOnly,
-  async (t) => {
-    const { id, name } = await askInfo(machine);
-    await putKey(machine, 'story/data', 'kept');
-    const asked = (await machine.request('system.reset')) as ResetAnswer;
-    t.match(asked, { done: false, plan: { name, quorum: /only voter/ } });
-    await t.rejects(
-      machine.request('system.reset', { confirm: 'another' }),
-      /is not the name of this machine/,
-    );
-    t.equal(await readKey(machine, 'story/data'), 'kept');
-    const linesBefore = machine.console.lines.length;
-    t.match(await machine.request('system.reset', { confirm: name }), { done: true });
-    await waitUntil(
-      {
-        what: 'the machine has a new identity',
-        limitSeconds: returnLimitSeconds,
-        report: () => machine.report(),
-      },
-      async () => ((await askInfo(machine)).id === id ? null : true),
-    );
-    await waitForCluster([machine], formingLimitSeconds);
-    t.not((await askInfo(machine)).name, name);
-    t.equal(await getKey(machine, 'story/data'), null);
-    t.notOk(
-      hasPrinted(/trivet data check/, linesBefore),
-      'nothing is reported about a file system without errors',
-    );
-  },
-);
+await t.test('a factory reset needs a confirmation, and then gives the machine a new identity', async (t) => {
+  const { id, name } = await askInfo(machine);
+  await putKey(machine, 'story/data', 'kept');
+  const asked = (await machine.request('system.reset')) as ResetAnswer;
+  t.match(asked, { done: false, plan: { name, quorum: /only voter/ } });
+  await t.rejects(machine.request('system.reset', { confirm: 'another' }), /is not the name of this machine/);
+  t.equal(await readKey(machine, 'story/data'), 'kept');
+  const linesBefore = machine.console.lines.length;
+  t.match(await machine.request('system.reset', { confirm: name }), { done: true });
+  await waitUntil(
+    {
+      what: 'the machine has a new identity',
+      limitSeconds: returnLimitSeconds,
+      report: () => machine.report(),
+    },
+    async () => ((await askInfo(machine)).id === id ? null : true),
+  );
+  await waitForCluster([machine], formingLimitSeconds);
+  t.not((await askInfo(machine)).name, name);
+  t.equal(await getKey(machine, 'story/data'), null);
+  t.notOk(
+    hasPrinted(/trivet data check/, linesBefore),
+    'nothing is reported about a file system without errors',
+  );
+});
 
 await t.test('the machine repairs a file system without a super block, and uses a larger disk', async (t) => {
   await putKey(machine, 'story/data', 'kept');
@@ -110,15 +102,11 @@ await t.test('the machine repairs a file system without a super block, and uses 
   );
 });
 
-await t.test(
-  'the machine makes a new file system if nothing is left on the data partition',
-  longOnly,
-  async (t) => {
-    // Wipe the super block, its first copy, and everything between them.
-    wipeDisk(machine.diskFile, offsetOf(findPartition(machine.diskFile, 'data')), 256 * 1024 ** 2);
-    await start();
-    t.ok(hasPrinted(/trivet data check: nothing is left on the data partition: making a new file system/));
-    t.not((await askInfo(machine)).id, firstId);
-    t.equal(await getKey(machine, 'story/data'), null);
-  },
-);
+await t.test('the machine makes a new file system if nothing is left on the data partition', async (t) => {
+  // Wipe the super block, its first copy, and everything between them.
+  wipeDisk(machine.diskFile, offsetOf(findPartition(machine.diskFile, 'data')), 256 * 1024 ** 2);
+  await start();
+  t.ok(hasPrinted(/trivet data check: nothing is left on the data partition: making a new file system/));
+  t.not((await askInfo(machine)).id, firstId);
+  t.equal(await getKey(machine, 'story/data'), null);
+});
