@@ -19,6 +19,7 @@ export type BuildErrorCode =
   | 'publish'
   | 'directory'
   | 'factory'
+  | 'local-cluster'
   | 'verification';
 
 export class BuildError extends Error {

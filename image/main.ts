@@ -22,12 +22,14 @@ import { openCache } from './cache/cache.ts';
 import { explainCacheFailure } from './cache/explain-failure.ts';
 import { builderCommands } from './cli/builder-commands.ts';
 import { isForDevice, runDeviceCommand } from './cli/device.ts';
+import { localClusterCommands } from './cli/local-cluster-commands.ts';
 
 const cli = cac('trivet');
-const completion = completionCommand(() => [...builderCommands, ...deviceCommands]);
-addCommands(cli, [...builderCommands, completion]);
+const completion = completionCommand(() => [...localClusterCommands, ...builderCommands, ...deviceCommands]);
+addCommands(cli, [...localClusterCommands, ...builderCommands, completion]);
 cli.option('-v, --version', 'Print version, commit and components of the program; with --json as JSON');
 setHelp(cli, 'Trivet: from a recipe to a highly available Kubernetes cluster', [
+  { title: 'A cluster on this computer', commands: localClusterCommands },
   { title: 'Build and write images', commands: [...builderCommands, completion] },
   {
     title: 'Clusters and machines (use --server ADDRESS for a machine, or --socket PATH after "trivet boot")',

@@ -11,11 +11,13 @@ import type { Command, Option } from '../../runtime/cli/words/command.ts';
 import { completionCommand } from '../../runtime/cli/words/completion.ts';
 import { describeOption, usagesOf } from '../../runtime/cli/words/help.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
+import { localClusterCommands } from '../cli/local-cluster-commands.ts';
 
 export const referenceFile = path.resolve(import.meta.dirname, '../../docs/commands.md');
 
 /** All commands of the program on a workstation. */
 export const allCommands: readonly Command[] = [
+  ...localClusterCommands,
   ...builderCommands,
   ...deviceCommands,
   completionCommand(() => []),
@@ -38,6 +40,7 @@ export function formatReference(): string {
   const isPersonal = ({ isInternal }: Command): boolean => isInternal !== true;
   return [
     introduction + formatOptions(nodeOptions),
+    `## A cluster on this computer\n\n${localClusterCommands.map(formatCommand).join('\n')}`,
     `## Build and write images\n\n${builderCommands.map(formatCommand).join('\n')}`,
     `## Clusters and machines\n\n${deviceCommands.filter(isPersonal).map(formatCommand).join('\n')}`,
     `## Your shell\n\n${formatCommand(completionCommand(() => []))}`,

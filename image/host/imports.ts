@@ -195,6 +195,8 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // Like the controllers, the node agent is a client of the API.
   'runtime/node': [
+    // A node admits pods by the scheduler's rules.
+    'runtime/scheduler',
     'runtime/node/helper.ts',
     'runtime/network',
     'runtime/node/engine',
@@ -235,6 +237,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'runtime/cluster-network.test.ts': ['runtime/cluster-network.ts'],
   'runtime/missing-reader.ts': [],
   'runtime/testing': [],
+  'runtime/private-host': [],
 
   // The builder writes updates and vouchers, and the runtime reads them, so both sides share the formats.
   image: [
@@ -269,6 +272,16 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/operator',
     'runtime/operator/operator-key.ts',
     'runtime/vouchers',
+  ],
+  // Local clusters use parts of the build, and reach their nodes as an operator does.
+  'image/up': [
+    'image',
+    'runtime/private-host',
+    'runtime/cli',
+    'runtime/operator',
+    'runtime/config',
+    'runtime/apiserver/schemas',
+    'runtime/version.ts',
   ],
   // The flasher uses the build, but the build must not use the flasher.
   'image/flash': ['image', 'image/formats', 'runtime/config'],
@@ -387,7 +400,7 @@ const testsMayAlsoImport: Readonly<Record<string, readonly string[]>> = {
   // Binding a pod to a node is a subresource.
   'runtime/scheduler': ['runtime/subresources'],
   // The tests send an operator's requests to agents.
-  'runtime/agent': ['runtime/operator'],
+  'runtime/agent': ['runtime/operator', 'image/up'],
   // The tests of the executable run its agent.
   image: ['runtime/agent'],
 };
@@ -395,7 +408,7 @@ const testsMayAlsoImport: Readonly<Record<string, readonly string[]>> = {
 /** Every file may import these. */
 const forAll = ['runtime/message-of.ts', 'runtime/missing-reader.ts', 'runtime/cluster-network.ts'];
 /** Every test may also import these. */
-const forAllTests = ['runtime/testing'];
+const forAllTests = ['runtime/testing', 'runtime/private-host'];
 
 const importPattern =
   /(?:^|\n)\s*(?:import|export)\s[^'";]*?from\s+'(\.[^']+)'|import\(\s*'(\.[^']+)'\s*\)|(?:^|\n)\s*import\s+'(\.[^']+)'/g;

@@ -10,99 +10,38 @@
  *   node image/host/reference-tools.ts     makes out/reference-tools/{etcd,etcdctl,kubectl,containers/},
  *                                          and prints their paths
  */
-import { existsSync } from 'node:fs';
 import { chmod, copyFile, mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
 import { type Cache, cached, cacheKey, openCache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
 import { checkout } from '../checkout.ts';
-import { buildNative, type NativePrograms } from '../native/build.ts';
 import { openApt, updateLists } from '../packages/apt.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
 import { run } from '../process/run.ts';
-import { addLibraries } from '../root/libraries.ts';
-import { placeCopy, placeLink } from '../root/place.ts';
 import { hostArchitecture } from '../tools/tools.ts';
+import { type NodePrograms, placeNodePrograms, provideNodePrograms } from '../up/node-programs.ts';
 
 const programs = ['etcd', 'etcdctl', 'kubectl'] as const;
 const containerDirectory = 'containers';
-/**
- * The files of the root directory for containerd. Busybox provides the commands in `/bin` of that directory,
- * and is also part of test images.
- */
-const containerPrograms: readonly string[] = [
-  'usr/bin/containerd',
-  'usr/bin/containerd-shim-runc-v2',
-  'usr/bin/crun',
-  'usr/sbin/runc',
-  'usr/bin/busybox',
-  'usr/bin/ip',
-  'usr/sbin/nft',
-  'usr/bin/wg',
-  // For machines whose kernel has no WireGuard
-  'usr/bin/wireguard-go',
-];
 /** The packages of the programs. */
-const programPackages: readonly string[] = [
-  'etcd-server',
-  'etcd-client',
-  'kubectl',
-  'containerd',
-  'crun',
-  'runc',
-  'busybox-static',
-  'iproute2',
-  'nftables',
-  'wireguard-tools',
-  'wireguard-go',
-];
-/** The packages of the libraries to which Debian links the programs. */
-const libraryPackages: readonly string[] = [
-  'libc6',
-  'libcap2',
-  'libseccomp2',
-  'libsystemd0',
-  'libyajl2',
-  // For ip
-  'libbpf1',
-  'libelf1t64',
-  'libmnl0',
-  'libpcre2-8-0',
-  'libselinux1',
-  'libzstd1',
-  'zlib1g',
-  // For nft
-  'libbsd0',
-  'libedit2',
-  'libgmp10',
-  'libjansson4',
-  'libmd0',
-  'libnftables1',
-  'libnftnl11',
-  'libtinfo6',
-  'libxtables12',
-];
+const programPackages: readonly string[] = ['etcd-server', 'etcd-client', 'kubectl'];
 const loader = path.basename(hostArchitecture.loader);
 const results = [...programs, containerDirectory];
-const files = [...results, ...containerPrograms.map((name) => path.join(containerDirectory, name))];
 
 /**
- * Makes `directory` a link to the programs in the cache, and fetches them first if the cache lacks them. Does
- * nothing if `directory` has the programs already.
+ * Makes `directory` a link to the programs in the cache, and fetches them first if the cache lacks them.
  */
 async function provideTools(directory: string): Promise<void> {
-  if (files.every((name) => existsSync(path.join(directory, name)))) return;
   const cache = openCache();
-  const packages = await choosePackages(cache);
-  const native = await buildNative({ cache, architecture: hostArchitecture });
+  const nodePrograms = await provideNodePrograms(cache);
   const tree = await cached(
     cache,
     'reference-tools',
-    cacheKey([...packages.map((item) => item.sha256), path.basename(path.dirname(native.native))]),
-    (output) => unpack(cache, packages, native, output),
+    cacheKey([programPackages, nodePrograms]),
+    async (output) => unpack(cache, await choosePackages(cache), nodePrograms, output),
   );
   await mkdir(path.dirname(directory), { recursive: true });
   // Rename the finished link into place, so that another process never sees an incomplete directory.
@@ -115,7 +54,7 @@ async function choosePackages(cache: Cache): Promise<readonly Package[]> {
   const apt = await openApt(cache, hostArchitecture.debian);
   await updateLists(apt, false);
   const all = await resolvePackages(apt, cache, programPackages);
-  const wanted = [...programPackages, ...libraryPackages];
+  const wanted = [...programPackages, 'libc6'];
   const packages = all.filter((item) => wanted.includes(item.name));
   await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
   return packages;
@@ -128,7 +67,7 @@ async function choosePackages(cache: Cache): Promise<readonly Package[]> {
 async function unpack(
   cache: Cache,
   packages: readonly Package[],
-  native: NativePrograms,
+  nodePrograms: NodePrograms,
   output: string,
 ): Promise<void> {
   await using work = await temporaryDirectory(cache, 'building');
@@ -146,22 +85,7 @@ async function unpack(
     await writeFile(path.join(output, name), startScript(name));
     await chmod(path.join(output, name), 0o755);
   }
-  await makeContainerDirectory(work.directory, native, path.join(output, containerDirectory));
-}
-
-async function makeContainerDirectory(
-  packages: string,
-  { native, pause }: NativePrograms,
-  root: string,
-): Promise<void> {
-  const files = [...containerPrograms, path.join('usr', hostArchitecture.loader)];
-  for (const name of files) await placeCopy(root, name, path.join(packages, name));
-  await addLibraries(root, files, [packages], hostArchitecture);
-  // The same places as in the image of a device.
-  await placeCopy(root, 'usr/lib/trivet/native', native);
-  await placeCopy(root, 'usr/lib/trivet/pause', pause);
-  await placeLink(root, 'usr/lib/trivet/helper', 'native');
-  for (const name of ['trivet', 'loopback']) await placeLink(root, `usr/lib/trivet/cni/${name}`, '../native');
+  await placeNodePrograms(path.join(output, containerDirectory), nodePrograms);
 }
 
 /**

@@ -7,26 +7,15 @@
  */
 
 import { messageOf } from '../../runtime/message-of.ts';
-import { bundleRuntime } from '../binary/bundle.ts';
-import { addSchemas } from '../binary/schemas.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
-import { checkout, version } from '../checkout.ts';
-import { hostArchitecture } from '../tools/tools.ts';
+import { bundleAgent } from '../up/agent-bundles.ts';
 
 const [directory] = process.argv.slice(2);
 
 try {
   if (directory === undefined) throw new BuildError('command-failed', 'name a directory for the bundles');
-  const bundledFiles = await bundleRuntime({
-    checkout,
-    version,
-    architecture: hostArchitecture,
-    linkage: 'dynamic',
-    commit: 'tests',
-    outputDirectory: directory,
-  });
-  await addSchemas({ checkout, cache: openCache(), bundleDirectory: directory, bundledFiles });
+  await bundleAgent(openCache(), directory, 'tests');
 } catch (error) {
   console.error(`test-agent: ${messageOf(error)}`);
   process.exitCode = 1;

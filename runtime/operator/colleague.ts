@@ -5,28 +5,13 @@
  * does not reactivate an old certificate.
  */
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
-import https from 'node:https';
 import * as z from 'zod';
-import type { OperatorCertificate } from '../admin/protocol.ts';
-import type { KubeconfigNode } from './kubeconfig.ts';
+import { AccessError, type ApiAccess, ask, requireSuccess } from './api-request.ts';
 
 /** Valid names for colleagues. Such a name becomes part of object names and user names. */
 export const colleagueName = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 
-/** The operator's access to a node's Kubernetes API. */
-export interface ApiAccess extends Pick<OperatorCertificate, 'certificate' | 'caCertificate'> {
-  readonly node: KubeconfigNode;
-  /** PKCS #8 in PEM. */
-  readonly privateKey: string;
-}
-
-/** The cluster has refused a request, or did not answer. */
-export class AccessError extends Error {
-  override readonly name = 'AccessError';
-}
-
 const validSeconds = 365 * 24 * 3600;
-const limitMilliseconds = 60_000;
 const bindingsPath = '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings';
 const rolesPath = '/apis/rbac.authorization.k8s.io/v1/clusterroles';
 const signedSchema = z.object({ certificate: z.string().includes('BEGIN CERTIFICATE') });
@@ -73,54 +58,4 @@ export async function revokeAccess(api: ApiAccess, user: string): Promise<void> 
 
 function bindingOf(user: string): string {
   return `trivet:user:${user}`;
-}
-
-interface ApiAnswer {
-  readonly status: number;
-  readonly text: string;
-}
-
-function requireSuccess({ status, text }: ApiAnswer): void {
-  if (status >= 200 && status < 300) return;
-  let message = `status ${status}`;
-  try {
-    message = String((JSON.parse(text) as { readonly message?: unknown }).message ?? message);
-  } catch {
-    // The answer is not from the API server, so its text would not help.
-  }
-  throw new AccessError(`The Kubernetes API refused the request: ${message}`);
-}
-
-function ask(api: ApiAccess, method: string, path: string, body?: unknown): Promise<ApiAnswer> {
-  const { node, certificate, caCertificate, privateKey } = api;
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void =>
-      reject(new AccessError(`The Kubernetes API of ${node.name} does not answer: ${error.message}.`));
-    const request = https.request(
-      {
-        host: node.host,
-        port: node.port,
-        method,
-        path,
-        key: privateKey,
-        cert: certificate,
-        ca: caCertificate,
-        servername: 'kubernetes',
-        headers: { 'Content-Type': 'application/json', Accept: 'application/json' },
-        timeout: limitMilliseconds,
-        agent: false,
-      },
-      (response) => {
-        const pieces: Buffer[] = [];
-        response.on('data', (piece: Buffer) => pieces.push(piece));
-        response.on('error', fail);
-        response.on('end', () =>
-          resolve({ status: response.statusCode ?? 0, text: Buffer.concat(pieces).toString('utf8') }),
-        );
-      },
-    );
-    request.on('timeout', () => request.destroy(new Error('it took too long')));
-    request.on('error', fail);
-    request.end(body === undefined ? undefined : JSON.stringify(body));
-  });
 }

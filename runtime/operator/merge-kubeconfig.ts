@@ -43,6 +43,30 @@ export function mergeKubeconfig(file: string, text: string): void {
   writePrivate(file, stringify(merged, { lineWidth: 0 }));
 }
 
+/**
+ * Removes a user from the file, with its contexts and their clusters. No other context becomes the current
+ * one, because the next command of kubectl would then act on a cluster that nobody has chosen. Throws
+ * `KubeconfigError`.
+ */
+export function removeFromKubeconfig(file: string, user: string): void {
+  const { 'current-context': current, ...before } = readKubeconfig(file);
+  if (!before.users?.some(({ name }) => name === user)) return;
+  const partsOf = (entry: object) =>
+    (entry as { context?: { user?: string; cluster?: string } }).context ?? {};
+  const removed = (before.contexts ?? []).filter((entry) => partsOf(entry).user === user);
+  const contexts = (before.contexts ?? []).filter((entry) => !removed.includes(entry));
+  const uses = (entries: readonly object[], cluster: string): boolean =>
+    entries.some((entry) => partsOf(entry).cluster === cluster);
+  const after = {
+    ...before,
+    clusters: before.clusters?.filter(({ name }) => !uses(removed, name) || uses(contexts, name)),
+    users: before.users.filter(({ name }) => name !== user),
+    contexts,
+    'current-context': removed.some(({ name }) => name === current) ? '' : current,
+  };
+  writePrivate(file, stringify(after, { lineWidth: 0 }));
+}
+
 /** Replaces a file atomically. Only its owner can read it. Throws `KubeconfigError`. */
 export function writePrivate(file: string, text: string): void {
   const temporary = `${file}.${process.pid}`;
@@ -67,7 +91,7 @@ function readKubeconfig(file: string): Kubeconfig {
   try {
     return kubeconfigSchema.parse(parse(text) ?? {});
   } catch (error) {
-    const advice = 'Nothing was changed: repair the file, or write to another one with --out.';
+    const advice = 'Nothing was changed: repair the file, or name another one in the variable KUBECONFIG.';
     throw new KubeconfigError(`${file} is not a kubeconfig. ${advice}`, { cause: error });
   }
 }

@@ -3,6 +3,7 @@
  * does not start.
  */
 import t from 'tap';
+import { version as ownVersion } from '../../../image/checkout.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
 import { getKey, putKey, waitForCluster } from '../../lab/observe.ts';
 import { waitUntil } from '../../lab/wait.ts';
@@ -51,7 +52,7 @@ async function update(
 }
 
 await t.test('the machine installs a new version, and downloads only a patch', async (t) => {
-  await source.prepare(recipe, '0.2.0');
+  await source.prepare(recipe, ownVersion);
   (await source.prepare(recipe, '9.0.0')).release();
   await update(({ version, state }) => version === '9.0.0' && state === 'good');
   t.equal(await getKey(machine, 'before'), 'the update');

@@ -83,7 +83,10 @@ function startClients(store: Store) {
 /** Returns each member's checksum of its data, all taken at the same revision. */
 async function hashesOf(nodes: readonly TestNode[]): Promise<readonly string[]> {
   const endpointOf = (node: TestNode): string => `unix:${node.etcdSocket}`;
-  const first = await etcdctl(endpointOf(nodes[0] as TestNode), ['get', 'x', '-w', 'json']);
+  const first = await until('the first member answers', async () => {
+    const result = await etcdctl(endpointOf(nodes[0] as TestNode), ['get', 'x', '-w', 'json']);
+    return result.code === 0 && result;
+  });
   const { revision } = (JSON.parse(first.stdout) as { header: { revision: number } }).header;
   return Promise.all(
     nodes.map((node) =>

@@ -2,17 +2,17 @@
  * Starts, stops and kills real agent processes on loopback for tests, and sends requests to their sockets.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
+import { unitEnvironment } from '../../../../image/up/agent-environment.ts';
 import { askAgent } from '../../../admin/client.ts';
 import type { ClusterStatus, NodeInfo } from '../../../admin/protocol.ts';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
 
-const unitFile = path.resolve(import.meta.dirname, '../../../../image/units/system/trivet.service');
 /** Short Raft times, so that tests are fast. A test can replace them with `more.datastore`. */
 const timing = { heartbeatMilliseconds: 50, electionMilliseconds: 500 };
 
@@ -257,17 +257,6 @@ function shiftedClock(milliseconds: number): Record<string, string> {
     NODE_OPTIONS: `${NODE_OPTIONS} --require=${file}`,
     TRIVET_TEST_CLOCK_SHIFT: String(milliseconds),
   };
-}
-
-/**
- * Reads the settings for memory and threads from the image's systemd unit, so that agents in tests and
- * benchmarks have the same settings as on a device.
- */
-function unitEnvironment(): Record<string, string> {
-  const lines = readFileSync(unitFile, 'utf8').matchAll(
-    /^Environment="?((?:NODE_OPTIONS|MALLOC_\w+)=[^"\n]*)/gm,
-  );
-  return Object.fromEntries([...lines].map(([, text = '']) => text.split(/=(.*)/).slice(0, 2)));
 }
 
 /** Waits until a running node reports that the cluster is highly available. */

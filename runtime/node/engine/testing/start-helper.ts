@@ -1,5 +1,5 @@
 /** Starts the privileged helper of a node in the private host of a test's containerd. */
-import { existsSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -20,8 +20,13 @@ export interface StartedHelper {
 export async function startHelper({ containerd: { directory, host } }: Engine): Promise<StartedHelper> {
   const own = path.join(directory, 'helper.sock');
   const pods = path.join(directory, 'pods');
-  host.spawn('/bin/mkdir', ['-p', pods]);
-  host.spawn('/usr/lib/trivet/helper', ['--directory', pods, '--listen', own], 'inherit');
+  const kubelet = path.join(directory, 'kubelet');
+  for (const place of [pods, path.join(kubelet, 'pods')]) mkdirSync(place, { recursive: true });
+  host.spawn(
+    '/usr/lib/trivet/helper',
+    ['--directory', pods, '--kubelet', kubelet, '--listen', own],
+    'inherit',
+  );
   await until('the helper listens', async () => existsSync(own), 10);
   const ask: AskHelper = (request) =>
     askHelper(

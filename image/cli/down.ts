@@ -1,0 +1,33 @@
+/** `trivet down`: removes clusters of `trivet up`. */
+import path from 'node:path';
+import { BuildError } from '../build-error.ts';
+import { clustersDirectory, listClusters, readClusterName } from '../up/cluster-record.ts';
+import { lockClusters, removeCluster } from '../up/remove-cluster.ts';
+import { useOwnHome } from '../up/user-kubeconfig.ts';
+
+/** Succeeds also if there is no such cluster, so that scripts can always end with this command. */
+export async function downCommand(options: {
+  readonly name: string | undefined;
+  readonly all: boolean;
+}): Promise<void> {
+  if (options.all && options.name !== undefined)
+    throw new BuildError('usage', '--all removes every cluster: leave out --name, or --all.');
+  const wanted = readClusterName(options.name);
+  useOwnHome();
+  const chosen = (): readonly string[] => listClusters().filter((name) => options.all || name === wanted);
+  if (chosen().length === 0) {
+    const others = listClusters();
+    const sentences = [
+      options.all ? 'There is no cluster.' : `There is no cluster ${wanted}.`,
+      ...(others.length > 0 ? [`Choose one with --name: ${others.join(', ')}.`] : []),
+      ...(process.geteuid?.() === 0 ? [] : ['For a cluster that was started with sudo, use sudo here too.']),
+    ];
+    process.stderr.write(`${sentences.join(' ')}\n`);
+    return;
+  }
+  await using _lock = await lockClusters();
+  for (const name of chosen()) {
+    await removeCluster(path.join(clustersDirectory(), name));
+    process.stdout.write(`The cluster ${name} is removed.\n`);
+  }
+}

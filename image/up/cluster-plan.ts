@@ -1,0 +1,106 @@
+/** Describes a local cluster as plain data, and derives the names, addresses and settings of its nodes. */
+import path from 'node:path';
+import type { PublishedPort } from './published-ports.ts';
+
+type Settings = Readonly<Record<string, unknown>>;
+
+export interface ClusterPlan {
+  readonly name: string;
+  /** The directory for all files of the cluster; see `pathsOf`. */
+  readonly directory: string;
+  readonly nodes: number;
+  /** Whether one agent runs directly on this machine, without containers. This needs no root. */
+  readonly isApiOnly: boolean;
+  /** Whether the cluster's network has no way out. */
+  readonly isOffline: boolean;
+  readonly ports: readonly PublishedPort[];
+  /** The agent's configuration from the recipe. */
+  readonly settings: Settings;
+  readonly secret: string;
+  /** The public key of the cluster's own operator. */
+  readonly operatorKey: string;
+}
+
+/** The highest value of `cluster.expect`. */
+export const maxNodes = 7;
+export const operatorName = 'admin';
+export const [apiPort, peerPort] = [6443, 7443];
+
+const subnet = '192.168.77';
+/** Every cluster has a network namespace of its own, so all clusters use the same addresses. */
+export const addresses = {
+  range: `${subnet}.0/24`,
+  switch: `${subnet}.1`,
+  /** slirp4netns answers at the second and third address of its range. */
+  gateway: `${subnet}.2`,
+  nameServer: `${subnet}.3`,
+  ofNode: (index: number): string => `${subnet}.${11 + index}`,
+} as const;
+
+export const nodeName = (index: number): string => `node-${index + 1}`;
+
+/** The cluster's name in a kubeconfig. The names of real clusters have no dot, so they are never replaced. */
+export const contextName = (cluster: string): string => `${cluster}.trivet`;
+
+export function pathsOf(directory: string) {
+  return {
+    /** The programs and container images, which all nodes share. */
+    system: path.join(directory, 'system'),
+    /** A directory for each private host that runs. */
+    hosts: path.join(directory, 'hosts'),
+    /** The `/var` of each node. */
+    disks: path.join(directory, 'disks'),
+    logs: path.join(directory, 'logs'),
+    keys: path.join(directory, 'keys'),
+    kubeconfig: path.join(directory, 'kubeconfig'),
+  } as const;
+}
+
+/** The agent's bundles, relative to the directory `system`. */
+export const agentDirectory = 'usr/lib/trivet/agent';
+
+/**
+ * The settings of a recipe that `agentSettings` replaces or leaves out. With them, a local node would look
+ * for the real cluster, write to its etcd, or wait for an approval.
+ */
+export const replacedSettings: readonly string[] = [
+  'discovery',
+  'peers',
+  'admin',
+  'updates',
+  'operators',
+  'node.name',
+  'datastore.etcd',
+  'cluster.token',
+  'cluster.voucher',
+  'cluster.enrolment',
+];
+
+/** Returns the configuration of the agent with this index. */
+export function agentSettings(plan: ClusterPlan, index: number): Record<string, object> {
+  const kept = without(plan.settings, replacedSettings) as Record<string, object>;
+  const others = Array.from({ length: plan.nodes }, (_, other) => addresses.ofNode(other)).toSpliced(
+    index,
+    1,
+  );
+  return {
+    ...kept,
+    cluster: { ...kept.cluster, name: plan.name, secret: plan.secret, expect: plan.nodes },
+    node: { ...kept.node, name: nodeName(index), ...(plan.isApiOnly ? { containers: 'off' } : {}) },
+    discovery: { mdns: false, addresses: others },
+    operators: [{ name: operatorName, key: plan.operatorKey }],
+  };
+}
+
+export function runsContainers({ isApiOnly, settings }: ClusterPlan): boolean {
+  return !isApiOnly && (settings.node as Settings | undefined)?.containers !== 'off';
+}
+
+function without(settings: Settings, fields: readonly string[]): Settings {
+  const copy = structuredClone(settings) as Record<string, Record<string, unknown> | undefined>;
+  for (const [section = '', field] of fields.map((name) => name.split('.'))) {
+    if (field === undefined) delete copy[section];
+    else delete copy[section]?.[field];
+  }
+  return copy;
+}

@@ -1,0 +1,124 @@
+/** One node of a local cluster: a private host that runs the helper, containerd and the agent. */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import {
+  killInside,
+  type PrivateHost,
+  runScript,
+  startPrivateHost,
+} from '../../runtime/private-host/private-host.ts';
+import { proxyEnvironment, unitEnvironment } from './agent-environment.ts';
+import {
+  addresses,
+  agentDirectory,
+  agentSettings,
+  type ClusterPlan,
+  nodeName,
+  pathsOf,
+} from './cluster-plan.ts';
+import type { LocalNetwork } from './local-network.ts';
+import { SupervisedProgram } from './supervised-program.ts';
+
+/** The shell commands that take the place of the image's units. */
+const commands = {
+  helper:
+    'rm -f /run/trivet/helper.sock; exec /usr/lib/trivet/helper --directory /var/lib/trivet/pods --kubelet /var/lib/kubelet --listen /run/trivet/helper.sock',
+  containerd: 'exec containerd --config /usr/lib/trivet/containerd.toml',
+  // The agent has no capabilities, as in the image.
+  agent: `umask 077; exec /usr/bin/setpriv --bounding-set=-all --no-new-privs node /${agentDirectory}/trivet.cjs agent --config /var/trivet.json`,
+} as const;
+
+export type ProgramName = keyof typeof commands;
+
+export class LocalNode {
+  readonly name: string;
+  readonly address: string;
+  /** The directory that the node has as `/var`. It keeps its files while the node is off. */
+  readonly disk: string;
+  readonly #plan: ClusterPlan;
+  readonly #network: LocalNetwork;
+  readonly #programs = new Map<ProgramName, SupervisedProgram>();
+  #host: PrivateHost | null = null;
+
+  constructor(plan: ClusterPlan, index: number, network: LocalNetwork) {
+    this.name = nodeName(index);
+    this.address = addresses.ofNode(index);
+    this.disk = path.join(pathsOf(plan.directory).disks, this.name);
+    this.#plan = plan;
+    this.#network = network;
+    mkdirSync(this.disk);
+    writeFileSync(path.join(this.disk, 'trivet.json'), JSON.stringify(agentSettings(plan, index), null, 2), {
+      mode: 0o600,
+    });
+  }
+
+  /** Throws if the node is off. */
+  get host(): PrivateHost {
+    if (this.#host === null) throw new Error(`${this.name} is off`);
+    return this.#host;
+  }
+
+  get programs(): readonly SupervisedProgram[] {
+    return [...this.#programs.values()];
+  }
+
+  /** Switches the node on. Does not wait for its programs. */
+  async start(): Promise<void> {
+    if (this.#host !== null) return;
+    const { directory, name: cluster, isOffline } = this.#plan;
+    const { system, hosts, logs } = pathsOf(directory);
+    const host = await startPrivateHost(
+      system,
+      mkdtempSync(path.join(hosts, `${cluster}-${this.name}-`)),
+      this.disk,
+    );
+    this.#host = host;
+    await this.#network.plugIn(this, host.pid);
+    const wayOut = isOffline ? addresses.switch : `${addresses.gateway} ${addresses.nameServer}`;
+    await runScript(host, `sh /usr/lib/trivet/boot-node.sh ${this.name} ${this.address} ${wayOut}`);
+    const proxy = isOffline ? {} : proxyEnvironment(process.env);
+    const ofAgent = {
+      ...proxy,
+      ...unitEnvironment(),
+      NODE_EXTRA_CA_CERTS: '/etc/ssl/certs/ca-certificates.crt',
+    };
+    for (const name of Object.keys(commands) as ProgramName[]) {
+      const program = new SupervisedProgram(path.join(logs, `${this.name}-${name}.log`), (log) =>
+        host.spawn(
+          '/bin/sh',
+          ['-c', commands[name]],
+          ['ignore', log, log],
+          name === 'agent' ? ofAgent : proxy,
+        ),
+      );
+      this.#programs.set(name, program);
+    }
+  }
+
+  /** Kills all programs and pods at once, as a power cut does. But the disk loses no writes. */
+  async stop(): Promise<void> {
+    const host = this.#host;
+    this.#host = null;
+    // The programs end together with the host.
+    await Promise.all([...this.programs.map((program) => program.stop(() => {})), host?.close()]);
+    this.#programs.clear();
+  }
+
+  /** Kills one program, until `startProgram` is called. */
+  async killProgram(name: ProgramName): Promise<void> {
+    await this.#programs.get(name)?.stop(killInside);
+  }
+
+  startProgram(name: ProgramName): void {
+    this.#programs.get(name)?.start();
+  }
+
+  /** Makes the switch drop all packets from and to this node, until `reconnect` is called. */
+  cutOff(): Promise<void> {
+    return this.#network.setConnected(this.name, false);
+  }
+
+  reconnect(): Promise<void> {
+    return this.#network.setConnected(this.name, true);
+  }
+}

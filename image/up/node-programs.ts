@@ -1,0 +1,96 @@
+/** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
+import { readdir } from 'node:fs/promises';
+import path from 'node:path';
+import { type Cache, cached, cacheKey } from '../cache/cache.ts';
+import { temporaryDirectory } from '../cache/temporary.ts';
+import { version } from '../checkout.ts';
+import { buildNative, type NativePrograms } from '../native/build.ts';
+import { openApt, updateLists } from '../packages/apt.ts';
+import { fetchPackages, packageFile } from '../packages/fetch.ts';
+import type { Package } from '../packages/package.ts';
+import { resolvePackages } from '../packages/resolve.ts';
+import { run } from '../process/run.ts';
+import { addLibraries } from '../root/libraries.ts';
+import { placeCopy, placeLink } from '../root/place.ts';
+import { hostArchitecture } from '../tools/tools.ts';
+
+export interface NodePrograms extends NativePrograms {
+  /** A directory in the cache with Debian's programs and their libraries, in `usr/`. */
+  readonly debian: string;
+}
+
+const library = (name: string): string => `usr/lib/${hostArchitecture.multiarch}/${name}`;
+
+/** The files that a node needs, by their packages. */
+const filesOf: Readonly<Record<string, readonly string[]>> = {
+  containerd: ['usr/bin/containerd', 'usr/bin/containerd-shim-runc-v2'],
+  crun: ['usr/bin/crun'],
+  // crun refuses to run on machines with both versions of cgroups.
+  runc: ['usr/sbin/runc'],
+  'busybox-static': ['usr/bin/busybox'],
+  iproute2: ['usr/bin/ip'],
+  nftables: ['usr/sbin/nft'],
+  'wireguard-tools': ['usr/bin/wg'],
+  // For machines whose kernel has no WireGuard
+  'wireguard-go': ['usr/bin/wireguard-go'],
+  slirp4netns: ['usr/bin/slirp4netns'],
+  'util-linux': ['usr/bin/setpriv'],
+  tzdata: ['usr/share/zoneinfo/Etc/UTC'],
+  // The rest is for Node.
+  'libstdc++6': [library('libstdc++.so.6')],
+  libc6: [
+    path.join('usr', hostArchitecture.loader),
+    ...['libdl.so.2', 'libpthread.so.0', 'librt.so.1'].map(library),
+  ],
+};
+
+/** Needs a Debian mirror only once for each version of Trivet, so that later starts need no network. */
+export async function provideNodePrograms(cache: Cache): Promise<NodePrograms> {
+  const [native, debian] = await Promise.all([
+    buildNative({ cache, architecture: hostArchitecture }),
+    cached(cache, 'node-programs', cacheKey({ version, filesOf }), (output) => unpack(cache, output)),
+  ]);
+  return { ...native, debian };
+}
+
+/** Puts the programs into `root`, at the same places as in the image of a device. */
+export async function placeNodePrograms(
+  root: string,
+  { debian, native, pause }: NodePrograms,
+): Promise<void> {
+  await placeTree(root, debian);
+  await placeCopy(root, 'usr/lib/trivet/native', native);
+  await placeCopy(root, 'usr/lib/trivet/pause', pause);
+  await placeLink(root, 'usr/lib/trivet/helper', 'native');
+  for (const name of ['trivet', 'loopback']) await placeLink(root, `usr/lib/trivet/cni/${name}`, '../native');
+}
+
+/** Links or copies a result of the cache, because the cache may delete it while a cluster runs. */
+export async function placeTree(target: string, source: string): Promise<void> {
+  for (const entry of await readdir(source, { recursive: true, withFileTypes: true })) {
+    const file = path.join(entry.parentPath, entry.name);
+    if (!entry.isDirectory()) await placeCopy(target, path.relative(source, file), file, { shared: true });
+  }
+}
+
+/** Fetches these packages for this machine's architecture, with their dependencies. */
+export async function providePackages(
+  cache: Cache,
+  names: readonly string[],
+  components?: readonly string[],
+): Promise<Package[]> {
+  const apt = await openApt(cache, hostArchitecture.debian, components);
+  await updateLists(apt, false);
+  const packages = await resolvePackages(apt, cache, names);
+  await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
+  return [...packages];
+}
+
+async function unpack(cache: Cache, output: string): Promise<void> {
+  await using work = await temporaryDirectory(cache, 'building');
+  for (const item of await providePackages(cache, Object.keys(filesOf)))
+    await run('dpkg-deb', ['--extract', packageFile(cache, item), work.directory]);
+  const files = Object.values(filesOf).flat();
+  for (const name of files) await placeCopy(output, name, path.join(work.directory, name));
+  await addLibraries(output, files, [work.directory], hostArchitecture);
+}

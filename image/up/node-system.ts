@@ -1,0 +1,100 @@
+/** Makes the read-only files of local nodes: programs, container images, and the files from the recipe. */
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { Cache } from '../cache/cache.ts';
+import { archivesOf, makeImages, placeDescriptions } from '../containers/make-images.ts';
+import { packageFile } from '../packages/fetch.ts';
+import { requireHostPackages } from '../packages/host-packages.ts';
+import type { ImagePackages } from '../packages/lock.ts';
+import type { ImagePlan } from '../plan/plan.ts';
+import { run } from '../process/run.ts';
+import { addCertificates } from '../root/certificates.ts';
+import { placeCopy, placeDirectory, placeText } from '../root/place.ts';
+import { hostArchitecture } from '../tools/tools.ts';
+import { placeNodePrograms, provideNodePrograms, providePackages } from './node-programs.ts';
+
+export interface SystemOptions {
+  readonly cache: Cache;
+  readonly image: ImagePlan;
+  readonly recipeDirectory: string;
+}
+
+const imageFiles = path.join(import.meta.dirname, '../root/files');
+const engineSettings = 'usr/lib/trivet/containerd.toml';
+const authorities = 'etc/ssl/certs/ca-certificates.crt';
+
+export async function placeNodeSystem(system: string, options: SystemOptions): Promise<void> {
+  const { cache, image } = options;
+  requireHostPackages(hostArchitecture);
+  const programs = await provideNodePrograms(cache);
+  await placeNodePrograms(system, programs);
+  await placeCopy(system, 'usr/bin/node', process.execPath, { shared: true });
+  await placeCopy(system, 'usr/lib/trivet/boot-node.sh', path.join(import.meta.dirname, 'boot-node.sh'));
+  await placeDirectory(system, 'usr/lib/modules');
+  await placeText(
+    system,
+    engineSettings,
+    adaptEngine(await readFile(path.join(imageFiles, engineSettings), 'utf8')),
+  );
+  // A node has only `usr` of this directory. boot-node.sh copies its /etc from here.
+  const factory = path.join(system, 'usr/share/factory');
+  for (const file of ['etc/passwd', 'etc/group', 'etc/hosts'])
+    await placeCopy(factory, file, path.join(imageFiles, file));
+  await placeText(factory, 'etc/os-release', image.osRelease);
+  // Nodes trust the same authorities as this machine, because they use its network and its proxy.
+  await placeText(factory, authorities, await readFile(`/${authorities}`).catch(() => ''));
+  await addCertificates(factory, image.certificates);
+  for (const { path: file, content, mode } of image.settings) {
+    if (file.startsWith('/usr/lib/trivet/')) await placeText(system, file, content, mode);
+    if (file.startsWith('/etc/trivet/')) await placeText(factory, file, content, mode);
+  }
+  await placeImages(system, programs.pause, options);
+}
+
+/** Changes the image's configuration of containerd, so that it works on any machine. */
+function adaptEngine(settings: string): string {
+  const runtime = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/usr/bin/crun' : '/usr/sbin/runc';
+  return (
+    settings
+      .replaceAll('/usr/bin/crun', runtime)
+      // Build machines may forbid containerd to lower the oom_score_adj of a process.
+      .replace(/^ *sandbox_image = /m, '  restrict_oom_score_adj = true\n$&')
+      // Syncing would flush the whole disk of this machine after each layer.
+      .replace('image_pull_with_sync_fs = true', '')
+  );
+}
+
+async function placeImages(
+  system: string,
+  pause: string,
+  { cache, image, recipeDirectory }: SystemOptions,
+): Promise<void> {
+  const packages: ImagePackages[] = [];
+  for (const { name, debian } of image.images)
+    if (debian !== undefined)
+      packages.push({ name, packages: await providePackages(cache, debian, image.components) });
+  const images = await makeImages({
+    images: image.images,
+    packages,
+    packageFile: (item) => packageFile(cache, item),
+    pause,
+    recipeDirectory,
+    architecture: hostArchitecture,
+    sourceDateEpoch: image.sourceDateEpoch,
+    cache,
+  });
+  await placeDescriptions(system, images);
+  for (const { directory, archive } of archivesOf(images)) {
+    await placeDirectory(system, directory);
+    const exactly = ['--numeric-owner', '--preserve-permissions', '--xattrs', '--xattrs-include=*'];
+    await run('tar', [
+      '--extract',
+      ...exactly,
+      '--file',
+      archive,
+      '--directory',
+      path.join(system, directory),
+    ]);
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * A program that forwards ports of this machine to local nodes. It runs in the network of the switch, and
+ * gets its listening sockets from `forwarded-ports.ts`. Those sockets stay in this machine's network.
+ */
+import dgram from 'node:dgram';
+import net from 'node:net';
+
+/** The message that comes with each socket. */
+export interface RelayTarget {
+  /** The addresses of nodes. If a node refuses or is off, the next one is used. */
+  readonly hosts: readonly string[];
+  readonly port: number;
+}
+
+/** A node that does not answer within this time is passed over, unless it is the last one. */
+const answerMilliseconds = 1_000;
+const idleSenderMilliseconds = 60_000;
+/** Datagrams of further senders are dropped, until others have been idle for `idleSenderMilliseconds`. */
+const maxSenders = 4_096;
+
+function relayConnections(server: net.Server, { hosts, port }: RelayTarget): void {
+  let order = hosts;
+  const connect = (client: net.Socket, [host, ...others]: readonly string[]): void => {
+    if (host === undefined || client.destroyed) return void client.destroy();
+    const node = net.connect({ host, port, allowHalfOpen: true, noDelay: true, keepAlive: true });
+    const next = (): void => connect(client, others);
+    node.on('error', () => {});
+    node.once('close', next);
+    if (others.length > 0) node.setTimeout(answerMilliseconds, () => node.destroy());
+    node.once('connect', () => {
+      node.off('close', next).setTimeout(0);
+      if (client.destroyed) return void node.destroy();
+      order = [host, ...hosts.filter((other) => other !== host)];
+      node.on('error', () => client.destroy());
+      client.on('error', () => node.destroy());
+      client.pipe(node).pipe(client);
+    });
+  };
+  server.on('connection', (client) => {
+    client.allowHalfOpen = true;
+    connect(
+      client.setNoDelay().on('error', () => {}),
+      order,
+    );
+  });
+}
+
+function relayDatagrams(socket: dgram.Socket, { hosts, port }: RelayTarget): void {
+  const senders = new Map<string, (datagram: Buffer) => void>();
+  let current = 0;
+  const addSender = (key: string, sender: dgram.RemoteInfo): void => {
+    const index = current;
+    const node = dgram.createSocket('udp4');
+    const connected = new Promise<void>((resolve) => node.connect(port, hosts[index], resolve));
+    const forget = (): void => {
+      clearTimeout(idle);
+      if (senders.get(key) === send && senders.delete(key)) node.close();
+    };
+    const idle = setTimeout(forget, idleSenderMilliseconds);
+    const send = (datagram: Buffer): void => {
+      idle.refresh();
+      connected.then(() => node.send(datagram)).catch(forget);
+    };
+    node.on('message', (answer) => socket.send(answer, sender.port, sender.address));
+    node.on('error', () => {
+      current = (index + 1) % hosts.length;
+      forget();
+    });
+    senders.set(key, send);
+  };
+  socket.on('message', (datagram, sender) => {
+    const key = `${sender.address} ${sender.port}`;
+    if (!senders.has(key) && senders.size < maxSenders) addSender(key, sender);
+    senders.get(key)?.(datagram);
+  });
+}
+
+process.on('message', (target: RelayTarget, socket) => {
+  if (socket instanceof net.Server) relayConnections(socket, target);
+  else if (socket instanceof dgram.Socket) relayDatagrams(socket, target);
+});
+process.on('disconnect', () => process.exit());
+process.send?.('listening');

@@ -1,0 +1,54 @@
+/** Plans a local cluster, and fills its directory with everything that the nodes need. Starts nothing. */
+import { randomBytes } from 'node:crypto';
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { parse } from 'yaml';
+import { provideOperatorKey } from '../../runtime/operator/operator-key.ts';
+import { openCache } from '../cache/cache.ts';
+import { version } from '../checkout.ts';
+import { planImage } from '../plan/plan.ts';
+import { parseRecipe, readRecipe } from '../recipe/parse.ts';
+import { resolveRecipe } from '../recipe/resolve.ts';
+import { hostArchitecture } from '../tools/tools.ts';
+import { provideAgent } from './agent-bundles.ts';
+import { agentDirectory, type ClusterPlan, pathsOf } from './cluster-plan.ts';
+import { placeTree } from './node-programs.ts';
+import { placeNodeSystem } from './node-system.ts';
+import { skippedFields } from './skipped-settings.ts';
+
+export interface ClusterOptions extends Omit<ClusterPlan, 'settings' | 'secret' | 'operatorKey'> {
+  readonly recipeFile: string | null;
+}
+
+export interface PreparedCluster {
+  readonly plan: ClusterPlan;
+  /** The fields of the recipe that have no effect. */
+  readonly skipped: readonly string[];
+}
+
+const emptyRecipe = `{ name: local, architecture: ${hostArchitecture.name}, target: cloud }`;
+
+export async function prepareCluster({ recipeFile, ...options }: ClusterOptions): Promise<PreparedCluster> {
+  const parsed =
+    recipeFile === null
+      ? parseRecipe(emptyRecipe, 'the empty recipe')
+      : await resolveRecipe(await readRecipe(recipeFile), recipeFile);
+  // Plan for the recipe's own architecture, because its target may exist for no other.
+  const image = planImage(parsed, version);
+  const cache = openCache();
+  const paths = pathsOf(options.directory);
+  for (const directory of [paths.system, paths.hosts, paths.disks, paths.logs])
+    mkdirSync(directory, { recursive: true });
+  await placeTree(path.join(paths.system, agentDirectory), await provideAgent(cache));
+  if (!options.isApiOnly)
+    await placeNodeSystem(paths.system, { cache, image, recipeDirectory: path.dirname(recipeFile ?? '.') });
+  return {
+    plan: {
+      ...options,
+      settings: parse(image.configuration) as ClusterPlan['settings'],
+      secret: randomBytes(16).toString('hex'),
+      operatorKey: provideOperatorKey(paths.keys).publicKey,
+    },
+    skipped: skippedFields(parsed.written, options.isApiOnly),
+  };
+}

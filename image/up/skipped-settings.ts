@@ -1,0 +1,31 @@
+/** Lists the fields of a recipe that have no effect in a local cluster. */
+import { replacedSettings } from './cluster-plan.ts';
+
+type Fields = Readonly<Record<string, unknown>>;
+
+/** Fields that only name or package an image. Nobody expects them to change a running cluster. */
+const ofBuild = ['extends', 'name', 'version', 'architecture', 'target', 'debian', 'formats', 'keys'];
+const ofAgent = ['cluster', 'node', 'agent'];
+const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
+/** Settings inside of applied fields that would change the whole machine. */
+const ofMachine = ['node.sysctls'];
+
+/**
+ * Any field that is not known to apply counts as skipped, so a new field is never ignored silently.
+ * @param written the recipe's fields, without defaults
+ */
+export function skippedFields(written: Fields, isApiOnly: boolean): readonly string[] {
+  const applied = [...ofBuild, ...ofAgent, ...(isApiOnly ? [] : ofNodes)];
+  const inner = [...replacedSettings.flatMap((name) => [name, `agent.${name}`]), ...ofMachine];
+  const candidates = new Set([...Object.keys(written).filter((name) => !applied.includes(name)), ...inner]);
+  return [...candidates].filter((name) => isSet(written, name)).sort();
+}
+
+function isSet(fields: Fields, name: string): boolean {
+  const value = name
+    .split('.')
+    .reduce<unknown>((parent, key) => (parent as Fields | undefined)?.[key], fields);
+  return (
+    value !== undefined && value !== null && (typeof value !== 'object' || Object.keys(value).length > 0)
+  );
+}

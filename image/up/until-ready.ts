@@ -1,0 +1,58 @@
+/** Waits until pods can run in a local cluster, and writes its kubeconfig. */
+import { setTimeout as pause } from 'node:timers/promises';
+import type { Node } from '../../runtime/apiserver/schemas/generated/types/api-core-v1.ts';
+import { askAccess } from '../../runtime/cli/kubeconfig.ts';
+import { openSession } from '../../runtime/cli/remote-session.ts';
+import { messageOf } from '../../runtime/message-of.ts';
+import { type ApiAccess, readFromApi } from '../../runtime/operator/api-request.ts';
+import { formatKubeconfig } from '../../runtime/operator/kubeconfig.ts';
+import { writePrivate } from '../../runtime/operator/merge-kubeconfig.ts';
+import { BuildError } from '../build-error.ts';
+import { type ClusterPlan, contextName, pathsOf, runsContainers } from './cluster-plan.ts';
+import type { StartedCluster } from './local-cluster.ts';
+
+const againMilliseconds = 100;
+/** The objects without which the API refuses a pod, or its node cannot start it. */
+const neededByPods = ['serviceaccounts/default', 'configmaps/kube-root-ca.crt', 'services/kubernetes'];
+
+/** @throws BuildError if a program fails, or if the cluster is not ready after `limitSeconds` */
+export async function untilReady(
+  plan: ClusterPlan,
+  cluster: StartedCluster,
+  limitSeconds: number,
+): Promise<void> {
+  const deadline = performance.now() + limitSeconds * 1000;
+  const retry = async <T>(attempt: () => Promise<T>): Promise<T> => {
+    for (; ; await pause(againMilliseconds)) {
+      const failure = cluster.programs().find((program) => program.failure !== null)?.failure;
+      if (failure) throw new BuildError('local-cluster', `The cluster cannot start: ${failure}`);
+      try {
+        return await attempt();
+      } catch (cause) {
+        if (performance.now() < deadline) continue;
+        const message = `The cluster is not ready after ${limitSeconds} s: ${messageOf(cause)}\nOn a slow computer, raise --timeout.`;
+        throw new BuildError('local-cluster', message, { cause });
+      }
+    }
+  };
+  const { keys, kubeconfig } = pathsOf(plan.directory);
+  const server = `127.0.0.1:${cluster.endpoints[0]?.peerPort}`;
+  const session = await openSession({ server, keys, cluster: undefined, fingerprint: undefined });
+  const { own } = await retry(() => askAccess({ ...session, say: () => {} }, server));
+  const nodes = cluster.endpoints.map(({ name, apiPort }) => ({ name, host: '127.0.0.1', port: apiPort }));
+  for (const name of neededByPods)
+    await retry(() => readFromApi({ ...own, node: nodes[0]! }, `/api/v1/namespaces/default/${name}`));
+  if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
+  writePrivate(kubeconfig, formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes }));
+}
+
+/** Rejects with the reason if the node takes no pods. Taints from the recipe do not count. */
+async function requireReady(api: ApiAccess): Promise<void> {
+  const { name } = api.node;
+  const { spec, status } = (await readFromApi(api, `/api/v1/nodes/${name}`)) as Node;
+  const ready = status?.conditions?.find(({ type }) => type === 'Ready');
+  if (ready?.status !== 'True' || !status?.nodeInfo?.containerRuntimeVersion)
+    throw new Error(`${name} runs no containers: ${ready?.message ?? 'it has not reported yet'}`);
+  const taint = spec?.taints?.find(({ key }) => key?.startsWith('node.kubernetes.io/'));
+  if (taint !== undefined) throw new Error(`${name} has the taint ${taint.key}`);
+}

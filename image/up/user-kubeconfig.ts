@@ -1,0 +1,58 @@
+/** Changes the kubeconfig of the person who typed the command, also if the command runs with sudo. */
+import os from 'node:os';
+import path from 'node:path';
+import {
+  mergeKubeconfig,
+  removeFromKubeconfig,
+  usualKubeconfig,
+} from '../../runtime/operator/merge-kubeconfig.ts';
+import { contextName, operatorName } from './cluster-plan.ts';
+
+interface User {
+  readonly uid: number;
+  readonly gid: number;
+}
+
+export interface UserKubeconfig {
+  readonly file: string;
+  /** The user who ran sudo; null without sudo. */
+  readonly owner: User | null;
+}
+
+export function sudoUser(): User | null {
+  const [uid, gid] = [Number(process.env.SUDO_UID), Number(process.env.SUDO_GID)];
+  return process.geteuid?.() === 0 && uid > 0 && gid >= 0 ? { uid, gid } : null;
+}
+
+/** Undoes `sudo -E` for HOME. Otherwise the user's cache would get files that only root can change. */
+export function useOwnHome(): void {
+  if (sudoUser() !== null) process.env.HOME = os.userInfo().homedir;
+}
+
+/** @param chosen the value of `--kubeconfig` */
+export function findKubeconfig(chosen: string | undefined): UserKubeconfig {
+  const owner = sudoUser();
+  const home = (): string => (owner === null ? os.homedir() : asUser(owner, () => os.userInfo().homedir));
+  return { file: path.resolve(chosen ?? usualKubeconfig({ ...process.env, HOME: home() })), owner };
+}
+
+export function addCluster({ file, owner }: UserKubeconfig, text: string): void {
+  asUser(owner, () => mergeKubeconfig(file, text));
+}
+
+export function forgetCluster({ file, owner }: UserKubeconfig, name: string): void {
+  asUser(owner, () => removeFromKubeconfig(file, `${operatorName}@${contextName(name)}`));
+}
+
+function asUser<T>(user: User | null, work: () => T): T {
+  if (user === null) return work();
+  const gid = process.getegid?.() ?? 0;
+  process.setegid?.(user.gid);
+  process.seteuid?.(user.uid);
+  try {
+    return work();
+  } finally {
+    process.seteuid?.(0);
+    process.setegid?.(gid);
+  }
+}
