@@ -149,7 +149,7 @@ t.test('cpio lists what encodeCpio wrote', { timeout: 300_000 }, async (t) => {
   t.match(lines[2], /^lrwxrwxrwx .* sh -> busybox$/);
 });
 
-t.test('the root file system keeps owners and attributes of files in container images', async (t) => {
+t.test('the root file system keeps owners, attributes and dates of files in container images', async (t) => {
   const tools = await provideTools();
   const directory = t.testdir({ tree: { etc: { motd: 'hello\n' } } });
   const image = newDirectory();
@@ -157,7 +157,8 @@ t.test('the root file system keeps owners and attributes of files in container i
   const ownership = { mode: 0o4750, userId: 999, groupId: 100_000, attributes };
   place(image, 'bin/own', { kind: 'file', ownership, content: { bytes: Buffer.from('x') } });
   const archive = path.join(directory, 'layer.tar');
-  await writeArchive(image, archive, 0);
+  place(image, 'pipe', { kind: 'pipe', ownership, modifiedAt: Date.UTC(2020, 5) / 1000 });
+  await writeArchive(image, archive, Date.UTC(2030, 5) / 1000);
   const root = await makeRootFileSystem({
     tools,
     tree: path.join(directory, 'tree'),
@@ -172,5 +173,9 @@ t.test('the root file system keeps owners and attributes of files in container i
     await facts('/usr/images/web/bin/own'),
     /Xattr size: [1-9]\d*\nUid: 999 +Gid: 100000 +Access: 0750/,
   );
+  t.match(await facts('/usr/images/web/bin/own'), /Timestamp: 2030-/);
+  t.match(await facts('/usr/images/web/pipe'), /FIFO.*Timestamp: 2020-/s);
+  for (const file of ['/', '/etc/motd'])
+    t.match(await facts(file), /Timestamp: 2023-11-/, 'the date of the build');
   t.match(await facts('/etc/motd'), /Xattr size: 0\nUid: 0 +Gid: 0 +Access: 0644/);
 });

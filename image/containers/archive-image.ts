@@ -1,29 +1,17 @@
 /** Reads the content of a container image from an OCI archive, and merges its layers. */
+
 import path from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../../runtime/message-of.ts';
 import type { Architecture } from '../architecture.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';
 import { newDirectory } from '../file-tree/file-tree.ts';
-import {
-  type Descriptor,
-  extractLayer,
-  type OciLayout,
-  openLayout,
-  problem,
-  readDocument,
-  topDescriptor,
-} from './oci-layout.ts';
+import { chooseImage } from './choose-image.ts';
+import { extractLayer, openLayout, problem, readDocument } from './oci-layout.ts';
 import type { ImageContent } from './write-image.ts';
 
-const part = z.object({ digest: z.string().regex(/^sha256:[0-9a-f]{64}$/) });
-const platform = z.object({ os: z.string(), architecture: z.string() });
-/** A manifest, or an index with a manifest for each architecture. */
-const manifestSchema = z.union([
-  z.object({ config: part, layers: z.array(part) }),
-  z.object({ manifests: z.array(part.extend({ platform: platform.optional() })) }),
-]);
-const configSchema = platform.extend({
+const configSchema = z.object({
+  rootfs: z.object({ diff_ids: z.array(z.string()).nullish() }),
   variant: z.string().optional(),
   config: z.record(z.string(), z.unknown()).nullish(),
 });
@@ -39,17 +27,18 @@ export interface ArchiveImageOptions {
 export async function readArchiveImage(options: ArchiveImageOptions): Promise<ImageContent> {
   const { file, architecture, workDirectory } = options;
   const layout = await openLayout(file);
-  const manifest = await findManifest(layout, await topDescriptor(layout), architecture);
-  const { config, variant, ...found } = await readDocument(layout, manifest.config, configSchema);
-  if (found.os !== 'linux' || found.architecture !== architecture.debian)
+  const manifest = await chooseImage(layout, architecture);
+  const { config, variant, rootfs } = await readDocument(layout, manifest.config, configSchema);
+  const [layers, diffIds] = [manifest.layers ?? [], rootfs.diff_ids ?? []];
+  if (layers.length !== diffIds.length)
     throw problem(
       file,
-      `its image is for ${found.os}/${found.architecture}, not for ${nameOf(architecture)}`,
+      `the number of its layers is ${layers.length}, but rootfs.diff_ids lists ${diffIds.length}. Export the image again`,
     );
   const root = newDirectory();
-  for (const [index, layer] of manifest.layers.entries()) {
+  for (const [index, layer] of layers.entries()) {
     const archive = path.join(workDirectory, `${index}.tar`);
-    await extractLayer(layout, layer, archive);
+    await extractLayer(layout, { ...layer, diffId: diffIds[index]! }, archive);
     try {
       applyArchive(root, archive, { keepsDirectoryLinks: false });
     } catch (cause) {
@@ -57,24 +46,4 @@ export async function readArchiveImage(options: ArchiveImageOptions): Promise<Im
     }
   }
   return { root, settings: config ?? {}, ...(variant === undefined ? {} : { variant }) };
-}
-
-type Manifest = Extract<z.infer<typeof manifestSchema>, { layers: unknown }>;
-
-async function findManifest(
-  layout: OciLayout,
-  descriptor: Pick<Descriptor, 'digest'>,
-  architecture: Architecture,
-): Promise<Manifest> {
-  const document = await readDocument(layout, descriptor, manifestSchema);
-  if ('layers' in document) return document;
-  const fitting = document.manifests.find(
-    (item) => item.platform?.os === 'linux' && item.platform.architecture === architecture.debian,
-  );
-  if (fitting === undefined) throw problem(layout.path, `it has no image for ${nameOf(architecture)}`);
-  return findManifest(layout, fitting, architecture);
-}
-
-function nameOf(architecture: Architecture): string {
-  return `linux/${architecture.debian}`;
 }

@@ -59,7 +59,11 @@ function writeLayout(directory: string, layers: readonly Buffer[], more: object 
     return { digest: digestOf(bytes), size: bytes.length };
   };
   const config = { os: 'linux', architecture: 'amd64', config: { Cmd: ['/bin/shop'], User: '7' }, ...more };
-  const manifest = add({ schemaVersion: 2, config: add(config), layers: layers.map(add) });
+  const manifest = add({
+    schemaVersion: 2,
+    config: add({ rootfs: { diff_ids: layers.map(digestOf) }, ...config }),
+    layers: layers.map(add),
+  });
   const platform = { os: 'linux', architecture: 'amd64' };
   const index = add({ schemaVersion: 2, manifests: [{ ...manifest, platform }] });
   writeFileSync(path.join(directory, 'layout/index.json'), JSON.stringify({ manifests: [index] }));
@@ -131,12 +135,11 @@ t.test('makeImages makes an image from Debian packages, with correct digests', a
 
 t.test('makeImages merges the layers of an OCI archive, and keeps owners and settings', async (t) => {
   const directory = t.testdir({});
-  const layers = [
-    gzipSync(await layerOf(directory, ['bin/shop', 'old'])),
-    zstdCompressSync(await layerOf(directory, ['.wh.old', 'data/new'])),
-    await layerOf(directory, ['last']),
-  ];
-  writeLayout(directory, layers);
+  const first = await layerOf(directory, ['bin/shop', 'old']);
+  const second = await layerOf(directory, ['.wh.old', 'data/new']);
+  const last = await layerOf(directory, ['last']);
+  const rootfs = { diff_ids: [first, second, last].map(digestOf) };
+  writeLayout(directory, [gzipSync(first), zstdCompressSync(second), last], { rootfs });
   const images = ['shop.tar', 'layout'].map((archive, index): RecipeImage => {
     return { name: `shop${index}`, reference: 'registry.example.com/shop:2.1', archive };
   });

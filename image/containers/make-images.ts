@@ -41,7 +41,7 @@ export interface MadeImage {
 }
 
 /** Part of the cache key. Increase it if a code change produces a different image from the same inputs. */
-const format = 1;
+const format = 2;
 
 /** Returns the built-in image and those of the recipe. */
 export async function makeImages(options: MakeImagesOptions): Promise<readonly MadeImage[]> {

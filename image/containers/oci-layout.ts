@@ -2,25 +2,28 @@
  * Reads container images that other tools have written: an archive or a directory in the OCI image layout
  * (OCI image specification, "Image Layout"). Every part is checked against its digest.
  */
-import { createHash } from 'node:crypto';
-import { createReadStream, createWriteStream } from 'node:fs';
+
+import { createHash, type Hash } from 'node:crypto';
+import { createWriteStream } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
-import { PassThrough, type Transform } from 'node:stream';
+import { Duplex, PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { createGunzip, createZstdDecompress } from 'node:zlib';
+import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { messageOf } from '../../runtime/message-of.ts';
 import { BuildError } from '../build-error.ts';
+import { isZstd, unpackZstd } from '../disk/unpack-zstd.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';
+import { contentBytes } from '../file-tree/content.ts';
 import { type DirectoryNode, lookUp, newDirectory } from '../file-tree/file-tree.ts';
 import { readDirectory } from '../file-tree/read-directory.ts';
 
 const descriptorSchema = z.object({
   digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
-  platform: z.object({ os: z.string(), architecture: z.string() }).optional(),
+  platform: z.object({ os: z.string(), architecture: z.string(), variant: z.string().optional() }).optional(),
   annotations: z.record(z.string(), z.string()).optional(),
 });
-const indexSchema = z.object({ manifests: z.array(descriptorSchema) });
+export const indexSchema = z.object({ manifests: z.array(descriptorSchema) });
 
 export type Descriptor = z.infer<typeof descriptorSchema>;
 
@@ -30,8 +33,6 @@ export interface OciLayout {
   readonly files: DirectoryNode;
 }
 
-/** The annotation with the name of an image in an archive. */
-const nameAnnotation = 'org.opencontainers.image.ref.name';
 const maxDocumentBytes = 2 ** 24;
 
 /** @throws BuildError `recipe` */
@@ -53,30 +54,25 @@ export async function openLayout(path: string): Promise<OciLayout> {
 }
 
 /**
- * Returns the digest of the only image in an archive. The image can have variants for several architectures.
+ * Returns the digest of the image in an archive. If `index.json` lists several, as for several architectures,
+ * returns the digest of that file.
  * @throws BuildError `recipe`
  */
 export async function archiveDigest(path: string): Promise<string> {
-  return (await topDescriptor(await openLayout(path))).digest;
+  const layout = await openLayout(path);
+  const [first, second] = await topDescriptors(layout);
+  if (first !== undefined && second === undefined) return first.digest;
+  return `sha256:${createHash('sha256')
+    .update(await readFile(layout, 'index.json'))
+    .digest('hex')}`;
 }
 
-export async function topDescriptor(layout: OciLayout): Promise<Descriptor> {
-  const { manifests } = parseDocument(
-    layout,
-    'index.json',
-    await readFile(layout, 'index.json'),
-    indexSchema,
-  );
-  const [first, ...others] = manifests;
-  if (first === undefined) throw problem(layout.path, 'it has no image');
-  if (others.length > 0) {
-    const names = manifests.map(({ annotations, digest }) => annotations?.[nameAnnotation] ?? digest);
-    throw problem(
-      layout.path,
-      `it has several images (${names.join(', ')}): make an archive with one of them`,
-    );
-  }
-  return first;
+/** Returns the entries of `index.json`. An image with several tags counts once. */
+export async function topDescriptors(layout: OciLayout): Promise<readonly Descriptor[]> {
+  const bytes = await readFile(layout, 'index.json');
+  const { manifests } = parseDocument(layout, 'index.json', bytes, indexSchema);
+  if (manifests.length === 0) throw problem(layout.path, 'it has no image');
+  return [...new Map(manifests.map((one) => [one.digest, one])).values()];
 }
 
 /** Reads a part of the layout that is JSON. */
@@ -91,36 +87,59 @@ export async function readDocument<T>(
   return parseDocument(layout, name, bytes, schema);
 }
 
+export interface Layer {
+  readonly digest: string;
+  /** The digest of the decompressed layer, from the image's configuration. */
+  readonly diffId: string;
+}
+
 /** Writes a layer to `output`, decompressed. */
 export async function extractLayer(
   layout: OciLayout,
-  { digest }: Pick<Descriptor, 'digest'>,
+  { digest, diffId }: Layer,
   output: string,
 ): Promise<void> {
   const name = blobName(digest);
-  const { file, offset, sizeBytes } = locate(layout, name);
-  const hash = createHash('sha256');
-  const source = createReadStream(file, { start: offset, end: offset + sizeBytes - 1 });
-  const hashed = async function* (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  const location = locate(layout, name);
+  const [packed, unpacked] = [createHash('sha256'), createHash('sha256')];
+  const decompressor = await decompressorOf(location);
+  await pipeline(
+    contentBytes(location),
+    addingTo(packed),
+    decompressor,
+    addingTo(unpacked),
+    createWriteStream(output),
+  ).catch((cause) => {
+    throw problem(layout.path, `its layer ${name} cannot be unpacked: ${messageOf(cause)}`, { cause });
+  });
+  checkDigest(layout, name, digest, packed.digest('hex'));
+  if (diffId !== `sha256:${unpacked.digest('hex')}`)
+    throw problem(
+      layout.path,
+      `its layer ${name} does not match rootfs.diff_ids after unpacking. Export the image again, with gzip, zstd or no compression`,
+    );
+}
+
+/** Returns a step of a pipeline that adds all bytes to the hash. */
+function addingTo(hash: Hash) {
+  return async function* (pieces: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     for await (const piece of pieces) {
       hash.update(piece);
       yield piece;
     }
   };
-  const decompressor = await decompressorOf(file, offset);
-  await pipeline(source, hashed, decompressor, createWriteStream(output)).catch((cause) => {
-    throw problem(layout.path, `its layer ${name} cannot be unpacked: ${messageOf(cause)}`, { cause });
-  });
-  checkDigest(layout, name, digest, hash.digest('hex'));
 }
 
 /** Chooses the decompressor by the layer's first bytes, because some tools write the wrong media type. */
-async function decompressorOf(file: string, offset: number): Promise<Transform> {
+async function decompressorOf({ file, offset, sizeBytes }: Location): Promise<Duplex> {
   await using handle = await open(file);
-  const { buffer } = await handle.read(Buffer.alloc(4), 0, 4, offset);
+  const { buffer } = await handle.read(Buffer.alloc(4), 0, Math.min(4, sizeBytes), offset);
   if (buffer.readUInt16BE(0) === 0x1f8b) return createGunzip();
-  if (buffer.readUInt32BE(0) === 0x28b52ffd) return createZstdDecompress();
-  return new PassThrough();
+  return isZstd(buffer) ? Duplex.from(unpackZstd) : new PassThrough();
+}
+
+export function hasPart({ files }: OciLayout, { digest }: Descriptor): boolean {
+  return lookUp(files, blobName(digest)) !== undefined;
 }
 
 function blobName(digest: string): string {

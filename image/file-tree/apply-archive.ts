@@ -1,11 +1,11 @@
 /**
  * Applies a tar archive to a file tree: a Debian package, or a layer of a container image with its whiteouts
- * (OCI image specification, "Image Layer Filesystem Changeset"). Devices and pipes are left out, because a
- * container gets its own /dev.
+ * (OCI image specification, "Image Layer Filesystem Changeset"). Devices are left out: a container gets its own
+ * /dev, and in the root file system they would give every user of the machine access to hardware.
  */
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
-import { decodeEntries, type StoredEntry } from '../formats/tar/decode.ts';
+import { decodeEntries, type StoredEntry, TarError } from '../formats/tar/decode.ts';
 import {
   type DirectoryNode,
   directoryAt,
@@ -14,6 +14,7 @@ import {
   namesOf,
   newDirectory,
   place,
+  type TreeNode,
 } from './file-tree.ts';
 
 export interface ApplyOptions {
@@ -37,31 +38,51 @@ export function applyArchive(root: DirectoryNode, archive: string, options: Appl
   const entries = readEntries(archive);
   // Apply whiteouts first: they affect only lower layers, regardless of their position in the archive.
   for (const { name } of entries) applyWhiteout(root, name);
+  const devices = new Set(
+    entries.filter(({ kind }) => kind === 'device').map(({ name }) => namesOf(name).join('/')),
+  );
   for (const entry of entries) {
-    if (!path.posix.basename(entry.name).startsWith(whiteoutPrefix))
-      applyEntry(root, entry, archive, options);
+    if (path.posix.basename(entry.name).startsWith(whiteoutPrefix)) continue;
+    const isDevice = entry.kind === 'hardLink' && devices.has(namesOf(entry.target).join('/'));
+    applyEntry(root, isDevice ? { ...entry, kind: 'device' } : entry, archive, options);
   }
 }
 
 function readEntries(archive: string): StoredEntry[] {
   const file = openSync(archive, 'r');
   try {
-    return [
+    const { size } = fstatSync(file);
+    const entries = [
       ...decodeEntries((offset, length) => {
-        const bytes = Buffer.alloc(length);
-        return bytes.subarray(0, readSync(file, bytes, 0, length, offset));
+        const bytes = Buffer.alloc(Math.min(length, size));
+        return bytes.subarray(0, readSync(file, bytes, 0, bytes.length, offset));
       }),
     ];
+    const last = entries.at(-1);
+    if (last !== undefined && endOf(last) > size)
+      throw new TarError(`the archive ends within ${JSON.stringify(last.name)}`);
+    return entries;
   } finally {
     closeSync(file);
   }
 }
 
+function endOf(entry: StoredEntry): number {
+  return (entry.segments ?? [entry]).reduce((end, { sizeBytes }) => end + sizeBytes, entry.offset);
+}
+
+/** Never follows a link: the layer has a directory in the link's place, and the link's target stays as it is. */
 function applyWhiteout(root: DirectoryNode, entryName: string): void {
   const names = namesOf(entryName);
   const name = names.at(-1) ?? '';
   if (!name.startsWith(whiteoutPrefix)) return;
-  const { entries } = directoryAt(root, names.slice(0, -1));
+  let { entries } = root;
+  for (const step of names.slice(0, -1)) {
+    const next: TreeNode = entries.get(step) ?? newDirectory();
+    if (next.kind !== 'directory') return;
+    entries.set(step, next);
+    entries = next.entries;
+  }
   if (name === opaqueMark) entries.clear();
   else entries.delete(name.slice(whiteoutPrefix.length));
 }
@@ -72,20 +93,29 @@ function applyEntry(
   archive: string,
   { keepsDirectoryLinks }: ApplyOptions,
 ): void {
-  const { name, kind, mode, userId, groupId, attributes, sizeBytes, offset, target } = entry;
+  const { name, kind, mode, userId, groupId, modifiedAt, sizeBytes, offset, segments, target } = entry;
+  // Like containerd, ignore `trusted.*`, because the overlay file system takes these attributes as commands.
+  const attributes = new Map([...entry.attributes].filter(([key]) => !key.startsWith('trusted.')));
   const ownership = { mode, userId, groupId, attributes };
   switch (kind) {
     case 'directory': {
       const present = lookUp(root, name);
-      if (present?.kind === 'directory') present.ownership = ownership;
-      else if (present?.kind !== 'link' || !keepsDirectoryLinks) place(root, name, newDirectory(ownership));
+      if (present?.kind === 'directory') Object.assign(present, { ownership, modifiedAt });
+      else if (present?.kind !== 'link' || !keepsDirectoryLinks)
+        place(root, name, { ...newDirectory(ownership), modifiedAt });
       return;
     }
     case 'file':
-      place(root, name, { kind, ownership, content: { file: archive, offset, sizeBytes } });
+    case 'sparseFile': {
+      const content = { file: archive, offset, sizeBytes, ...(segments && { segments }) };
+      place(root, name, { kind: 'file', ownership, modifiedAt, content });
+      return;
+    }
+    case 'pipe':
+      place(root, name, { kind, ownership, modifiedAt });
       return;
     case 'link':
-      place(root, name, { kind, ownership, target });
+      place(root, name, { kind, ownership, modifiedAt, target });
       return;
     case 'hardLink': {
       const other = lookUp(root, target);
@@ -94,6 +124,7 @@ function applyEntry(
       place(root, name, other);
       return;
     }
-    case 'special':
+    case 'device':
+      directoryAt(root, namesOf(name).slice(0, -1)).entries.delete(path.posix.basename(name));
   }
 }

@@ -16,7 +16,20 @@ export async function* contentBytes(content: Content): AsyncGenerator<Uint8Array
   }
   if (content.sizeBytes === 0) return;
   await using file = await open(content.file);
-  for (let done = 0; done < content.sizeBytes; ) done += yield* readPiece(file, content, done);
+  let { offset } = content;
+  let end = 0;
+  for (const { at, sizeBytes } of content.segments ?? [{ at: 0, sizeBytes: content.sizeBytes }]) {
+    yield* zeros(at - end);
+    const part = { file: content.file, offset, sizeBytes };
+    for (let done = 0; done < sizeBytes; ) done += yield* readPiece(file, part, done);
+    offset += sizeBytes;
+    end = at + sizeBytes;
+  }
+  yield* zeros(content.sizeBytes - end);
+}
+
+function* zeros(count: number): Generator<Uint8Array> {
+  for (let left = count; left > 0; left -= pieceBytes) yield Buffer.alloc(Math.min(left, pieceBytes));
 }
 
 async function* readPiece(

@@ -2,6 +2,7 @@
  * A tree of files in memory, with owners, modes and extended attributes. The builder has no privileges, so it
  * cannot make other users the owners of real files. File contents are not copied until an archive is written.
  */
+import type { Segment } from '../formats/tar/sparse.ts';
 
 export interface Ownership {
   readonly mode: number;
@@ -11,31 +12,46 @@ export interface Ownership {
   readonly attributes: ReadonlyMap<string, Uint8Array>;
 }
 
-/** Bytes in memory, or a part of a file on the builder's disk. */
+/** Bytes in memory, or a part of a file on the builder's disk. The part has `segments` if it is sparse. */
 export type Content =
   | { readonly bytes: Uint8Array }
-  | { readonly file: string; readonly offset: number; readonly sizeBytes: number };
+  | {
+      readonly file: string;
+      readonly offset: number;
+      readonly sizeBytes: number;
+      readonly segments?: readonly Segment[];
+    };
+
+interface Dated {
+  /** Seconds since 1970. Only nodes from archives have a date. */
+  modifiedAt?: number;
+}
 
 /** Hard links are represented by the same node at several places in the tree. */
-export interface FileNode {
+export interface FileNode extends Dated {
   readonly kind: 'file';
   readonly ownership: Ownership;
   readonly content: Content;
 }
 
-export interface LinkNode {
+export interface LinkNode extends Dated {
   readonly kind: 'link';
   readonly ownership: Ownership;
   readonly target: string;
 }
 
-export interface DirectoryNode {
+interface PipeNode extends Dated {
+  readonly kind: 'pipe';
+  readonly ownership: Ownership;
+}
+
+export interface DirectoryNode extends Dated {
   readonly kind: 'directory';
   ownership: Ownership;
   readonly entries: Map<string, TreeNode>;
 }
 
-export type TreeNode = FileNode | LinkNode | DirectoryNode;
+export type TreeNode = FileNode | LinkNode | PipeNode | DirectoryNode;
 
 export class FileTreeError extends Error {
   override readonly name = 'FileTreeError';

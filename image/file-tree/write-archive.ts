@@ -8,7 +8,7 @@ import { contentBytes, pieceBytes, sizeOf } from './content.ts';
 import { type DirectoryNode, type TreeNode, walk } from './file-tree.ts';
 
 /**
- * @param modifiedAt the date of all files, in seconds since 1970.
+ * @param modifiedAt the date of nodes that have none, in seconds since 1970.
  * @returns the SHA-256 digest of the archive, in lower-case hexadecimal.
  */
 export async function writeArchive(root: DirectoryNode, output: string, modifiedAt: number): Promise<string> {
@@ -21,10 +21,11 @@ export async function writeArchive(root: DirectoryNode, output: string, modified
   return hash.digest('hex');
 }
 
-async function* archiveBytes(root: DirectoryNode, modifiedAt: number): AsyncGenerator<Uint8Array> {
+async function* archiveBytes(root: DirectoryNode, defaultDate: number): AsyncGenerator<Uint8Array> {
   const first = new Map<TreeNode, string>();
-  yield encodeEntry(entryOf('./', root), modifiedAt);
+  yield encodeEntry(entryOf('./', root), root.modifiedAt ?? defaultDate);
   for (const { path, node } of walk(root)) {
+    const { modifiedAt = defaultDate } = node;
     const earlier = first.get(node);
     if (earlier !== undefined) {
       yield encodeEntry(
@@ -33,7 +34,7 @@ async function* archiveBytes(root: DirectoryNode, modifiedAt: number): AsyncGene
       );
       continue;
     }
-    if (node.kind === 'file') first.set(node, path);
+    if (node.kind === 'file' || node.kind === 'pipe') first.set(node, path);
     const entry = entryOf(path, node);
     yield encodeEntry(entry, modifiedAt);
     if (node.kind !== 'file') continue;

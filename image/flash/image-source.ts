@@ -4,9 +4,9 @@
  */
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { addAbortSignal, Readable } from 'node:stream';
-import { createZstdDecompress } from 'node:zlib';
+import { addAbortSignal, type Readable } from 'node:stream';
 import { BuildError } from '../build-error.ts';
+import { isZstd, unpackZstd, zstdMagicBytes } from '../disk/unpack-zstd.ts';
 
 export interface Piece {
   readonly at: number;
@@ -23,7 +23,6 @@ export interface ImageSource {
 }
 
 const pieceSize = 4 * 2 ** 20;
-const zstdMagic = Buffer.from('28b52ffd', 'hex');
 /** Common formats that are not supported, with the program that unpacks them. */
 const otherKinds = [
   ['1f8b', 'gzip', 'gunzip'],
@@ -74,7 +73,7 @@ function sourceOf(name: string, file: string | null, open: () => Readable): Imag
 async function* decompressed(name: string, input: Readable): AsyncGenerator<Buffer> {
   const chunks = input[Symbol.asyncIterator]() as AsyncIterableIterator<Buffer>;
   let start: Buffer = Buffer.alloc(0);
-  while (start.length < zstdMagic.length) {
+  while (start.length < zstdMagicBytes) {
     const { value, done } = await chunks.next();
     if (done) break;
     start = Buffer.concat([start, value]);
@@ -84,14 +83,7 @@ async function* decompressed(name: string, input: Readable): AsyncGenerator<Buff
     yield start;
     yield* chunks;
   };
-  if (!start.subarray(0, zstdMagic.length).equals(zstdMagic)) {
-    yield* all();
-    return;
-  }
-  const whole = Readable.from(all());
-  const output = createZstdDecompress();
-  whole.once('error', (error) => output.destroy(error));
-  yield* whole.pipe(output);
+  yield* isZstd(start) ? unpackZstd(all()) : all();
 }
 
 function refuseOtherKinds(name: string, start: Buffer): void {

@@ -3,8 +3,8 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { open, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { createZstdDecompress } from 'node:zlib';
 import { BuildError } from '../build-error.ts';
+import { unpackZstd } from '../disk/unpack-zstd.ts';
 import { primarySectors } from '../formats/gpt/gpt.ts';
 import { sectorSize } from '../formats/gpt/layout.ts';
 import { type Lock, readLock } from '../packages/lock.ts';
@@ -43,7 +43,7 @@ export async function openImageFile(file: string, workDirectory: string): Promis
   const rawFile = isCompressed ? path.join(workDirectory, 'disk.raw') : file;
   try {
     if (isCompressed) {
-      await pipeline(createReadStream(file), createZstdDecompress(), createWriteStream(rawFile));
+      await pipeline(createReadStream(file), unpackZstd, createWriteStream(rawFile));
     }
     const { size } = await stat(rawFile);
     const baseName = path

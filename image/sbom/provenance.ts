@@ -93,14 +93,14 @@ export async function recordImageFiles(
   applyArchive(root, layer, { keepsDirectoryLinks: false });
   const records: FileRecord[] = [];
   for (const { path: name, node } of walk(root)) {
-    if (node.kind === 'directory') continue;
+    if (node.kind === 'directory' || node.kind === 'pipe') continue;
     const shared = {
-      path: `/${directory}/${name}`,
+      path: `/${directory}/${name.toWellFormed()}`,
       mode: `0${node.ownership.mode.toString(8)}`,
       origin: { kind: 'container image', reference },
     } as const;
     if (node.kind === 'link') {
-      records.push({ ...shared, type: 'link', sizeBytes: 0, target: node.target });
+      records.push({ ...shared, type: 'link', sizeBytes: 0, target: node.target.toWellFormed() });
       continue;
     }
     const hash = createHash('sha256');

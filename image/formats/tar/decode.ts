@@ -1,14 +1,20 @@
 /**
  * Decodes the entries of an archive. Supports long names in the formats of container tools, GNU tar and dpkg.
  */
+
 import { decodeRecord } from '../struct.ts';
 import { attributePrefix, type TarEntry } from './entry.ts';
 import * as layout from './layout.ts';
+import { decodePath } from './names.ts';
+import { readSparse, type Segment, sparsePrefix } from './sparse.ts';
 import { paddingBytes } from './tar.ts';
 
 export interface StoredEntry extends Omit<TarEntry, 'kind'> {
-  /** `special` is a device or a pipe. */
-  readonly kind: TarEntry['kind'] | 'special';
+  readonly kind: TarEntry['kind'] | 'device' | 'sparseFile';
+  /** Whole seconds since 1970. */
+  readonly modifiedAt: number;
+  /** The stored parts of a sparse file. */
+  readonly segments?: readonly Segment[];
   /** The position of the content in the archive. */
   readonly offset: number;
 }
@@ -34,7 +40,7 @@ export function* decodeEntries(read: ReadBytes): Generator<StoredEntry> {
     const sizeBytes = readExtension === undefined ? sizeOf(extension, header) : header.sizeBytes;
     at = offset + sizeBytes + paddingBytes(sizeBytes);
     if (readExtension === undefined) {
-      yield { ...entryOf(header, extension, sizeBytes), offset };
+      yield withSegments({ ...entryOf(header, extension, sizeBytes), offset }, extension, read);
       extension = new Map();
       continue;
     }
@@ -51,11 +57,12 @@ const extensionReaders: Readonly<Record<string, (content: Uint8Array) => Records
   [layout.kinds.extension]: decodeExtension,
   // Ignore this entry. It contains only comments, such as the commit from which git made the archive.
   [layout.kinds.globalExtension]: () => [],
-  [layout.kinds.longName]: (content) => [['path', Buffer.from(textOf(content))]],
-  [layout.kinds.longTarget]: (content) => [['linkpath', Buffer.from(textOf(content))]],
+  [layout.kinds.longName]: (content) => [['path', content]],
+  [layout.kinds.longTarget]: (content) => [['linkpath', content]],
 };
 
-interface Header extends Pick<StoredEntry, 'name' | 'target' | 'mode' | 'userId' | 'groupId' | 'sizeBytes'> {
+interface Header
+  extends Pick<StoredEntry, 'name' | 'target' | 'mode' | 'userId' | 'groupId' | 'sizeBytes' | 'modifiedAt'> {
   readonly type: string;
 }
 
@@ -72,14 +79,45 @@ function decodeHeader(block: Uint8Array): Header {
     userId: numberOf(fields.user),
     groupId: numberOf(fields.group),
     sizeBytes: numberOf(fields.size),
+    // The byte 0xff begins a negative number. Dates before 1970 become 0.
+    modifiedAt: fields.modifiedAt[0] === 0xff ? 0 : numberOf(fields.modifiedAt),
     type: String.fromCharCode(fields.kind[0]!),
   };
 }
 
 function sizeOf(extension: ReadonlyMap<string, Uint8Array>, header: Header): number {
   if (kindOf(header.type) !== 'file') return 0;
-  const size = extension.get('size');
-  return size === undefined ? header.sizeBytes : Number(textOf(size));
+  return numberIn(extension, 'size') ?? header.sizeBytes;
+}
+
+function textIn(extension: ReadonlyMap<string, Uint8Array>, key: string): string | null {
+  const value = extension.get(key);
+  return value === undefined || value.length === 0 ? null : textOf(value);
+}
+
+/** Returns the number in a record, without its fraction. A negative number becomes 0. */
+function numberIn(extension: ReadonlyMap<string, Uint8Array>, key: string): number | null {
+  const text = textIn(extension, key);
+  if (text === null) return null;
+  if (!/^-?\d{1,15}(\.\d*)?$/.test(text)) throw new TarError(`the record "${key}" has a damaged number`);
+  return Math.max(0, Number.parseInt(text, 10));
+}
+
+const sparseAdvice = 'write the archive without --sparse, or with --format=pax --sparse-version=1.0';
+
+/** Gives a sparse file its real name and size. Returns other entries unchanged. */
+function withSegments(
+  entry: StoredEntry,
+  extension: ReadonlyMap<string, Uint8Array>,
+  read: ReadBytes,
+): StoredEntry {
+  if (![...extension.keys()].some((key) => key.startsWith(sparsePrefix))) return entry;
+  const record = (key: string): string | null => textIn(extension, `${sparsePrefix}${key}`);
+  const name = record('name') ?? entry.name;
+  const sparse = readSparse(record, entry, read);
+  if (sparse === null)
+    throw new TarError(`the sparse file ${JSON.stringify(name)} cannot be read: ${sparseAdvice}`);
+  return { ...entry, ...sparse, name, kind: 'sparseFile' };
 }
 
 function entryOf(
@@ -87,21 +125,20 @@ function entryOf(
   extension: ReadonlyMap<string, Uint8Array>,
   sizeBytes: number,
 ): Omit<StoredEntry, 'offset'> {
-  const text = (key: string): string | null => {
-    const value = extension.get(key);
-    return value === undefined ? null : textOf(value);
-  };
+  const name = textIn(extension, 'path') ?? header.name;
   const attributes = [...extension].flatMap(([key, value]) =>
     key.startsWith(attributePrefix) ? [[key.slice(attributePrefix.length), value] as const] : [],
   );
   return {
-    name: text('path') ?? header.name,
-    kind: kindOf(header.type),
+    name,
+    // Old archives mark a directory only by a slash at the end of its name.
+    kind: header.type === '\0' && name.endsWith('/') ? 'directory' : kindOf(header.type),
+    modifiedAt: numberIn(extension, 'mtime') ?? header.modifiedAt,
     mode: header.mode,
-    userId: Number(text('uid') ?? header.userId),
-    groupId: Number(text('gid') ?? header.groupId),
+    userId: numberIn(extension, 'uid') ?? header.userId,
+    groupId: numberIn(extension, 'gid') ?? header.groupId,
     sizeBytes,
-    target: text('linkpath') ?? header.target,
+    target: textIn(extension, 'linkpath') ?? header.target,
     attributes: new Map(attributes),
   };
 }
@@ -121,8 +158,11 @@ function kindOf(type: string): StoredEntry['kind'] {
       return 'directory';
     case '3':
     case '4':
-    case '6':
-      return 'special';
+      return 'device';
+    case layout.kinds.pipe:
+      return 'pipe';
+    case 'S':
+      throw new TarError(`the archive has a sparse file in GNU's old format: ${sparseAdvice}`);
     default:
       throw new TarError(`the archive has an entry of the unknown kind ${JSON.stringify(type)}`);
   }
@@ -153,5 +193,5 @@ function numberOf(field: Uint8Array): number {
 
 function textOf(field: Uint8Array): string {
   const end = field.indexOf(0);
-  return Buffer.from(end < 0 ? field : field.subarray(0, end)).toString('utf8');
+  return decodePath(end < 0 ? field : field.subarray(0, end));
 }

@@ -33,7 +33,7 @@ t.test('decodeEntries reads everything that encodeEntry has written, and so does
   const decoded = decode(archive);
   t.same(
     decoded.map(({ offset: _, ...entry }) => entry),
-    entries,
+    entries.map((entry) => ({ ...entry, modifiedAt: 1_767_225_600 })),
   );
   const { offset, sizeBytes } = decoded[1]!;
   t.same(archive.subarray(offset, offset + sizeBytes), content);
@@ -70,7 +70,7 @@ for (const format of ['gnu', 'pax', 'ustar']) {
       entries.find((entry) => path.join(directory, entry.name) === name);
     t.match(found(path.join(deep, 'file')), { kind: 'file', sizeBytes: 4 });
     t.match(found(path.join(directory, 'a/link')), { kind: 'link', target: 'short' });
-    t.match(found(path.join(directory, 'a/pipe')), { kind: 'special' });
+    t.match(found(path.join(directory, 'a/pipe')), { kind: 'pipe' });
   });
 }
 

@@ -2,13 +2,15 @@
  * Encodes the entries of an archive with files, directories and links. Long names and extended attributes are
  * in records of the pax format (pax(1)).
  */
+
 import * as layout from './layout.ts';
+import { encodePath } from './names.ts';
 import { encodeFullHeader, paddingBytes } from './tar.ts';
 
 export interface TarEntry {
   /** As in the archive, for example `./usr/bin/`. */
   readonly name: string;
-  readonly kind: 'file' | 'directory' | 'link' | 'hardLink';
+  readonly kind: 'file' | 'directory' | 'link' | 'hardLink' | 'pipe';
   readonly mode: number;
   readonly userId: number;
   readonly groupId: number;
@@ -54,10 +56,10 @@ export function encodeEntry(entry: TarEntry, modifiedAt: number): Uint8Array {
 }
 
 function extensionOf({ name, target, attributes }: TarEntry): Buffer {
-  const isLong = (text: string): boolean => Buffer.byteLength(text) > layout.maxNameBytes;
+  const isLong = (text: string): boolean => encodePath(text).length > layout.maxNameBytes;
   return Buffer.concat([
-    ...(isLong(name) ? [encodeExtension('path', Buffer.from(name))] : []),
-    ...(isLong(target) ? [encodeExtension('linkpath', Buffer.from(target))] : []),
+    ...(isLong(name) ? [encodeExtension('path', encodePath(name))] : []),
+    ...(isLong(target) ? [encodeExtension('linkpath', encodePath(target))] : []),
     ...[...attributes]
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, value]) => encodeExtension(`${attributePrefix}${key}`, value)),
@@ -73,6 +75,6 @@ function encodeExtension(key: string, value: Uint8Array): Buffer {
 }
 
 function shorten(text: string): string {
-  const bytes = Buffer.from(text);
+  const bytes = encodePath(text);
   return bytes.length <= layout.maxNameBytes ? text : bytes.toString('latin1', 0, 40);
 }

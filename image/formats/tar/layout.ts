@@ -30,6 +30,7 @@ export const kinds = {
   hardLink: '1',
   link: '2',
   directory: '5',
+  pipe: '6',
   /** Records for the next entry, such as its long name (pax(1)). */
   extension: 'x',
   /** Records for all later entries. */

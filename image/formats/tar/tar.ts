@@ -2,8 +2,10 @@
  * Encodes the headers of a tar archive, and computes the zeros after the content. The caller writes the
  * content.
  */
+
 import { encodeRecord } from '../struct.ts';
 import * as layout from './layout.ts';
+import { encodePath } from './names.ts';
 
 export interface TarFile {
   readonly name: string;
@@ -34,7 +36,7 @@ export function encodeHeader(file: TarFile): Uint8Array {
 
 export function encodeFullHeader(header: TarHeader): Uint8Array {
   const record = {
-    name: Buffer.from(header.name),
+    name: encodePath(header.name),
     mode: octal(header.mode, 8),
     user: octal(header.userId, 8),
     group: octal(header.groupId, 8),
@@ -43,7 +45,7 @@ export function encodeFullHeader(header: TarHeader): Uint8Array {
     // The checksum is computed as if its own field contained spaces.
     checksum: Buffer.from(' '.repeat(8)),
     kind: Buffer.from(header.kind),
-    target: Buffer.from(header.target),
+    target: encodePath(header.target),
     magic: Buffer.from(header.magic),
     prefix: Buffer.alloc(0),
   };
