@@ -1,7 +1,7 @@
 /**
- * Unpacks zstd data with any number of frames, as pzstd and `zstd:chunked` write it. Node's decompressor stops
- * after the first frame without an error. So this file finds the end of each frame (RFC 8878, 3.1), and gives
- * each frame its own decompressor.
+ * Unpacks zstd data with any number of frames, as pzstd and `zstd:chunked` write it. Node's decompressor
+ * stops after the first frame without an error. So this file finds the end of each frame (RFC 8878, 3.1), and
+ * gives each frame its own decompressor.
  */
 import { pipeline, Readable } from 'node:stream';
 import { createZstdDecompress } from 'node:zlib';

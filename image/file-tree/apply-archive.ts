@@ -1,7 +1,7 @@
 /**
  * Applies a tar archive to a file tree: a Debian package, or a layer of a container image with its whiteouts
- * (OCI image specification, "Image Layer Filesystem Changeset"). Devices are left out: a container gets its own
- * /dev, and in the root file system they would give every user of the machine access to hardware.
+ * (OCI image specification, "Image Layer Filesystem Changeset"). Devices are left out: a container gets its
+ * own /dev, and in the root file system they would give every user of the machine access to hardware.
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
@@ -71,7 +71,9 @@ function endOf(entry: StoredEntry): number {
   return (entry.segments ?? [entry]).reduce((end, { sizeBytes }) => end + sizeBytes, entry.offset);
 }
 
-/** Never follows a link: the layer has a directory in the link's place, and the link's target stays as it is. */
+/**
+ * Never follows a link: the layer has a directory in the link's place, and the link's target stays as it is.
+ */
 function applyWhiteout(root: DirectoryNode, entryName: string): void {
   const names = namesOf(entryName);
   const name = names.at(-1) ?? '';

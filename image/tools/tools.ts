@@ -69,7 +69,8 @@ export function runTool(tools: Tools, name: ToolName, toolArguments: readonly st
     {
       shownAs: name,
       env: buildEnvironment({
-        SOURCE_DATE_EPOCH: String(tools.sourceDateEpoch),
+        // mkfs.erofs gets the date as an option. With this variable, it would change later dates of files.
+        ...(name !== 'mkfs.erofs' && { SOURCE_DATE_EPOCH: String(tools.sourceDateEpoch) }),
         // Without these, mtools would refuse small FAT file systems and read the user's configuration.
         MTOOLS_SKIP_CHECK: '1',
         MTOOLSRC: '/dev/null',

@@ -1,4 +1,7 @@
-/** Reads where a sparse file has data. Supports the pax formats 0.1 and 1.0 of GNU tar, as described in tar(5). */
+/**
+ * Reads where a sparse file has data. Supports the pax formats 0.1 and 1.0 of GNU tar, as described in
+ * tar(5).
+ */
 import { blockSize } from './layout.ts';
 
 /** A part of a sparse file that is stored. The rest of the file is zeros. */

@@ -1,4 +1,4 @@
-/** What Trivet does with the fields of containers and security contexts. Pure. */
+/** Trivet's support for the fields of containers and security contexts. Pure. */
 import { type Difference, featureOff, type SupportTable } from './support.ts';
 
 const otherSystems: readonly Difference[] = [

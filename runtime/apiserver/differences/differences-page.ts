@@ -26,21 +26,19 @@ kubectl apply --dry-run=server --warnings-as-errors -f manifests/
 
 The API stores these objects, and warns when one is created.
 
-| Kind | Only if | Warning |
-| --- | --- | --- |
-${unusedKinds.map(({ kinds, text, when }) => `| ${kinds.join(', ')} | ${when?.words ?? ''} | ${text} |`).join('\n')}
+${unusedKinds.map(({ kinds, text, when }) => formatItem(`**${kinds.join(', ')}**${when ? `, if ${when.words}` : ''}`, text)).join('\n')}
 
 ## Fields with a warning
 
-The next two tables cover Pod, Service, PersistentVolume, PersistentVolumeClaim and the options of requests. All their
+The next two lists cover Pod, Service, PersistentVolume, PersistentVolumeClaim and the options of requests. All their
 other fields are implemented. Templates in workloads get the same warnings. Empty values get none, and neither do
 values that ask for what happens anyway, such as \`hostUsers: true\`.
 
-${formatFields('warned', 'Warning')}
+${formatFields('warned')}
 
 ## Refused fields
 
-${formatFields('refused', 'Reason')}
+${formatFields('refused')}
 
 ## Other behaviour
 
@@ -58,13 +56,18 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 `;
 }
 
-function formatFields(list: 'warned' | 'refused', heading: string): string {
-  const rows = Object.entries(fieldTable).flatMap(([type, support]) =>
-    (support[list] ?? []).map(
-      ({ fields, text }) => `| ${type} | \`${namesIn(fields).join('`, `')}\` | ${text} |`,
+function formatFields(list: 'warned' | 'refused'): string {
+  const items = Object.entries(fieldTable).flatMap(([type, support]) =>
+    (support[list] ?? []).map(({ fields, text }) =>
+      formatItem(`**${type}** \`${namesIn(fields).join('`, `')}\``, text),
     ),
   );
-  return [`| Type | Fields | ${heading} |`, '| --- | --- | --- |', ...rows].join('\n');
+  return items.join('\n');
+}
+
+/** Formats an item of a list, with lines of up to 120 columns. */
+function formatItem(subject: string, text: string): string {
+  return `- ${`${subject}: ${text}.`.match(/\S.{0,117}(?= |$)/g)?.join('\n  ')}`;
 }
 
 if (import.meta.main) writeFileSync(pageFile, differencesPage());

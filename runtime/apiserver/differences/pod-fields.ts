@@ -1,4 +1,4 @@
-/** What Trivet does with the fields of a pod, except those of its containers and volumes. Pure. */
+/** Trivet's support for the fields of a pod, except those of its containers and volumes. Pure. */
 import { featureOff, type SupportTable } from './support.ts';
 
 export const podFields: SupportTable = {

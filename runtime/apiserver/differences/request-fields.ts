@@ -1,4 +1,4 @@
-/** What Trivet does with the options of requests, and with the types that all kinds share. Pure. */
+/** Trivet's support for the options of requests, and with the types that all kinds share. Pure. */
 import { featureOff, type SupportTable } from './support.ts';
 
 export const requestFields: SupportTable = {

@@ -1,6 +1,6 @@
 /**
- * What Trivet does with the fields of a Service. As in Kubernetes, `loadBalancerIP` and `loadBalancerClass` are
- * only stored for the controller of a load balancer. `unused-kinds.ts` warns if there is none. Pure.
+ * Trivet's support for the fields of a Service. As in Kubernetes, `loadBalancerIP` and `loadBalancerClass`
+ * are only stored for the controller of a load balancer. `unused-kinds.ts` warns if there is none. Pure.
  */
 import type { SupportTable } from './support.ts';
 

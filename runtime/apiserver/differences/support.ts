@@ -6,7 +6,7 @@ export type FieldNames = string;
 
 export interface Difference {
   readonly fields: FieldNames;
-  /** What happens, and what to do instead. The warning and the documents put it after the field's name. */
+  /** The effect, and the alternative. The warning and the documents put it after the field's name. */
   readonly text: string;
   /**
    * Whether this value is affected. Default: every value that is not empty.

@@ -1,7 +1,7 @@
 /**
- * The objects that the API stores, but on which no part of Trivet acts. Users can install controllers for most
- * of them. So a warning is left out if the cluster shows a sign of such a controller, and each text stays true
- * if the controller shows none.
+ * The objects that the API stores, but on which no part of Trivet acts. Users can install controllers for
+ * most of them. So a warning is left out if the cluster shows a sign of such a controller, and each text
+ * stays true if the controller shows none.
  */
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { booleanAt, isSet, stringAt } from '../objects/read-path.ts';

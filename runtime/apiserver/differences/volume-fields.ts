@@ -1,4 +1,4 @@
-/** What Trivet does with the fields of a pod's volumes, of PersistentVolumes and of claims. Pure. */
+/** Trivet's support for the fields of a pod's volumes, of PersistentVolumes and of claims. Pure. */
 import { stringAt, stringsAt } from '../objects/read-path.ts';
 import type { JsonObject } from '../schemas/protobuf/json-value.ts';
 import { featureOff, namesIn, type SupportTable } from './support.ts';

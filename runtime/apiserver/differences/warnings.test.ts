@@ -1,7 +1,5 @@
 /** Tests the warnings as a client gets them. */
 import t, { type Test } from 'tap';
-import { ask as admissionOf, readsOf } from '../admission/testing/ask.ts';
-import { warnOfUnusedObjects } from '../admission/unused-objects.ts';
 import { openServer } from '../http/testing/open-server.ts';
 import { fieldTable } from './field-table.ts';
 import { namesIn } from './support.ts';
@@ -108,34 +106,4 @@ t.test('the API refuses the fields of ephemeral containers that the table lists 
       new RegExp(`${name}: Forbidden`),
     );
   }
-});
-
-t.test('a new object gets a warning unless the cluster has a controller for it', async (t) => {
-  const warned = async (path: string, object: object, cluster = {}, more = {}): Promise<string> => {
-    const found: string[] = [];
-    const asked = admissionOf(path, object, { warn: (text) => void found.push(text), ...more });
-    await warnOfUnusedObjects(readsOf(cluster)).validate?.(asked);
-    return found.join();
-  };
-  const [policies, ingresses] = ['networkpolicies.networking.k8s.io', 'ingresses.networking.k8s.io'];
-  t.match(await warned(policies, {}), /does not enforce/);
-  t.equal(await warned(policies, {}, {}, { operation: 'UPDATE' }), '');
-  t.equal(await warned(policies, {}, {}, { resource: { group: 'ex.io', kind: 'NetworkPolicy' } }), '');
-  t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
-  t.match(await warned('csidrivers.storage.k8s.io', {}), /CSI/);
-  const door = { 'ingressClasses door': {} };
-  t.match(await warned(ingresses, {}), /no IngressClass/);
-  t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, door), /no IngressClass/);
-  t.equal(await warned(ingresses, { spec: { ingressClassName: 'door' } }, door), '');
-  const balanced = { spec: { type: 'LoadBalancer' } };
-  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
-  t.equal(await warned('services', {}), '');
-  t.match(await warned('services', balanced, {}, { operation: 'UPDATE', old: {} }), /no load balancer/);
-  t.equal(await warned('services', balanced, { 'services d/b': { status } }), '');
-  const classes = 'storageclasses.storage.k8s.io';
-  t.match(await warned(classes, { provisioner: 'kubernetes.io/aws-ebs' }), /creates no volumes/);
-  t.equal(await warned(classes, { provisioner: 'kubernetes.io/no-provisioner' }), '');
-  const own = { 'storageClasses kept': { provisioner: 'trivet.local/directory' } };
-  const spec = { storageClassName: 'kept', volumeMode: 'Block' };
-  t.match(await warned('persistentvolumeclaims', { spec }, own), /only directories/);
 });

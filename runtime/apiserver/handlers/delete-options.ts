@@ -82,7 +82,8 @@ export function readDeleteOptionsOf(
 }
 
 /**
- * Returns the propagation policy for which the older option `orphanDependents` stands; null without the option.
+ * Returns the propagation policy for which the older option `orphanDependents` stands; null without the
+ * option.
  * @throws ApiError (400)
  */
 function readOrphanDependents(query: URLSearchParams, sent: JsonObject): DeleteRequest['propagation'] {

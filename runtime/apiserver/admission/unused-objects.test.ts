@@ -1,0 +1,33 @@
+import t from 'tap';
+import { ask, readsOf } from './testing/ask.ts';
+import { warnOfUnusedObjects } from './unused-objects.ts';
+
+t.test('a new object gets a warning unless the cluster has a controller for it', async (t) => {
+  const warned = async (path: string, object: object, cluster = {}, more = {}): Promise<string> => {
+    const found: string[] = [];
+    const asked = ask(path, object, { warn: (text) => void found.push(text), ...more });
+    await warnOfUnusedObjects(readsOf(cluster)).validate?.(asked);
+    return found.join();
+  };
+  const [policies, ingresses] = ['networkpolicies.networking.k8s.io', 'ingresses.networking.k8s.io'];
+  t.match(await warned(policies, {}), /does not enforce/);
+  t.equal(await warned(policies, {}, {}, { operation: 'UPDATE' }), '');
+  t.equal(await warned(policies, {}, {}, { resource: { group: 'ex.io', kind: 'NetworkPolicy' } }), '');
+  t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
+  t.match(await warned('csidrivers.storage.k8s.io', {}), /CSI/);
+  const door = { 'ingressClasses door': {} };
+  t.match(await warned(ingresses, {}), /no IngressClass/);
+  t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, door), /no IngressClass/);
+  t.equal(await warned(ingresses, { spec: { ingressClassName: 'door' } }, door), '');
+  const balanced = { spec: { type: 'LoadBalancer' } };
+  const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
+  t.equal(await warned('services', {}), '');
+  t.match(await warned('services', balanced, {}, { operation: 'UPDATE', old: {} }), /no load balancer/);
+  t.equal(await warned('services', balanced, { 'services d/b': { status } }), '');
+  const classes = 'storageclasses.storage.k8s.io';
+  t.match(await warned(classes, { provisioner: 'kubernetes.io/aws-ebs' }), /creates no volumes/);
+  t.equal(await warned(classes, { provisioner: 'kubernetes.io/no-provisioner' }), '');
+  const own = { 'storageClasses kept': { provisioner: 'trivet.local/directory' } };
+  const spec = { storageClassName: 'kept', volumeMode: 'Block' };
+  t.match(await warned('persistentvolumeclaims', { spec }, own), /only directories/);
+});
