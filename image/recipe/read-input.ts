@@ -2,8 +2,10 @@
  * Reads a text file that a user has written: a recipe, a configuration, a list. Its size is limited. The text
  * is in UTF-8, or in the encoding that its byte order mark names.
  */
+
 import { open } from 'node:fs/promises';
 import { decodeText } from '../../runtime/config/decode-text.ts';
+import { decodeYaml } from '../../runtime/config/decode-yaml.ts';
 import { BuildError, type BuildErrorCode } from '../build-error.ts';
 
 export interface InputOptions {
@@ -28,7 +30,7 @@ export async function readInput(file: string, { what, code, from = '' }: InputOp
       code,
       `${what} ${file} is longer than ${maxInputBytes / 2 ** 20} MiB: this is probably the wrong file.`,
     );
-  const decoded = decodeText(bytes);
+  const decoded = /\.ya?ml(\.txt)?$/i.test(file) ? decodeYaml(bytes) : decodeText(bytes);
   if (decoded.kind === 'undecodable')
     throw new BuildError(code, `${file}, line ${decoded.line}: ${decoded.problem}`);
   return decoded.text;

@@ -15,7 +15,7 @@ import {
   YAMLParseError,
 } from 'yaml';
 import type { z } from 'zod';
-import { decodeText } from './decode-text.ts';
+import { decodeYaml } from './decode-yaml.ts';
 import {
   describeUnknownFields,
   type FieldPath,
@@ -60,7 +60,7 @@ export type UnknownFields = 'refused' | 'ignored';
 
 /** Decodes a file by its byte-order mark. Throws `YamlFaultsError` for unsupported encodings. */
 export function requireText(bytes: Uint8Array, file: string): string {
-  const decoded = decodeText(bytes);
+  const decoded = decodeYaml(bytes);
   if (decoded.kind === 'undecodable') throw refuseText(file, decoded.problem, decoded.line);
   return decoded.text;
 }

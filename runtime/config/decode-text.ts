@@ -12,6 +12,8 @@ export type DecodedText =
   /** The line and the problem, for a message such as "FILE, line 3: …". */
   | { readonly kind: 'undecodable'; readonly line: number; readonly problem: string };
 
+export const notUtf8 = 'this file is not UTF-8; save it as UTF-8';
+
 /** Longer marks come first, because the UTF-32 mark begins with the bytes of the UTF-16 mark. */
 const byteOrderMarks: readonly (readonly [mark: readonly number[], encoding: TextEncoding | 'UTF-32'])[] = [
   [[0xff, 0xfe, 0x00, 0x00], 'UTF-32'],
@@ -71,7 +73,7 @@ function decodeUtf8(content: Buffer): DecodedText {
   if (/^(\0[^\0]|[^\0]\0)/.test(start))
     return undecodable(1, 'this file is UTF-16 without a byte-order mark; save it as UTF-8');
   if (isUtf8(content)) return { kind: 'text', text: content.toString('utf8'), encoding: 'utf8' };
-  return undecodable(firstBadLine(content), 'this file is not UTF-8; save it as UTF-8');
+  return undecodable(firstBadLine(content), notUtf8);
 }
 
 function decodeUtf16(content: Buffer, encoding: 'utf16le' | 'utf16be'): DecodedText {

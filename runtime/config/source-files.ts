@@ -4,7 +4,7 @@ import path from 'node:path';
 import { joinParts, type Settings } from './cluster-settings.ts';
 import { decodeCollected } from './collect/collected.ts';
 import { decodeTags, type Tags } from './collect/tags.ts';
-import { decodeText } from './decode-text.ts';
+import { decodeYaml } from './decode-yaml.ts';
 import type { ObservedSource, Sight } from './layers.ts';
 import { joinFile, settingsFile } from './member-file.ts';
 import { findMisnamed } from './misnamed.ts';
@@ -118,7 +118,7 @@ const longestBytes = 3 * longestConfigCharacters + 3;
 function readSource(file: string): Sight | null {
   try {
     const bytes = readStart(file, longestBytes + 1);
-    const decoded = bytes.length > longestBytes ? null : decodeText(bytes);
+    const decoded = bytes.length > longestBytes ? null : decodeYaml(bytes);
     if (decoded === null || (decoded.kind === 'text' && decoded.text.length > longestConfigCharacters))
       return { kind: 'unreadable', problem: `${file} is far too large for a configuration` };
     if (decoded.kind === 'text') return { kind: 'text', text: decoded.text };

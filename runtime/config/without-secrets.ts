@@ -33,12 +33,17 @@ interface Range {
 export function withoutSecrets(file: string | Uint8Array): Withdrawal {
   if (typeof file === 'string') return withoutSecretsIn(file, 'utf8', Buffer.alloc(0));
   const decoded = decodeText(file);
-  // An earlier version may have accepted a file in another encoding. Read it as Latin-1, which has a
+  // The file may have another encoding, for example in its comments. Read it as Latin-1, which has a
   // character for every byte.
   const { text, encoding } =
     decoded.kind === 'text'
       ? decoded
-      : { text: Buffer.from(file).toString('latin1'), encoding: 'latin1' as const };
+      : {
+          text: Buffer.from(file)
+            .toString('latin1')
+            .replace(/^\xef\xbb\xbf/, ''),
+          encoding: 'latin1' as const,
+        };
   const mark = file.subarray(0, file.length - encode(text, encoding).length);
   return withoutSecretsIn(text, encoding, mark);
 }

@@ -28,7 +28,9 @@ interface Packing {
 const options = { maxOutputLength: userDataLimitBytes };
 const packings: readonly Packing[] = [
   { name: 'gzip', start: [0x1f, 0x8b], unpack: (bytes) => gunzipSync(bytes, options) },
-  { name: 'zstd', start: [0x28, 0xb5, 0x2f, 0xfd], unpack: (bytes) => zstdDecompressSync(bytes, options) },
+  { name: 'zstd', start: [0x28, 0xb5, 0x2f, 0xfd], unpack: unpackZstd },
+  // The output of pzstd begins with a skippable frame.
+  { name: 'zstd', start: [0x50, 0x2a, 0x4d, 0x18], unpack: unpackZstd },
   { name: 'xz', start: [0xfd, 0x37, 0x7a, 0x58, 0x5a], unpack: null },
   { name: 'bzip2', start: [0x42, 0x5a, 0x68], unpack: null },
   { name: 'zip', start: [0x50, 0x4b, 0x03, 0x04], unpack: null },
@@ -54,6 +56,29 @@ export function unpack(bytes: Uint8Array): Unpacked {
     }
   }
   return { kind: 'content', bytes: content };
+}
+
+/** The result of zlib's functions with the option `info`. `bytesWritten` counts the input that was used. */
+interface Frame {
+  readonly buffer: Buffer;
+  readonly engine: { readonly bytesWritten: number };
+}
+
+/** Unpacks frame by frame, because Node stops after the first frame without an error. */
+function unpackZstd(bytes: Uint8Array): Uint8Array {
+  const parts: Buffer[] = [];
+  for (let at = 0, size = 0; at < bytes.length; ) {
+    const { buffer, engine } = zstdDecompressSync(bytes.subarray(at), {
+      ...options,
+      info: true,
+    }) as unknown as Frame;
+    at += engine.bytesWritten;
+    size += buffer.length;
+    if (engine.bytesWritten === 0 || size > userDataLimitBytes) throw new Error('damaged or too large');
+    // Copy the bytes, because even a tiny result holds on to a large buffer.
+    parts.push(Buffer.from(buffer));
+  }
+  return Buffer.concat(parts);
 }
 
 function packingOf(content: Uint8Array): Packing | undefined {

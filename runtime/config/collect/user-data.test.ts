@@ -226,3 +226,9 @@ t.test('readUserData returns a result for any input', async () => {
     { numRuns: 2_000 },
   );
 });
+
+t.test('readUserData reads all frames of zstd', async (t) => {
+  const skippable = Buffer.from([0x50, 0x2a, 0x4d, 0x18, 1, 0, 0, 0, 7]);
+  const frames = ['#trivet\n', 'a: 1\n'].flatMap((part) => [skippable, zstdCompressSync(part)]);
+  t.same(readUserData(Buffer.concat(frames)), { kind: 'configuration', text: '#trivet\na: 1\n' });
+});

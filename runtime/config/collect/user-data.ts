@@ -4,11 +4,14 @@
  * a MIME multipart. Other user data is not an error. Messages quote only marks and MIME types, because the
  * rest may contain secrets. Pure.
  */
+
 import { isMap, isScalar, parseDocument } from 'yaml';
 import { decodeText } from '../decode-text.ts';
+import { decodeLossy, firstDamagedLine } from '../decode-yaml.ts';
 import { describeSyntaxError, isBlock } from '../yaml-traps.ts';
 import { splitMime } from './mime.ts';
 import { unpack } from './packings.ts';
+import { withoutAliases } from './resolve-aliases.ts';
 
 export type UserData =
   | { readonly kind: 'configuration'; readonly text: string }
@@ -39,6 +42,12 @@ function read(bytes: Uint8Array, assumed: Assumed): UserData {
   if (unpacked.kind === 'foreign') return { kind: 'other', what: unpacked.what, isUnderstood: false };
   const decoded = decodeText(unpacked.bytes);
   if (decoded.kind === 'text') return readMime(decoded.text) ?? readText(decoded.text, assumed);
+  const lossy = decodeLossy(unpacked.bytes, decoded);
+  const found = lossy === null ? null : (readMime(lossy) ?? readText(lossy, assumed));
+  if (found?.kind === 'configuration') {
+    const line = firstDamagedLine(found.text);
+    return line === null ? found : { kind: 'broken', problem: `line ${line}: ${decoded.problem}` };
+  }
   const fault = `line ${decoded.line}: ${decoded.problem}`;
   const isOurs =
     assumed === 'trivet' ||
@@ -107,14 +116,19 @@ function readCloudConfig(text: string, isTemplate: boolean): UserData {
     isUnderstood: true,
   } as const;
   try {
-    const document = parseDocument(text, { prettyErrors: false, logLevel: 'silent', uniqueKeys: false });
+    const document = parseDocument(text, {
+      prettyErrors: false,
+      logLevel: 'silent',
+      uniqueKeys: false,
+      merge: true,
+    });
     const [error] = document.errors;
     if (error !== undefined)
       return /^trivet\s*:/m.test(text) ? brokenYaml(describeSyntaxError(error)) : without;
     const value = isMap(document.contents) ? document.contents.get('trivet', true) : undefined;
     if (value === undefined || (isScalar(value) && value.value === null)) return without;
-    const [start, end] = value.range ?? [0, 0];
-    const ours = text.slice(start, end);
+    const [start] = value.range ?? [0];
+    const ours = withoutAliases(document, value, text);
     if (isTemplate && /\{[{%]/.test(ours))
       return {
         kind: 'broken',
@@ -125,7 +139,7 @@ function readCloudConfig(text: string, isTemplate: boolean): UserData {
     const isText = isScalar(value) && isBlock(value);
     return { kind: 'configuration', text: isText ? `${before}\n${String(value.value)}` : before + ours };
   } catch {
-    return brokenYaml('it is nested too deeply or refers to itself');
+    return brokenYaml('it is nested too deeply or refers to itself, or its aliases expand too much');
   }
 }
 
