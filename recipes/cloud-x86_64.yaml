@@ -95,7 +95,13 @@ agent:
 #     archive: shop.tar                # written by docker save, podman save --format oci-archive, …
 #     reference: registry.example.com/shop:2.1
 
+# Mirrors, private CAs and credentials (docs/registries.md).
+# registries:
+#   - { host: docker.io, mirrors: [https://mirror.example.net] }
+
 # kernel:
+#   moduleSets: [nfs]                 # larger sets of modules (docs/nodes.md)
+#   sysctls: { vm.swappiness: 10 }
 #   commandLine: mitigations=off      # added to the kernel's command line
 #   modules: [ixgbe]                  # in addition to those of the target (image/root/modules.txt)
 # console: [tty0, ttyS0]
