@@ -195,6 +195,8 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // Like the controllers, the node agent is a client of the API.
   'runtime/node': [
+    'runtime/config',
+    'runtime/encoding',
     // A node admits pods by the scheduler's rules.
     'runtime/scheduler',
     'runtime/node/helper.ts',
@@ -402,7 +404,11 @@ const testsMayAlsoImport: Readonly<Record<string, readonly string[]>> = {
   // The tests send an operator's requests to agents.
   'runtime/agent': ['runtime/operator', 'image/up'],
   // The tests of the executable run its agent.
-  image: ['runtime/agent'],
+  // Container images are compared with what containerd unpacks.
+  image: ['runtime/agent', 'runtime/node/engine'],
+  'runtime/node': ['runtime/cluster'],
+  // The tests run kubectl.
+  'image/up': ['runtime/datastore'],
 };
 
 /** Every file may import these. */

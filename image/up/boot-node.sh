@@ -12,15 +12,16 @@ ip() { /usr/bin/ip "$@"; }
 mount -t tmpfs -o mode=755 tmpfs /run
 mount -t tmpfs -o mode=1777 tmpfs /tmp
 [ ! -d /dev/shm ] || mount -t tmpfs -o mode=1777 tmpfs /dev/shm
-cp -a /usr/share/factory/etc /
-ln -s /usr/share/zoneinfo/Etc/UTC /etc/localtime
-mkdir -p /boot /run/lock /run/trivet /run/systemd/resolve /var/log /var/lib/trivet/pods
+mkdir -p /boot /run/lock /run/trivet/cni /run/systemd/resolve /var/log /var/lib/trivet/pods
 mkdir -p /var/lib/kubelet/pods /var/lib/kubelet/seccomp
 mkdir -p -m 1777 /var/tmp
 for directory in opt mnt srv etc/cni; do
 	mkdir -p "/$directory" "/var/$directory"
 	mount --bind "/var/$directory" "/$directory"
 done
+cp -af /usr/share/factory/* /
+mkdir -p /etc/cni/net.d
+mount --bind /run/trivet/cni /etc/cni/net.d
 [ -s /var/lib/machine-id ] || tr -d - </proc/sys/kernel/random/uuid >/var/lib/machine-id
 cp /var/lib/machine-id /etc/machine-id
 hostname "$name"

@@ -1,4 +1,5 @@
 /** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
+import { globSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
@@ -11,7 +12,8 @@ import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
 import { run } from '../process/run.ts';
 import { addLibraries } from '../root/libraries.ts';
-import { placeCopy, placeLink } from '../root/place.ts';
+import { placeNativePrograms } from '../root/native-programs.ts';
+import { placeCopy } from '../root/place.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 
 export interface NodePrograms extends NativePrograms {
@@ -35,7 +37,8 @@ const filesOf: Readonly<Record<string, readonly string[]>> = {
   'wireguard-go': ['usr/bin/wireguard-go'],
   slirp4netns: ['usr/bin/slirp4netns'],
   'util-linux': ['usr/bin/setpriv'],
-  tzdata: ['usr/share/zoneinfo/Etc/UTC'],
+  // For the CNI plugins of service meshes
+  iptables: ['usr/sbin/xtables-nft-multi', 'usr/sbin/*tables-nft*', library('xtables/*')],
   // The rest is for Node.
   'libstdc++6': [library('libstdc++.so.6')],
   libc6: [
@@ -59,10 +62,8 @@ export async function placeNodePrograms(
   { debian, native, pause }: NodePrograms,
 ): Promise<void> {
   await placeTree(root, debian);
-  await placeCopy(root, 'usr/lib/trivet/native', native);
+  await placeNativePrograms(root, native);
   await placeCopy(root, 'usr/lib/trivet/pause', pause);
-  await placeLink(root, 'usr/lib/trivet/helper', 'native');
-  for (const name of ['trivet', 'loopback']) await placeLink(root, `usr/lib/trivet/cni/${name}`, '../native');
 }
 
 /** Links or copies a result of the cache, because the cache may delete it while a cluster runs. */
@@ -90,7 +91,9 @@ async function unpack(cache: Cache, output: string): Promise<void> {
   await using work = await temporaryDirectory(cache, 'building');
   for (const item of await providePackages(cache, Object.keys(filesOf)))
     await run('dpkg-deb', ['--extract', packageFile(cache, item), work.directory]);
-  const files = Object.values(filesOf).flat();
+  const files = Object.values(filesOf)
+    .flat()
+    .flatMap((name) => (name.includes('*') ? globSync(name, { cwd: work.directory }) : [name]));
   for (const name of files) await placeCopy(output, name, path.join(work.directory, name));
   await addLibraries(output, files, [work.directory], hostArchitecture);
 }

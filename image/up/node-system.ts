@@ -1,6 +1,6 @@
 /** Makes the read-only files of local nodes: programs, container images, and the files from the recipe. */
 import { existsSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cache } from '../cache/cache.ts';
 import { archivesOf, makeImages, placeDescriptions } from '../containers/make-images.ts';
@@ -10,6 +10,7 @@ import type { ImagePackages } from '../packages/lock.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { run } from '../process/run.ts';
 import { addCertificates } from '../root/certificates.ts';
+import { placeExpectedFiles } from '../root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../root/place.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { placeNodePrograms, provideNodePrograms, providePackages } from './node-programs.ts';
@@ -37,18 +38,19 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
     engineSettings,
     adaptEngine(await readFile(path.join(imageFiles, engineSettings), 'utf8')),
   );
-  // A node has only `usr` of this directory. boot-node.sh copies its /etc from here.
-  const factory = path.join(system, 'usr/share/factory');
+  await placeExpectedFiles(system);
   for (const file of ['etc/passwd', 'etc/group', 'etc/hosts'])
-    await placeCopy(factory, file, path.join(imageFiles, file));
-  await placeText(factory, 'etc/os-release', image.osRelease);
+    await placeCopy(system, file, path.join(imageFiles, file));
+  await placeText(system, 'etc/os-release', image.osRelease);
   // Nodes trust the same authorities as this machine, because they use its network and its proxy.
-  await placeText(factory, authorities, await readFile(`/${authorities}`).catch(() => ''));
-  await addCertificates(factory, image.certificates);
-  for (const { path: file, content, mode } of image.settings) {
+  await placeText(system, authorities, await readFile(`/${authorities}`).catch(() => ''));
+  await addCertificates(system, image.certificates);
+  for (const { path: file, content, mode } of image.settings)
     if (file.startsWith('/usr/lib/trivet/')) await placeText(system, file, content, mode);
-    if (file.startsWith('/etc/trivet/')) await placeText(factory, file, content, mode);
-  }
+  // A node sees only `usr`. boot-node.sh copies the other directories from there.
+  await placeDirectory(system, 'usr/share/factory');
+  for (const name of ['etc', 'opt'])
+    await rename(path.join(system, name), path.join(system, 'usr/share/factory', name));
   await placeImages(system, programs.pause, options);
 }
 

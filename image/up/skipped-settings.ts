@@ -7,8 +7,6 @@ type Fields = Readonly<Record<string, unknown>>;
 const ofBuild = ['extends', 'name', 'version', 'architecture', 'target', 'debian', 'formats', 'keys'];
 const ofAgent = ['cluster', 'node', 'agent'];
 const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
-/** Settings inside of applied fields that would change the whole machine. */
-const ofMachine = ['node.sysctls'];
 
 /**
  * Any field that is not known to apply counts as skipped, so a new field is never ignored silently.
@@ -16,8 +14,10 @@ const ofMachine = ['node.sysctls'];
  */
 export function skippedFields(written: Fields, isApiOnly: boolean): readonly string[] {
   const applied = [...ofBuild, ...ofAgent, ...(isApiOnly ? [] : ofNodes)];
-  const inner = [...replacedSettings.flatMap((name) => [name, `agent.${name}`]), ...ofMachine];
-  const candidates = new Set([...Object.keys(written).filter((name) => !applied.includes(name)), ...inner]);
+  const inner = replacedSettings.flatMap((name) => [name, `agent.${name}`]);
+  const others = Object.keys(written).filter((name) => name !== 'kernel' && !applied.includes(name));
+  const ofKernel = Object.keys(written.kernel ?? {}).map((name) => `kernel.${name}`);
+  const candidates = new Set([...others, ...ofKernel, ...inner]);
   return [...candidates].filter((name) => isSet(written, name)).sort();
 }
 

@@ -13,6 +13,7 @@ export async function settingsFor(engine: Engine): Promise<Record<string, unknow
       request: path.join(directory, 'requested'),
       helper,
       images: engine.images,
+      kubelet: path.join(directory, 'kubelet'),
       logs: path.join(directory, 'logs'),
       network: path.join(directory, 'network'),
     },
