@@ -1,4 +1,4 @@
-/** Adds files that charts and CNI plugins expect on every node, and that Debian's install scripts would make. */
+/** Adds files that charts and CNI plugins expect on every node, and that no base package contains. */
 import { placeLink, placeText } from './place.ts';
 
 export async function placeExpectedFiles(tree: string): Promise<void> {

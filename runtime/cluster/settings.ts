@@ -69,8 +69,8 @@ export function hearOwnSettings({ settings, replica }: MemberContext): void {
 }
 
 /**
- * Returns the part `registries` for the answer to a report, unless the member has it already. The text contains
- * certificates, so it is too long to be sent every second.
+ * Returns the part `registries` for the answer to a report, unless the member has it already. The text
+ * contains certificates, so it is too long to be sent every second.
  * @param known the digest in the report; undefined for a member of an earlier version
  */
 export function registriesFor(view: StateView, known: string | undefined): string | undefined {

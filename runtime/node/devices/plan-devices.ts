@@ -11,8 +11,8 @@ export interface DeviceRequest {
 }
 
 /**
- * A container keeps its healthy devices. Next it gets those of its pod's init containers, because the scheduler
- * counts them only once.
+ * A container keeps its healthy devices. Next it gets those of its pod's init containers, because the
+ * scheduler counts them only once.
  * @param assignments the assignments of this resource to pods that have not ended
  */
 export function planDevices(

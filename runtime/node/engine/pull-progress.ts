@@ -1,7 +1,7 @@
 /**
- * Measures the progress of a pull, which CRI does not report. containerd gives each pull a lease that lists its
- * finished and unfinished downloads. Leases do not name their image, so two pulls from one repository that
- * begin at the same moment can be confused. Therefore never fail a pull only because of these figures.
+ * Measures the progress of a pull, which CRI does not report. containerd gives each pull a lease that lists
+ * its finished and unfinished downloads. Leases do not name their image, so two pulls from one repository
+ * that begin at the same moment can be confused. Therefore never fail a pull only because of these figures.
  */
 import { ContainerdApi } from './containerd-api.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Decides when a pull may begin. Each registry has its own turns, so that a slow one delays no other. Pulls of
- * the same image run one after the other, so that the replicas of one workload use only one turn.
+ * Decides when a pull may begin. Each registry has its own turns, so that a slow one delays no other. Pulls
+ * of the same image run one after the other, so that the replicas of one workload use only one turn.
  */
 import { parseImageName } from '../registries/endpoints.ts';
 
