@@ -39,7 +39,16 @@ async function startHelper(t: Test, options: readonly string[] = []): Promise<He
   mkdirSync(pods);
   const machine = await Namespaces.create();
   const program = path.join(programs, 'helper');
-  const helper = machine.start([program, '--directory', pods, '--listen', socket, ...options]);
+  const helper = machine.start([
+    program,
+    '--directory',
+    pods,
+    '--kubelet',
+    `${base}/kubelet`,
+    '--listen',
+    socket,
+    ...options,
+  ]);
   t.teardown(async () => {
     const ended = once(helper, 'exit');
     helper.kill();
@@ -170,18 +179,49 @@ t.test('remove and measure work on trees of any depth', { skip: cannotCreate }, 
   t.same(await ask({ operation: 'measure', path: `${pods}/a` }), { ok: true, bytes: 0 });
 });
 
-t.test('checkHostPath compares types, and creates only missing files', { skip: cannotCreate }, async (t) => {
+t.test('checkHostPath compares types, and creates missing paths', { skip: cannotCreate }, async (t) => {
   const { pods, ask, shell } = await startHelper(t);
   const check = (name: string, type: string) =>
     ask({ operation: 'checkHostPath', path: path.resolve(pods, name), type });
   await check('.', 'Directory');
   await check('/dev/null', 'CharDevice');
-  await check('new', 'DirectoryOrCreate');
+  await check('a/b', 'DirectoryOrCreate');
+  await check('a/b', 'Directory');
+  await check('/dev/null', '');
   await t.rejects(check('new', 'Directory'), { code: 'ENOENT' });
   for (const _ of ['first', 'repeated']) await check('new', 'FileOrCreate');
   t.equal(await shell('stat -c "%F %a" new'), 'regular empty file 644');
   await t.rejects(check('new', 'Socket'), { message: /new is not a socket/ });
   await t.rejects(check('new', 'Pipe'), { message: /no type "Pipe"/ });
+});
+
+t.test(
+  'remove unmounts a bound directory, and never removes its files',
+  { skip: cannotCreate },
+  async (t) => {
+    const { pods, ask, shell } = await startHelper(t);
+    const [source, pod] = [path.join(pods, '../disk'), path.join(pods, '../kubelet/pod')];
+    await shell(`mkdir -p ${source} ${pod} && touch ${source}/data`);
+    const bind = { operation: 'bindHostPath', source, target: `${pod}/v` } as const;
+    await t.rejects(ask({ ...bind, options: 'ro,hard' }), { message: /no option "hard"/ });
+    for (const removed of [bind.target, pod]) {
+      await ask({ ...bind, options: '' });
+      t.equal(await shell(`ls ${pod}/v`), 'data');
+      await t.rejects(ask({ operation: 'remove', path: removed }), { code: 'EBUSY' });
+      await ask({ operation: 'remove', path: removed, unmount: true });
+      t.notOk(existsSync(removed));
+      t.equal(await shell(`ls ${source}`), 'data');
+    }
+  },
+);
+
+const hasHugePages = process.getuid?.() === 0 && existsSync('/sys/kernel/mm/hugepages/hugepages-2048kB');
+
+t.test('mountHugePages sets the size of pages', { skip: cannotCreate || !hasHugePages }, async (t) => {
+  const { pods, ask, shell } = await startHelper(t);
+  await shell('mkdir a');
+  await ask({ operation: 'mountHugePages', path: `${pods}/a`, pageBytes: 2 << 20, mode: 0o777 });
+  t.equal(await shell('stat -f -c "%T %S" a'), 'hugetlbfs 2097152');
 });
 
 t.test('setOwner and shareWithGroup change a volume', { skip: cannotChangeOwners }, async (t) => {

@@ -2,6 +2,7 @@
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import type { Pod } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import { type EventsOptions, type EventText, eventRecorder } from '../controllers/machinery/record-events.ts';
+import { roleOf } from './plan/observed.ts';
 
 export interface PodEvent extends Omit<EventText, 'fieldPath'> {
   /** The container that the event is about. Default: the event is about the whole pod. */
@@ -10,11 +11,19 @@ export interface PodEvent extends Omit<EventText, 'fieldPath'> {
 
 export type TellEvent = (pod: Pod, event: PodEvent) => void;
 
+const lists = {
+  main: 'containers',
+  init: 'initContainers',
+  sidecar: 'initContainers',
+  ephemeral: 'ephemeralContainers',
+};
+
 export function eventTeller(options: Omit<EventsOptions, 'component'>): TellEvent {
   const record = eventRecorder({ ...options, component: 'kubelet' });
   return (pod, { container, ...event }) => {
     const about = { ...pod, kind: 'Pod', apiVersion: 'v1' } as unknown as ApiObject;
-    const part = container === undefined ? {} : { fieldPath: `spec.containers{${container}}` };
+    const part =
+      container === undefined ? {} : { fieldPath: `spec.${lists[roleOf(pod, container)]}{${container}}` };
     void record(about, { ...event, ...part });
   };
 }

@@ -8,8 +8,8 @@ import { text } from 'node:stream/consumers';
 
 /**
  * An operation of the helper. Paths are absolute. Unless the operation says otherwise, they must be below the
- * pods' directory and contain no symbolic link. Operations on files and cgroups can safely be repeated, for
- * example after a restart of the agent.
+ * pods' or the kubelet's directory, and contain no symbolic link. Operations on files and cgroups can safely
+ * be repeated, for example after a restart of the agent.
  */
 export type HelperRequest =
   | {
@@ -25,13 +25,33 @@ export type HelperRequest =
       readonly target: string;
       readonly readOnly?: boolean;
     }
+  | {
+      readonly operation: 'mountHugePages';
+      readonly path: string;
+      readonly pageBytes: number;
+      readonly mode: number;
+    }
+  /** Like `bind`, but the source may be anywhere. `options` are mount options, separated by commas. */
+  | {
+      readonly operation: 'bindHostPath';
+      readonly source: string;
+      readonly target: string;
+      readonly options: string;
+    }
+  /** Mounts a part of a volume, which may be anywhere. Creates a missing part as a directory. */
+  | {
+      readonly operation: 'bindSubPath';
+      readonly volume: string;
+      readonly subPath: string;
+      readonly target: string;
+    }
   | { readonly operation: 'unmount'; readonly path: string }
   | { readonly operation: 'makeDirectory'; readonly path: string; readonly mode: number }
-  /** Removes a file or directory tree. Fails with `EBUSY` if a file system is mounted in it. */
-  | { readonly operation: 'remove'; readonly path: string }
+  /** Removes a file or directory tree. Never enters a mount: unmounts it, or fails with `EBUSY`. */
+  | { readonly operation: 'remove'; readonly path: string; readonly unmount?: boolean }
   /** Returns the disk space of a file or directory tree. File systems that are mounted in it do not count. */
   | { readonly operation: 'measure'; readonly path: string }
-  /** Checks the path of a `hostPath` volume, which may be anywhere. `FileOrCreate` creates a missing file. */
+  /** Checks the path of a `hostPath` volume, which may be anywhere. Creates it if the type allows that. */
   | { readonly operation: 'checkHostPath'; readonly path: string; readonly type: string }
   | {
       readonly operation: 'setOwner';
@@ -45,6 +65,8 @@ export type HelperRequest =
       readonly operation: 'shareWithGroup';
       readonly path: string;
       readonly group: number;
+      /** Do nothing if the top directory already has the group and its permissions. */
+      readonly onRootMismatch?: boolean;
       readonly readOnly?: boolean;
     }
   | {

@@ -13,6 +13,8 @@ import type { Informers } from '../controllers/machinery/informers.ts';
 import { openWorkQueue } from '../controllers/machinery/work-queue.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
+import { EarlierWorkloads } from './admission/earlier-workloads.ts';
+import { PodAdmission } from './admission/pod-admission.ts';
 import type { GrantDevices } from './devices/device-grant.ts';
 import type { CriClient } from './engine/cri-client.ts';
 import { CriError } from './engine/cri-error.ts';
@@ -23,6 +25,7 @@ import { ContainerEnds } from './hooks/end-containers.ts';
 import { StartHooks } from './hooks/start-hooks.ts';
 import { ImageCollector } from './images/collect-images.ts';
 import { Images, type PullSupport } from './images/provide-image.ts';
+import { linkLogs } from './logs/log-links.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
 import { isFinal } from './plan/phase.ts';
@@ -42,8 +45,10 @@ import { type MachineState, readMachineState } from './pressure/machine-state.ts
 import { PodEnds } from './pressure/pod-ends.ts';
 import { relieveNode } from './pressure/relieve-node.ts';
 import { Probes } from './probes/run-probes.ts';
+import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, longestRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
+import { PodVolumes } from './volumes/pod-volumes.ts';
 
 export interface RunPodsOptions {
   readonly nodeName: string;
@@ -92,7 +97,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const { nodeName, api, informers, engine, directories, clock, log, signal } = options;
   const pods = podsOfNode(informers, nodeName);
   const services = informers.of(resources.services);
-  const ready = Promise.all([pods.synced, services.synced]);
+  const allPods = () => pods.lister.all() as unknown as readonly Pod[];
   const findPod = (uid: string): Pod | null =>
     (pods.lister.all().find(({ metadata }) => metadata.uid === uid) as unknown as Pod | undefined) ?? null;
 
@@ -111,19 +116,23 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const podEnds = new PodEnds(clock);
   const hostAddresses = () => options.node().hostAddresses;
   const statuses = new StatusWriter({ api, findPod, hostAddresses, clock, log, signal });
-  /** UIDs of the pods that this node has not refused. */
-  const accepted = new Set<string>();
-  const podsBefore = (pod: Pod): readonly Pod[] =>
-    (pods.lister.all() as unknown as readonly Pod[]).filter(
-      (other) =>
-        other.metadata?.uid !== pod.metadata?.uid &&
-        !isFinal(other.status?.phase) &&
-        (accepted.has(other.metadata?.uid ?? '') || ageOrder(other) < ageOrder(pod)),
-    );
+  const { ask, allowedSysctls = [] } = options;
+  const earlier = new EarlierWorkloads(directories, tell);
+  const admission = new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell });
+  const allocatable = () => options.node().allocatable;
+  const volumes = new PodVolumes({ api, ask, tell, directories, earlier, allocatable });
+  const notices = new PodNotices(tell);
+  const ready = Promise.all([pods.synced, services.synced]).then(() => {
+    try {
+      earlier.record(allPods());
+    } catch (error) {
+      log.warn({ error: messageOf(error) }, 'the workloads of the earlier version could not be recorded');
+    }
+  });
   const observer = {
     findPod,
-    podsBefore,
-    allowedSysctls: options.allowedSysctls ?? [],
+    admission,
+    volumes,
     podEngine,
     directories,
     probes: new Probes(duties),
@@ -135,7 +144,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     hostAddresses,
   };
   const activePods = (): readonly Pod[] =>
-    (pods.lister.all() as unknown as readonly Pod[]).filter(
+    allPods().filter(
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
   const images = new Images({ engine, api, tell, clock, pulls: options.pulls });
@@ -147,7 +156,9 @@ export function runPods(options: RunPodsOptions): RunningPods {
     sources,
     tell,
     directories,
-    ask: options.ask,
+    ask,
+    volumes,
+    earlier,
     services: () => services.lister.all() as unknown as readonly Service[],
     pods: activePods,
     node: options.node,
@@ -163,16 +174,22 @@ export function runPods(options: RunPodsOptions): RunningPods {
     while (!signal.aborted) {
       const seen = await observePod(observer, uid);
       if (seen === null) {
-        problems.forget(uid);
-        ends.forget(uid);
-        sources.forget(uid);
-        tokens.forget(uid);
-        startSources.forget(uid);
-        podEnds.forget(uid);
-        accepted.delete(uid);
-        return await removeLeftovers(directories, uid, options.ask);
+        const memories = [
+          problems,
+          ends,
+          sources,
+          tokens,
+          startSources,
+          podEnds,
+          admission,
+          volumes,
+          notices,
+        ];
+        for (const memory of memories) memory.forget(uid);
+        return await removeLeftovers(directories, uid, ask);
       }
-      if (seen.end === null) accepted.add(uid);
+      notices.tellNew(seen);
+      linkLogs(directories, seen, log);
       statuses.put(uid, seen);
       const { actions, againInMs } = planPod(seen);
       if (againInMs !== null) queue.addAfter(uid, againInMs);
@@ -209,23 +226,17 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const collector = new ImageCollector({ ...duties, readState });
   void collector.run();
   const tidyDisk = () => collector.collect();
-  const { ask } = options;
-  void relieveNode({ ...duties, pods: activePods, directories, ask, readState, tidyDisk, podEnds });
+  void relieveNode({ ...duties, pods: activePods, directories, ask, readState, tidyDisk, podEnds, earlier });
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,
-        pods: pods.lister.all() as unknown as readonly Pod[],
+        pods: allPods(),
         directories,
         clock,
         log,
         limitMilliseconds,
       }),
   };
-}
-
-/** A sort key that puts older pods first. The UID orders pods that were created in the same second. */
-function ageOrder({ metadata }: Pod): string {
-  return `${metadata?.creationTimestamp} ${metadata?.uid}`;
 }

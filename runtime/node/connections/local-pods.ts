@@ -1,6 +1,7 @@
 /** Answers requests for the logs and processes of pods that run on this node. */
 import path from 'node:path';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
+import { readFlag } from '../../apiserver/request/flags.ts';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { messageOf } from '../../message-of.ts';
@@ -28,11 +29,16 @@ type Container = CriMessage<'Container'>;
 export async function serveLog(local: LocalPods, pod: Pod, { query }: HttpRequest): Promise<HttpAnswer> {
   const wishes = readLogWishes(query, local.nowMs());
   const name = chooseContainer(pod, query.get('container') ?? '');
-  const isPrevious = ['true', '1'].includes(query.get('previous') ?? '');
+  const isPrevious = readFlag(query, 'previous');
   const { logs } = placesOf(local.directories, pod);
   const runs = await runsOf(local, pod, name);
   const known = runs.map(({ id, metadata }) => ({ id, restarts: metadata?.attempt ?? 0 }));
-  const run = (known.length > 0 ? known : removedRuns(path.join(logs, name)))[isPrevious ? 1 : 0];
+  // While a container waits for its restart, the previous run is the one that has just crashed.
+  const hasCrashed =
+    statusOf(pod, name)?.lastState?.terminated?.containerID === `containerd://${known[0]?.id}`;
+  const run = (known.length > 0 ? known : removedRuns(path.join(logs, name)))[
+    isPrevious && !hasCrashed ? 1 : 0
+  ];
   if (run === undefined) throw noLog(pod, name, isPrevious);
   const file = path.join(logs, logPath(name, run.restarts));
   const hasEnded = async (): Promise<boolean> => {
@@ -69,11 +75,19 @@ async function runsOf({ engine }: LocalPods, { metadata }: Pod, name: string): P
     .toSorted((a, b) => (b.metadata?.attempt ?? 0) - (a.metadata?.attempt ?? 0));
 }
 
-function noLog({ metadata, status }: Pod, name: string, isPrevious: boolean): ApiError {
-  const of = `container "${name}" in pod "${metadata?.name}"`;
+function statusOf({ status = {} }: Pod, name: string) {
+  const { containerStatuses = [], initContainerStatuses = [], ephemeralContainerStatuses = [] } = status;
+  return [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].find(
+    (one) => one.name === name,
+  );
+}
+
+function noLog(pod: Pod, name: string, isPrevious: boolean): ApiError {
+  const of = `container "${name}" in pod "${pod.metadata?.name}"`;
   if (isPrevious) return new ApiError('BadRequest', `previous terminated ${of} not found`);
-  const all = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
-  const reason = all.find((one) => one.name === name)?.state?.waiting?.reason ?? 'ContainerCreating';
+  const state = statusOf(pod, name)?.state;
+  if (state?.terminated !== undefined) return new ApiError('BadRequest', `${of} is terminated`);
+  const reason = state?.waiting?.reason ?? 'ContainerCreating';
   return new ApiError('BadRequest', `${of} is waiting to start: ${reason}`);
 }
 
@@ -85,7 +99,7 @@ export async function serveCommand(
   request: HttpRequest,
 ): Promise<HttpAnswer> {
   const { query } = request;
-  const isSet = (option: string): boolean => ['true', '1'].includes(query.get(option) ?? '');
+  const isSet = (option: string): boolean => readFlag(query, option);
   const containerId = await runningContainer(local, pod, chooseContainer(pod, query.get('container') ?? ''));
   const tty = isSet('tty');
   // A terminal has only one output stream, so stderr is part of stdout.

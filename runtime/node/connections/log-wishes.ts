@@ -2,12 +2,12 @@
  * Reads the options of `kubectl logs` from a request's query. (pkg/apis/core/validation: PodLogOptions)
  * Pure.
  */
+import { readFlag } from '../../apiserver/request/flags.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import type { LogWishes } from '../logs/stream-log.ts';
 
 /** @throws ApiError (400) that names the invalid option and the valid values */
 export function readLogWishes(query: URLSearchParams, nowMs: number): LogWishes {
-  const isSet = (name: string): boolean => ['true', '1'].includes(query.get(name) ?? '');
   const numberAt = (name: string, smallest: number): number | null => {
     const text = query.get(name);
     if (text === null || text === '') return null;
@@ -22,8 +22,8 @@ export function readLogWishes(query: URLSearchParams, nowMs: number): LogWishes 
   if (time !== '' && Number.isNaN(Date.parse(time)))
     throw new ApiError('BadRequest', `sinceTime=${time}: must be a time such as 2026-01-01T00:00:00Z`);
   return {
-    follow: isSet('follow'),
-    timestamps: isSet('timestamps'),
+    follow: readFlag(query, 'follow'),
+    timestamps: readFlag(query, 'timestamps'),
     tailLines: numberAt('tailLines', 0),
     limitBytes: numberAt('limitBytes', 1),
     sinceMs: time !== '' ? Date.parse(time) : seconds === null ? null : nowMs - seconds * 1000,

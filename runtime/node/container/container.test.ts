@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Container, Pod, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { environmentOf, type PodSources } from './environment.ts';
-import { resourcesOf } from './resources.ts';
+import { hugePageLimits, resourcesOf } from './resources.ts';
 import { securityOf } from './security.ts';
 
 const gibibyte = 1024 ** 3;
@@ -153,4 +153,12 @@ t.test('securityOf hides parts of /proc from containers, unless they are privile
   const nonRoot = { securityContext: { runAsNonRoot: true } };
   t.throws(() => of(nonRoot), /image will run as root/);
   t.throws(() => of(nonRoot, {}, { uid: null as never, username: 'web' }), /non-numeric user \(web\)/);
+});
+
+t.test('a container may use only the huge pages in its limits', async (t) => {
+  const main = { name: 'c', resources: { limits: { 'hugepages-2Mi': '4Mi' } } };
+  t.same(hugePageLimits(main, { 'hugepages-2Mi': '1Gi', 'hugepages-1Gi': '2Gi', 'hugepages-64Ki': '0' }), [
+    { pageSize: '2MB', limit: 4 << 20 },
+    { pageSize: '1GB', limit: 0 },
+  ]);
 });

@@ -68,9 +68,11 @@ export function resourceValue(
 ): string {
   const [kind, name = ''] = splitOnce(resource);
   const amounts = (kind === 'limits' ? resources.limits : resources.requests) ?? {};
-  const amount = amounts[name] ?? (kind === 'limits' ? (allocatable[name] ?? '0') : '0');
+  const amount =
+    nanosOf(amounts[name]) ||
+    (kind === 'limits' && !name.startsWith('hugepages-') ? nanosOf(allocatable[name]) : 0n);
   const parts = nanosOf(divisor ?? '0') || nanosOf('1');
-  return String((nanosOf(amount) + parts - 1n) / parts);
+  return String((amount + parts - 1n) / parts);
 }
 
 function splitOnce(text: string): readonly [string, string] {

@@ -3,7 +3,14 @@
  * (third_party/forked/golang/expansion) Pure.
  */
 export function expand(text: string, variables: ReadonlyMap<string, string>): string {
-  return text.replace(/\$(?:\$|\(([^)]*)\))/g, (found, name: string | undefined) =>
+  return text.replace(reference, (found, name: string | undefined) =>
     name === undefined ? '$' : (variables.get(name) ?? found),
   );
 }
+
+/** Returns the names of the variables to which a text refers. */
+export function namesIn(text: string): readonly string[] {
+  return [...text.matchAll(reference)].flatMap(([, name]) => name ?? []);
+}
+
+const reference = /\$(?:\$|\(([^)]*)\))/g;

@@ -3,7 +3,7 @@
  * together, so that the resources that are reserved for the system stay free.
  * (pkg/kubelet/cm: ResourceConfigForPod, qos_container_manager) Pure.
  */
-import type { Container, Pod, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { Pod, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { qosClassOf } from '../../resources/core/pods/qos-class.ts';
 import { podUsage } from '../../resources/quota/pod-usage.ts';
 import { bytesOf, milliOf, quotaOf, quotaPeriod, sharesOf } from './resources.ts';
@@ -52,17 +52,24 @@ export function groupsFor(
  */
 function settingsOf(spec: PodSpec): Readonly<Record<string, string>> {
   const totals = totalsOf(spec);
-  const all = [...(spec.initContainers ?? []), ...spec.containers];
-  const areLimited = (resource: string): boolean =>
-    all.every(({ resources }: Container) => resources?.limits?.[resource] !== undefined);
   // A limit of 0 means no limit.
-  const quota = areLimited('cpu') ? quotaOf(milliOf(totals['limits.cpu'])) : 0;
-  const bytes = areLimited('memory') ? bytesOf(totals['limits.memory']) : 0;
+  const quota = areLimited(spec, 'cpu') ? quotaOf(milliOf(totals['limits.cpu'])) : 0;
   return {
     'cpu.weight': weightOf(milliOf(totals['requests.cpu'])),
     'cpu.max': `${quota || 'max'} ${quotaPeriod}`,
-    'memory.max': String(bytes || 'max'),
+    'memory.max': String(memoryLimitOf(spec) || 'max'),
   };
+}
+
+/** Returns the memory limit of a whole pod in bytes; 0 if it has none. */
+export function memoryLimitOf(spec: PodSpec): number {
+  return areLimited(spec, 'memory') ? bytesOf(totalsOf(spec)['limits.memory']) : 0;
+}
+
+function areLimited({ initContainers = [], containers }: PodSpec, resource: string): boolean {
+  return [...initContainers, ...containers].every(
+    ({ resources }) => milliOf(resources?.limits?.[resource]) > 0,
+  );
 }
 
 function totalsOf(spec: PodSpec): Readonly<Record<string, string>> {

@@ -8,6 +8,7 @@ export const quotaPeriod = 100_000;
 /** The kernel refuses a smaller quota. */
 const smallestQuota = 1_000;
 const smallestShares = 2;
+const largestShares = 262_144;
 
 /** The fields of CRI's `LinuxContainerResources`. */
 export interface ContainerResources {
@@ -39,11 +40,29 @@ export function resourcesOf(
     cpuQuota: quotaOf(milliOf(limits.cpu)),
     cpuShares: sharesOf(milliOf(requests.cpu ?? limits.cpu)),
     memoryLimitInBytes: bytesOf(limits.memory),
-    oomScoreAdj: oomScoreOf(spec, bytesOf(requests.memory), memoryBytes),
+    oomScoreAdj: oomScoreOf(spec, protectedBytes(spec, container), memoryBytes),
     // Kill all processes of a container that reaches its memory limit. If the kernel killed only one of them,
     // the container would often keep running in a broken state.
     unified: hasUnifiedGroups ? { 'memory.oom.group': '1' } : {},
   };
+}
+
+/** Returns the bytes of the resources `hugepages-SIZE`, by the size of a page in bytes. */
+export function hugePagesOf(amounts: Readonly<Record<string, string>> = {}): ReadonlyMap<number, number> {
+  const prefix = 'hugepages-';
+  const pages = Object.entries(amounts).filter(([name]) => name.startsWith(prefix));
+  return new Map(pages.map(([name, amount]) => [bytesOf(name.slice(prefix.length)), bytesOf(amount)]));
+}
+
+/** Returns a limit for each size of huge pages that the node has. A container gets only what it has asked for. */
+export function hugePageLimits({ resources }: Container, allocatable: Readonly<Record<string, string>>) {
+  const own = hugePagesOf(resources?.limits);
+  const offered = [...hugePagesOf(allocatable)].filter(([, bytes]) => bytes > 0);
+  return offered.map(([pageBytes]) => {
+    const power = Math.min(3, Math.floor(Math.log2(pageBytes) / 10));
+    const pageSize = `${pageBytes / 1024 ** power}${['B', 'KB', 'MB', 'GB'][power]}`;
+    return { pageSize, limit: own.get(pageBytes) ?? 0 };
+  });
 }
 
 /** Returns the CPU time in microseconds that a container may use in each period. 0 for no limit. */
@@ -52,7 +71,7 @@ export function quotaOf(milliCpus: number): number {
 }
 
 export function sharesOf(milliCpus: number): number {
-  return Math.max(smallestShares, Math.floor((milliCpus * 1024) / 1000));
+  return Math.min(largestShares, Math.max(smallestShares, Math.floor((milliCpus * 1024) / 1000)));
 }
 
 /**
@@ -66,6 +85,13 @@ function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number):
   if (quality === 'BestEffort') return 1000;
   const score = 1000 - Math.floor((1000 * requestedBytes) / memoryBytes);
   return Math.min(Math.max(score, 3), 999);
+}
+
+/** Returns the memory request that counts for `oomScoreAdj`. A sidecar must not be killed before its users. */
+function protectedBytes({ containers }: PodSpec, container: Container): number {
+  const requestOf = ({ resources }: Container): number => bytesOf(resources?.requests?.memory);
+  const least = container.restartPolicy === 'Always' ? Math.min(...containers.map(requestOf)) : 0;
+  return Math.max(requestOf(container), least);
 }
 
 /** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */

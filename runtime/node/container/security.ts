@@ -35,8 +35,19 @@ const maskedPaths = [
 ];
 const readonlyPaths = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
-/** @param targetId the ID of another container whose processes this container can see; '' for none */
-export function securityOf(spec: PodSpec, container: Container, user: ImageUser, targetId = '') {
+export interface SecurityOptions {
+  /** The ID of another container whose processes this container can see. */
+  readonly targetId?: string;
+  /** The directory of the node's seccomp profiles. */
+  readonly profileDirectory?: string;
+}
+
+export function securityOf(
+  spec: PodSpec,
+  container: Container,
+  user: ImageUser,
+  { targetId = '', profileDirectory = '' }: SecurityOptions = {},
+) {
   const ofPod = spec.securityContext ?? {};
   const own = container.securityContext ?? {};
   const uid = own.runAsUser ?? ofPod.runAsUser;
@@ -63,8 +74,13 @@ export function securityOf(spec: PodSpec, container: Container, user: ImageUser,
     readonlyPaths: isUnmasked ? [] : readonlyPaths,
     seccomp: {
       profileType: privileged ? profiles.Unconfined : (profiles[type] ?? profiles.Unconfined),
-      localhostRef: localhostProfile,
+      localhostRef: type === 'Localhost' && !privileged ? `${profileDirectory}/${localhostProfile}` : '',
     },
+    // Without a profile, the engine uses its default one if the machine has AppArmor.
+    apparmor:
+      (own.appArmorProfile ?? ofPod.appArmorProfile)?.type === 'Unconfined'
+        ? { profileType: profiles.Unconfined }
+        : undefined,
   };
 }
 

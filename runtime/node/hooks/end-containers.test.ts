@@ -34,7 +34,10 @@ function openEnds(engine: CriClient, clock: FakeClock, drainSeconds = 0) {
   });
   const end = (name: string, graceSeconds: number, lifecycle: Lifecycle = {}): void =>
     ends.end({
-      pod: { metadata: { uid: 'u', deletionTimestamp: '2026-01-01T00:00:00Z' } },
+      pod: {
+        metadata: { uid: 'u', deletionTimestamp: '2026-01-01T00:00:00Z' },
+        spec: { containers: [], initContainers: [{ name: 'sidecar', restartPolicy: 'Always' }] },
+      },
       containerId: name,
       name,
       container: { name, lifecycle },
@@ -112,4 +115,15 @@ t.test('a container is stopped only after it gets no more connections', async (t
   end('a', 10, sleep(1));
   await clock.advance(60_000);
   t.same(stops[0], [3, 7]);
+});
+
+t.test('the hook of a sidecar runs at once, but its SIGTERM waits for the other containers', async (t) => {
+  const clock = fakeClock();
+  const stops: string[] = [];
+  const stopContainer = async ({ containerId = '' }) => stops.push(`${containerId} ${clock.now() / 1000}`);
+  const { end } = openEnds({ stopContainer } as unknown as CriClient, clock);
+  end('web', 30, sleep(5));
+  end('sidecar', 30, sleep(3));
+  await clock.advance(100_000);
+  t.same(stops, ['web 5', 'sidecar 5']);
 });

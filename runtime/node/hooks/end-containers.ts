@@ -13,6 +13,7 @@ import { messageOf } from '../../message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import type { TellEvent } from '../events.ts';
+import { endRank } from '../plan/plan-end.ts';
 import { Deadline } from './deadline.ts';
 import type { Drains } from './drains.ts';
 import { runHook } from './run-hook.ts';
@@ -54,7 +55,10 @@ const retryMilliseconds = 1_000;
 export class ContainerEnds {
   readonly #options: ContainerEndsOptions;
   /** The containers that are ending, by their ID. */
-  readonly #ending = new Map<string, { readonly uid: string; readonly deadline: Deadline }>();
+  readonly #ending = new Map<
+    string,
+    { readonly uid: string; readonly deadline: Deadline; readonly ended: Promise<void> }
+  >();
   /** The times at which whole pods began to end, by their UID. */
   readonly #podBeganMs = new Map<string, number>();
 
@@ -77,9 +81,16 @@ export class ContainerEnds {
       return;
     }
     const deadline = new Deadline(clock, atMs);
-    this.#ending.set(containerId, { uid, deadline });
+    // A sidecar's hook runs at once, so that a proxy can begin to drain. Only its SIGTERM waits for the others.
+    const waits = isWholePod && endRank(pod, name) > 0;
+    const before = [...this.#ending.values()]
+      .filter((one) => waits && one.uid === uid)
+      .map((one) => one.ended);
+    const { promise: ended, resolve } = Promise.withResolvers<void>();
+    this.#ending.set(containerId, { uid, deadline, ended });
     tell(pod, { type: 'Normal', reason: 'Killing', message: request.message, container: name });
-    void this.#run(request, deadline).finally(() => {
+    void this.#run(request, deadline, before).finally(() => {
+      resolve();
       deadline.cancel();
       this.#ending.delete(containerId);
       this.#options.onChange(uid);
@@ -100,10 +111,11 @@ export class ContainerEnds {
   }
 
   /** Never rejects. */
-  async #run(request: EndRequest, deadline: Deadline): Promise<void> {
+  async #run(request: EndRequest, deadline: Deadline, before: readonly Promise<void>[]): Promise<void> {
     const { clock } = this.#options;
     if (request.graceSeconds > 0)
       await Promise.all([this.#runHook(request, deadline), this.#drain(request, deadline)]);
+    if (before.length > 0 && deadline.leftMs > 0) await Promise.race([Promise.all(before), deadline.passed]);
     const leastMs = clock.now() + minEndMilliseconds;
     if (deadline.atMs < leastMs) deadline.moveTo(leastMs);
     // A later deletion can set an earlier deadline while the engine still waits for the original timeout. So

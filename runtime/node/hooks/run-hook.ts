@@ -41,7 +41,20 @@ async function run(
 ): Promise<string | null> {
   if (sleep !== undefined) await pause(clock, Number(sleep.seconds) * 1000, signal);
   if (httpGet !== undefined) {
-    const answer = await getHttp(httpGet, probed, requestMilliseconds, signal);
+    const options = { signal, purpose: 'lifecycle' } as const;
+    let answer = await getHttp(httpGet, probed, requestMilliseconds, options);
+    // Old kubelets ignored the scheme of hooks, so some manifests name HTTPS for a server without TLS.
+    if (typeof answer === 'string' && /wrong version number|packet length too long/.test(answer)) {
+      const httpHeaders = (httpGet.httpHeaders ?? []).filter(
+        ({ name }) => name.toLowerCase() !== 'authorization',
+      );
+      answer = await getHttp(
+        { ...httpGet, scheme: 'HTTP', httpHeaders },
+        probed,
+        requestMilliseconds,
+        options,
+      );
+    }
     // A string is an error. Any HTTP status is a success, because the request has reached the container.
     return typeof answer === 'string' ? answer : null;
   }

@@ -15,6 +15,7 @@ import { cri } from '../engine/cri-messages.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { logPath } from '../pods/places.ts';
 import { fullFiles, namesIn } from './log-files.ts';
+import { removeDeadLinks } from './log-links.ts';
 import { type LogFile, type LogLimits, limitsFor, planRotation } from './plan-rotation.ts';
 
 export interface RotateLogsOptions {
@@ -46,6 +47,7 @@ export async function rotateLogs(options: RotateLogsOptions): Promise<void> {
 
 /** Returns whether a file was much too large. */
 async function rotateOnce({ engine, directory, limits: given, log }: RotateLogsOptions): Promise<boolean> {
+  removeDeadLinks(directory);
   const files = filesBelow(directory);
   if (files.length === 0) return false;
   const { blocks, bsize } = statfsSync(directory);

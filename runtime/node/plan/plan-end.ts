@@ -4,7 +4,7 @@
  * finally its object in the API are removed. Otherwise only its volumes are removed: the ended containers
  * stay, so that their logs can still be read. Pure.
  */
-import type { PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { isSidecar, type ObservedContainer, type ObservedPod } from './observed.ts';
 import { isFinal } from './phase.ts';
 
@@ -29,7 +29,7 @@ export type EndAction =
 
 export function planEnd(seen: ObservedPod): readonly EndAction[] {
   const running = seen.containers.filter(({ state }) => state === 'running');
-  if (running.length > 0) return endsOf(running, seen.pod.spec ?? { containers: [] });
+  if (running.length > 0) return endsOf(running, seen.pod);
   const ready = seen.sandboxes.filter(({ isReady }) => isReady);
   if (ready.length > 0) return ready.map(({ id }) => ({ kind: 'stopSandbox', sandboxId: id }));
   // Remove nothing until the API has the final status, because controllers need the result of the pod.
@@ -57,17 +57,17 @@ function planRelief({ pod, hasVolumes, containers }: ObservedPod): readonly EndA
 }
 
 /**
- * Returns the containers to end next. All containers except sidecars end at the same time. Then the sidecars
- * end one by one.
+ * Returns a container's position in the end of its pod: 0 for ordinary containers, then the sidecars from last
+ * to first. `hooks/end-containers.ts` lets each sidecar wait for the containers before it.
  */
-function endsOf(
-  running: readonly ObservedContainer[],
-  { initContainers = [] }: PodSpec,
-): readonly EndAction[] {
-  const sidecars = initContainers.filter(isSidecar).map(({ name }) => name);
-  const others = running.filter(({ name }) => !sidecars.includes(name));
-  const last = running.toSorted((a, b) => sidecars.indexOf(b.name) - sidecars.indexOf(a.name)).slice(0, 1);
-  return (others.length > 0 ? others : last).map(({ id, name }) => ({
+export function endRank({ spec }: Pod, name: string): number {
+  const sidecars = (spec?.initContainers ?? []).filter(isSidecar).toReversed();
+  return 1 + sidecars.findIndex((one) => one.name === name);
+}
+
+function endsOf(running: readonly ObservedContainer[], pod: Pod): readonly EndAction[] {
+  const ordered = running.toSorted((a, b) => endRank(pod, a.name) - endRank(pod, b.name));
+  return ordered.map(({ id, name }) => ({
     kind: 'endContainer',
     containerId: id,
     name,

@@ -25,14 +25,13 @@ export async function actOnPlan(
     } catch (error) {
       if (!(error instanceof StartError)) throw error;
       isComplete = false;
-      problems.add(uid, name, error);
+      problems.add(seen.pod, name, error);
       const { reason, message } = error;
-      const text = `Error: ${message}`;
       parts.tell(
         seen.pod,
-        name === ''
-          ? { type: 'Warning', reason, message: text }
-          : { type: 'Warning', reason: 'Failed', message: text, container: name },
+        name === '' || reason === 'FailedMount'
+          ? { type: 'Warning', reason, message }
+          : { type: 'Warning', reason: 'Failed', message: `Error: ${message}`, container: name },
       );
     }
   }

@@ -1,6 +1,7 @@
 /** The objects and functions that `pod-actor.ts` needs to carry out the plans of pods. */
 import type { Pod, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
+import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import type { Machine } from '../container/resources.ts';
 import type { GrantDevices } from '../devices/device-grant.ts';
 import type { CriClient } from '../engine/cri-client.ts';
@@ -10,6 +11,7 @@ import type { ContainerEnds } from '../hooks/end-containers.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import type { Images } from '../images/provide-image.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
+import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { PodDirectories } from './places.ts';
 import type { PodTokens, StartSources } from './read-sources.ts';
 import type { Turns } from './turns.ts';
@@ -20,6 +22,8 @@ export interface PodActorParts {
   readonly tokens: PodTokens;
   readonly startSources: StartSources;
   readonly sources: VolumeSources;
+  readonly volumes: PodVolumes;
+  readonly earlier: EarlierWorkloads;
   readonly tell: TellEvent;
   readonly directories: PodDirectories;
   readonly ask: AskHelper;

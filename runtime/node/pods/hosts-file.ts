@@ -1,5 +1,6 @@
-/** Creates the text of a pod's `/etc/hosts`. (pkg/kubelet: managedHostsFileContent) Pure. */
+/** The host name of a pod, and the text of its `/etc/hosts`. (pkg/kubelet: managedHostsFileContent) Pure. */
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { zone } from '../../network/dns/zone.ts';
 
 const start = `# Kubernetes-managed hosts file.
 127.0.0.1\tlocalhost
@@ -10,15 +11,35 @@ fe00::1\tip6-allnodes
 fe00::2\tip6-allrouters
 `;
 
-export function hostsFile({ metadata, spec }: Pod, addresses: readonly string[]): string {
-  const hostname = spec?.hostname ?? metadata?.name ?? '';
-  const domain = spec?.subdomain
-    ? `${hostname}.${spec.subdomain}.${metadata?.namespace}.svc.cluster.local\t`
-    : '';
-  const own = addresses.map((address) => `${address}\t${domain}${hostname}\n`);
+const longestLabel = 63;
+/** The kernel refuses a longer host name. */
+export const longestHostname = 64;
+
+/** Returns the pod's short name, and its name in the cluster's DNS. Without a subdomain, both are the same. */
+export function hostnamesOf({ metadata, spec }: Pod): { readonly short: string; readonly full: string } {
+  const short = spec?.hostname || (metadata?.name ?? '').slice(0, longestLabel).replace(/[-.]+$/, '');
+  return {
+    short,
+    full: spec?.subdomain ? `${short}.${spec.subdomain}.${metadata?.namespace}.svc.${zone}` : short,
+  };
+}
+
+/** Returns the name that the pod asks the kernel to report; '' for the node's name. */
+export function wantedHostname(pod: Pod): string {
+  return pod.spec?.hostNetwork ? '' : hostnamesOf(pod)[pod.spec?.setHostnameAsFQDN ? 'full' : 'short'];
+}
+
+/** @param ofNode the node's own file, for a pod with `hostNetwork` */
+export function hostsFile(pod: Pod, addresses: readonly string[], ofNode: string): string {
+  const { spec } = pod;
+  const { short, full } = hostnamesOf(pod);
+  const names = full === short ? short : `${full}\t${short}`;
+  const own = spec?.hostNetwork
+    ? ['# Kubernetes-managed hosts file (host network).\n', ofNode]
+    : [start, ...addresses.map((address) => `${address}\t${names}\n`)];
   const aliases = (spec?.hostAliases ?? []).map(
     ({ ip, hostnames = [] }) => `${ip}\t${hostnames.join('\t')}\n`,
   );
   const added = aliases.length === 0 ? [] : ['\n# Entries added by HostAliases.\n', ...aliases];
-  return [start, ...own, ...added].join('');
+  return [...own, ...added].join('');
 }

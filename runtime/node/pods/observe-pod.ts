@@ -3,12 +3,14 @@
  */
 import { existsSync } from 'node:fs';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { PodAdmission } from '../admission/pod-admission.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
-import { refusePod } from '../plan/refuse-pod.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
 import type { Probes } from '../probes/run-probes.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
+import { isPublished } from '../volumes/kubelet-layout.ts';
+import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import { showsObjects } from '../volumes/source-names.ts';
 import { type PodDirectories, placesOf } from './places.ts';
 import type { PodEngine } from './pod-engine.ts';
@@ -20,9 +22,8 @@ import { terminationMessage } from './termination-message.ts';
 export interface PodObserverParts {
   /** The pod in the API; null if there is none with this UID. */
   readonly findPod: (uid: string) => Pod | null;
-  /** The other pods of this node that came before this one, and have not ended. */
-  readonly podsBefore: (pod: Pod) => readonly Pod[];
-  readonly allowedSysctls: readonly string[];
+  readonly admission: PodAdmission;
+  readonly volumes: PodVolumes;
   readonly podEngine: PodEngine;
   readonly directories: PodDirectories;
   readonly probes: Probes;
@@ -49,6 +50,8 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     return { ...one, mustRestart, message: terminationMessage(one, container, places) };
   });
   const { sandboxes } = found;
+  const hasFiles = existsSync(places.directory);
+  const refused = await parts.admission.decide(pod, hasFiles || sandboxes.length > 0);
   const hooks = startHooks.follow(uid, containers);
   // The probes of a container begin after its `postStart` hook has succeeded.
   const probed = containers.filter(({ id }) => !hooks.has(id));
@@ -56,25 +59,21 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     pod,
     sandboxes,
     containers,
-    hasFiles: existsSync(places.directory),
-    hasVolumes: places.volumeDirectories.some((directory) => existsSync(directory)),
+    hasFiles,
+    hasVolumes: isPublished(places) || places.volumeDirectories.some((directory) => existsSync(directory)),
     probes: probes.follow(pod, probed, () =>
       addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []),
     ),
     startHooks: hooks,
-    problems: problems.of(uid),
+    problems: problems.of(pod),
     refreshInMs: refreshInMs(parts, pod),
-    end:
-      parts.podEnds.of(pod) ??
-      endByShutdown(directories, pod) ??
-      // Refuse only new pods. A new version of the agent must not end a pod that an earlier version has
-      // started.
-      (sandboxes.length === 0 ? refusePod(pod, parts.podsBefore(pod), parts.allowedSysctls) : null),
+    end: parts.podEnds.of(pod) ?? endByShutdown(directories, pod) ?? refused,
     deadlineInMs: parts.podEnds.inMs(pod),
   };
 }
 
-function refreshInMs({ sources, tokens }: PodObserverParts, pod: Pod): number | null {
+function refreshInMs({ sources, tokens, volumes }: PodObserverParts, pod: Pod): number | null {
+  if (!volumes.knows(pod.metadata?.uid ?? '')) return 0;
   if (!(pod.spec?.volumes ?? []).some(showsObjects)) return null;
   return sources.isStale(pod) ? 0 : tokens.renewInMs(pod.metadata?.uid ?? '');
 }

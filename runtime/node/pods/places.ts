@@ -8,13 +8,17 @@ export interface PodDirectories {
   /** For example `/var/log/pods`, where log collectors expect the logs. */
   readonly logs: string;
   /** For example `/var/lib/kubelet`, where backup tools expect the volumes of pods. */
-  readonly kubelet?: string;
+  readonly kubelet: string;
 }
 
 export interface PodPlaces {
   /** The directory for all files of the pod except its logs. It is removed together with the pod. */
   readonly directory: string;
   readonly logs: string;
+  /** The pod's directory in the kubelet's layout. It has only mount points (`volumes/kubelet-layout.ts`). */
+  readonly published: string;
+  /** Exists unless a version before 0.3.0 has started the pod (`admission/earlier-workloads.ts`). */
+  readonly admittedMark: string;
   readonly hostsFile: string;
   /** The directories that contain the pod's volumes and the mounts for `subPath`. */
   readonly volumeDirectories: readonly string[];
@@ -27,7 +31,7 @@ export interface PodPlaces {
   readonly restartMark: (container: string, restarts: number) => string;
 }
 
-export function placesOf({ pods, logs }: PodDirectories, { metadata }: Pod): PodPlaces {
+export function placesOf({ pods, logs, kubelet }: PodDirectories, { metadata }: Pod): PodPlaces {
   const { name = '', namespace = '', uid = '' } = metadata ?? {};
   const directory = path.join(pods, uid);
   const volumes = path.join(directory, 'volumes');
@@ -35,6 +39,8 @@ export function placesOf({ pods, logs }: PodDirectories, { metadata }: Pod): Pod
   return {
     directory,
     logs: path.join(logs, `${namespace}_${name}_${uid}`),
+    published: path.join(kubelet, 'pods', uid),
+    admittedMark: path.join(directory, 'admitted'),
     hostsFile: path.join(directory, 'etc-hosts'),
     volumeDirectories: [parts, volumes],
     volume: (volume) => path.join(volumes, volume),

@@ -6,20 +6,13 @@ import { ApiError } from '../../apiserver/status.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { fullFiles } from '../logs/log-files.ts';
 import { graceSecondsOf } from '../plan/grace.ts';
-import {
-  addressOf,
-  allContainersOf,
-  newestSandbox,
-  type ObservedContainer,
-  type ObservedPod,
-} from '../plan/observed.ts';
+import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
-import { refreshVolumes } from '../volumes/provide-volumes.ts';
-import { removeFiles } from '../volumes/remove-files.ts';
+import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { logPath, type PodPlaces, placesOf } from './places.ts';
 import { readSources } from './read-sources.ts';
-import { startContainer, surroundingsOf } from './start-container.ts';
+import { startContainer } from './start-container.ts';
 import { startSandbox } from './start-sandbox.ts';
 
 type EndContainer = Extract<PodAction, { readonly kind: 'endContainer' }>;
@@ -62,10 +55,13 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
       await engine.removeContainer({ containerId: action.containerId });
       return;
     case 'removeVolumes':
-      for (const directory of places.volumeDirectories) await removeFiles(directory, parts.ask);
+      await unpublishPod(places, parts.ask);
+      for (const directory of places.volumeDirectories)
+        await parts.ask({ operation: 'remove', path: directory, unmount: true });
       return;
     case 'removeFiles':
-      await removeFiles(places.directory, parts.ask);
+      await unpublishPod(places, parts.ask);
+      await parts.ask({ operation: 'remove', path: places.directory, unmount: true });
       await removeGroup(parts, pod);
       rmSync(places.logs, { recursive: true, force: true });
       return;
@@ -89,17 +85,12 @@ async function removeGroup({ node, ask }: PodActorParts, { metadata }: Pod): Pro
 
 /** Updates the files in a pod's volumes. If a ConfigMap or Secret is missing, its old files stay. */
 async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
-  const { api, tokens, directories, ask, tell } = parts;
+  const { api, tokens, volumes } = parts;
   const { pod } = seen;
   parts.sources.follow(pod);
   try {
     const sources = await readSources(api, tokens, pod, [], false);
-    const around = surroundingsOf(parts, pod, newestSandbox(seen) ?? { addresses: [] });
-    const problems = await refreshVolumes(pod, placesOf(directories, pod), sources, around, ask);
-    for (const problem of problems) {
-      const message = `The files of a volume stay as they are: ${problem}`;
-      tell(pod, { type: 'Warning', reason: 'FailedMount', message });
-    }
+    await volumes.provide(pod, sources, 'refresh');
   } catch (error) {
     // Mark the files as outdated again. Otherwise, the next plan would not repeat the update.
     parts.sources.expire(pod.metadata?.uid ?? '');

@@ -42,5 +42,9 @@ t.test(
     post = refuse;
     await clock.advance(800_000);
     t.equal(await tokens.get(pod, projection), 'first');
+    const causes = [{ reason: 'NamespaceTerminating', message: '', field: '' }];
+    post = () => Promise.reject(new ApiError('Forbidden', '', { causes }));
+    await clock.advance(30_000);
+    t.equal(await tokens.get(pod, projection), 'first', 'also while the namespace is deleted');
   },
 );

@@ -1,6 +1,7 @@
 /** Reads the ConfigMaps, Secrets and tokens that a pod's containers and volumes need. */
 import type { ConfigMap, Pod, Secret, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
+import { isNamespaceTerminating } from '../../controllers/client/answers.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { ConfigError } from '../container/config-error.ts';
@@ -164,7 +165,9 @@ export async function readSources(
   };
 }
 
+/** A namespace that is being deleted issues no tokens. Its service accounts will soon be missing too. */
 function ignoreMissing(error: unknown): null {
+  if (isNamespaceTerminating(error)) return null;
   if (error instanceof ApiError && error.reason === 'NotFound') return null;
   throw error;
 }

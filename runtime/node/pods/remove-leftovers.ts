@@ -3,8 +3,8 @@ import { existsSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import type { AskHelper } from '../helper.ts';
 import { namesIn } from '../logs/log-files.ts';
-import { removeFiles } from '../volumes/remove-files.ts';
-import type { PodDirectories } from './places.ts';
+import { unpublishPod } from '../volumes/kubelet-layout.ts';
+import { type PodDirectories, placesOf } from './places.ts';
 
 /**
  * The form of a UID that the API server makes. Other names are never removed, because the same directory also
@@ -13,20 +13,22 @@ import type { PodDirectories } from './places.ts';
 const uidPattern = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
 /** Returns the UIDs of all pods that have a directory on this node. */
-export function podsWithFiles({ pods }: PodDirectories): readonly string[] {
-  return namesIn(pods).filter((name) => uidPattern.test(name));
+export function podsWithFiles({ pods, kubelet }: PodDirectories): readonly string[] {
+  return [...namesIn(pods), ...namesIn(path.join(kubelet, 'pods'))].filter((name) => uidPattern.test(name));
 }
 
 /** @throws HelperError */
 export async function removeLeftovers(
-  { pods, logs }: PodDirectories,
+  directories: PodDirectories,
   uid: string,
   ask: AskHelper,
 ): Promise<void> {
   // The UID can come from the labels of a container that another program has made.
   if (!uidPattern.test(uid)) return;
-  const directory = path.join(pods, uid);
-  if (existsSync(directory)) await removeFiles(directory, ask);
+  const { logs } = directories;
+  const places = placesOf(directories, { metadata: { uid } });
+  await unpublishPod(places, ask);
+  if (existsSync(places.directory)) await ask({ operation: 'remove', path: places.directory, unmount: true });
   for (const name of namesIn(logs))
     if (name.endsWith(`_${uid}`)) rmSync(path.join(logs, name), { recursive: true, force: true });
 }

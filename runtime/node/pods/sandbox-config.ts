@@ -1,17 +1,17 @@
 /** Creates the configuration of a pod's sandbox for the container engine. (pkg/kubelet/kuberuntime) Pure. */
 import type { Pod, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { DnsSettings } from '../../network/dns/machine-dns.ts';
+import { dottedSysctl } from '../admission/refuse-pod.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
 import { allContainersOf } from '../plan/observed.ts';
-import { dottedSysctl } from '../plan/refuse-pod.ts';
+import { hostnamesOf, longestHostname, wantedHostname } from './hosts-file.ts';
 import { graceAnnotation, labelsOfPod } from './labels.ts';
 
 /** Pods with the same value of this annotation share one shim of containerd, which saves 7 MB per pod. */
 const groupAnnotation = 'io.containerd.runc.v2.group';
 const systemNamespace = 'kube-system';
-const longestHostname = 63;
 
 export function sandboxConfig(
   pod: Pod,
@@ -22,9 +22,10 @@ export function sandboxConfig(
   const { name = '', namespace = '', uid = '', annotations = {} } = pod.metadata ?? {};
   const spec: PodSpec = pod.spec ?? { containers: [] };
   const { securityContext = {} } = spec;
+  const hostname = wantedHostname(pod);
   return {
     metadata: { name, namespace, uid, attempt },
-    hostname: spec.hostNetwork ? '' : (spec.hostname ?? name.slice(0, longestHostname).replace(/[-.]+$/, '')),
+    hostname: hostname.length > longestHostname ? hostnamesOf(pod).short : hostname,
     logDirectory,
     dnsConfig,
     labels: { ...pod.metadata?.labels, ...labelsOfPod(pod) },

@@ -1,19 +1,23 @@
 /** Starts a container of a pod, with its image, volumes and variables. */
-import { chmodSync, closeSync, mkdirSync, openSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { Container } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { messageOf } from '../../message-of.ts';
-import type { PodSurroundings } from '../container/downward-api.ts';
+import { ConfigError } from '../container/config-error.ts';
 import { environmentOf } from '../container/environment.ts';
 import { withDevices } from '../devices/device-grant.ts';
 import { CriError } from '../engine/cri-error.ts';
-import { addressOf, type ObservedPod, type ObservedSandbox } from '../plan/observed.ts';
+import type { CriDraft } from '../engine/cri-messages.ts';
+import type { Image } from '../images/provide-image.ts';
+import { addressOf, lastRun, type ObservedPod, type ObservedSandbox } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
-import { withClaimVolumes } from '../volumes/claim-volumes.ts';
-import { mountSources } from '../volumes/mount-sources.ts';
-import { type FileSources, planFiles } from '../volumes/plan-files.ts';
-import { provideVolumes } from '../volumes/provide-volumes.ts';
+import {
+  blockDevices,
+  type MountContext,
+  prepareMounts,
+  releaseMounts,
+} from '../volumes/container-mounts.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { containerConfig } from './container-config.ts';
 import { hostsFile } from './hosts-file.ts';
@@ -23,83 +27,125 @@ import { sandboxOnThisMachine } from './start-sandbox.ts';
 
 type StartContainer = Extract<PodAction, { readonly kind: 'startContainer' }>;
 
+interface Start extends StartContainer {
+  readonly seen: ObservedPod;
+  readonly sandbox: ObservedSandbox;
+}
+
 /** @throws StartError, CriError, ApiError */
 export async function startContainer(
   parts: PodActorParts,
   seen: ObservedPod,
   action: StartContainer,
 ): Promise<void> {
-  const { engine, tell, directories } = parts;
-  const { container, sandboxId, restarts, shortRuns } = action;
-  const { pod } = seen;
-  const places = placesOf(directories, pod);
-  const sandbox = seen.sandboxes.find(({ id }) => id === sandboxId) as ObservedSandbox;
-  const around = surroundingsOf(parts, pod, sandbox);
-  const host = addressOf(seen, around.hostAddresses);
-  const read = () => parts.startSources.read(pod, parts.services());
-  // Check for missing objects before the pull. Otherwise, each failed start would pull the image again.
-  const checkSources = async () => checkConfiguration(pod, container, await read(), around);
-  const image = await parts.images.provide(pod, container, checkSources).catch(toStartError);
-  parts.sources.follow(pod);
-  const sources = await read();
-  const prepare = async () => {
-    const claimed = await withClaimVolumes(pod, places, parts.api, directories.pods);
-    await provideVolumes(claimed.pod, claimed.places, sources, around, parts.ask);
-    const environment = environmentOf(pod, container, sources, around);
-    writeFileSync(places.hostsFile, hostsFile(pod, sandbox.addresses));
-    // The umask has removed permissions, but all users in the container must be able to read this file.
-    chmodSync(places.hostsFile, 0o644);
-    prepareMessage(places.terminationMessage(container.name, restarts));
-    const mounts = await mountSources(claimed.pod, container, claimed.places, environment, parts.ask);
-    return containerConfig({
-      pod,
-      container,
-      restarts,
-      shortRuns,
-      image,
-      environment,
-      places,
-      sources: mounts,
-      machine: parts.node().machine,
-    });
+  const { pod, sandboxes } = seen;
+  const start = {
+    ...action,
+    seen,
+    sandbox: sandboxes.find(({ id }) => id === action.sandboxId) as ObservedSandbox,
   };
-  const grants = (await parts.grantDevices?.(pod, container)) ?? [];
+  // Check for missing objects before the pull. Otherwise, each failed start would pull the image again.
+  const check = async () => void (await gather(parts, start));
+  const image = await parts.images.provide(pod, action.container, check).catch(toStartError);
+  const context = await gather(parts, start).catch(toStartError);
+  const grants = (await parts.grantDevices?.(pod, action.container)) ?? [];
   await parts.turns.take(async () => {
-    const config = await prepare().catch(toStartError);
-    const { containerId } = await engine
-      .createContainer({
-        podSandboxId: sandboxId,
-        config: withDevices(config, grants),
-        sandboxConfig: sandboxOnThisMachine(pod, sandbox.attempt, places.logs, parts.node().dnsAddress),
-      })
-      .catch((error: unknown) => {
-        throw new StartError('CreateContainerError', messageOf(error));
-      });
-    const { name } = container;
-    tell(pod, { type: 'Normal', reason: 'Created', message: `Created container: ${name}`, container: name });
     try {
-      await engine.startContainer({ containerId });
-      tell(pod, { type: 'Normal', reason: 'Started', message: `Started container ${name}`, container: name });
-      parts.startHooks.start(pod, { containerId, container, host });
-    } catch (error) {
-      // If the engine cannot start the container, the container counts as ended, with the reason
-      // `StartError`, and its restart policy applies. In that case, only write an event. Rethrow all other
-      // errors.
-      if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
-      tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
+      const config = await configure(parts, start, context, image).catch(toStartError);
+      await run(parts, start, withDevices(config, grants));
+    } finally {
+      await releaseMounts(context);
     }
   });
 }
 
-/** @throws ConfigError if an object or key is missing */
-function checkConfiguration(
-  pod: Pod,
-  container: Container,
-  sources: FileSources,
-  around: PodSurroundings,
-): void {
-  for (const volume of pod.spec?.volumes ?? []) planFiles(pod, volume, sources, around);
-  environmentOf(pod, container, sources, around);
+/** Reads the container's variables, and brings the pod's volumes up to date. */
+async function gather(
+  parts: PodActorParts,
+  { seen: { pod }, container, sandbox }: Start,
+): Promise<MountContext> {
+  const { hostAddresses, allocatable } = parts.node();
+  const podAddresses = pod.spec?.hostNetwork === true ? hostAddresses : sandbox.addresses;
+  parts.sources.follow(pod);
+  const sources = await parts.startSources.read(pod, parts.services());
+  return {
+    pod,
+    container,
+    places: placesOf(parts.directories, pod),
+    volumes: await parts.volumes.provide(pod, sources, 'container'),
+    environment: environmentOf(pod, container, sources, { hostAddresses, podAddresses, allocatable }),
+    ask: parts.ask,
+    refuse: (message) => parts.earlier.refuse(pod, message),
+  };
+}
+
+async function configure(
+  { node, directories, earlier }: PodActorParts,
+  { seen, sandbox, restarts, shortRuns }: Start,
+  context: MountContext,
+  image: Image,
+): Promise<CriDraft<'ContainerConfig'>> {
+  const { pod, container, places } = context;
+  const { machine, allocatable } = node();
+  putFile(places.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
+  putFile(places.terminationMessage(container.name, restarts), '', 0o666);
+  return containerConfig({
+    ...context,
+    restarts,
+    shortRuns,
+    image,
+    machine,
+    // Earlier versions let containers use huge pages without asking for them.
+    allocatable: earlier.has(pod) ? {} : allocatable,
+    targetId: targetOf(seen, container),
+    profileDirectory: path.join(directories.kubelet, 'seccomp'),
+    devices: blockDevices(context),
+    mounts: await prepareMounts(context),
+  });
+}
+
+async function run(
+  parts: PodActorParts,
+  { seen, sandbox, container }: Start,
+  config: CriDraft<'ContainerConfig'>,
+): Promise<void> {
+  const { engine, tell, directories } = parts;
+  const { pod } = seen;
+  const { dnsAddress, hostAddresses } = parts.node();
+  // The engine allows a privileged container by this configuration, not by the one that started the sandbox.
+  // So a privileged ephemeral container can join any pod.
+  const sandboxConfig = sandboxOnThisMachine(
+    pod,
+    sandbox.attempt,
+    placesOf(directories, pod).logs,
+    dnsAddress,
+  );
+  const { containerId } = await engine
+    .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
+    .catch((error: unknown) => {
+      throw new StartError('CreateContainerError', messageOf(error));
+    });
+  const { name } = container;
+  tell(pod, { type: 'Normal', reason: 'Created', message: `Created container: ${name}`, container: name });
+  try {
+    await engine.startContainer({ containerId });
+    tell(pod, { type: 'Normal', reason: 'Started', message: `Started container ${name}`, container: name });
+    parts.startHooks.start(pod, { containerId, container, host: addressOf(seen, hostAddresses) });
+  } catch (error) {
+    // If the engine cannot start the container, the container counts as ended, with the reason `StartError`,
+    // and its restart policy applies. In that case, only write an event. Rethrow all other errors.
+    if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
+    tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
+  }
+}
+
+/** Returns the ID of the container that `kubectl debug --target` names; '' if there is no target. */
+function targetOf({ pod, containers }: ObservedPod, { name }: Container): string {
+  const target = pod.spec?.ephemeralContainers?.find((one) => one.name === name)?.targetContainerName;
+  if (!target) return '';
+  const found = lastRun(containers, target);
+  if (found?.state !== 'running') throw new ConfigError(`the target container "${target}" is not running`);
+  return found.id;
 }
 
 /**
@@ -111,18 +157,16 @@ function toStartError(error: unknown): never {
   throw isKnown ? error : new StartError('CreateContainerConfigError', messageOf(error));
 }
 
-export function surroundingsOf(
-  { node }: PodActorParts,
-  { spec }: Pod,
-  { addresses }: Pick<ObservedSandbox, 'addresses'>,
-): PodSurroundings {
-  const { hostAddresses, allocatable } = node();
-  return { hostAddresses, allocatable, podAddresses: spec?.hostNetwork === true ? hostAddresses : addresses };
+/** Writes a file that containers mount. An unchanged file is not written, because containers may be reading it. */
+function putFile(file: string, text: string, mode: number): void {
+  mkdirSync(path.dirname(file), { recursive: true });
+  // Compare the size first, because a container can make the file very large.
+  const size = statSync(file, { throwIfNoEntry: false })?.size;
+  if (size !== Buffer.byteLength(text) || textOf(file) !== text) writeFileSync(file, text);
+  // The umask has removed permissions that all users in the container need.
+  chmodSync(file, mode);
 }
 
-/** Creates the file for the termination message. All users in the container must be able to write it. */
-function prepareMessage(file: string): void {
-  mkdirSync(path.dirname(file), { recursive: true });
-  closeSync(openSync(file, 'w'));
-  chmodSync(file, 0o666);
+function textOf(file: string): string | null {
+  return existsSync(file) ? readFileSync(file, 'utf8') : null;
 }

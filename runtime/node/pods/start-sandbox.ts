@@ -1,4 +1,4 @@
-/** Starts the sandbox of a pod, in a cgroup with the pod's limits. */
+/** Sets up the volumes of a pod, and then starts its sandbox in a cgroup with the pod's limits. */
 import { chmodSync, mkdirSync } from 'node:fs';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
@@ -8,6 +8,7 @@ import { podDns } from '../../network/dns/pod-dns.ts';
 import { groupsFor } from '../container/pod-groups.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { PodActorParts } from './actor-parts.ts';
+import { longestHostname, wantedHostname } from './hosts-file.ts';
 import { placesOf } from './places.ts';
 import { sandboxConfig } from './sandbox-config.ts';
 import { StartError } from './start-error.ts';
@@ -19,13 +20,20 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
   const { engine, api, directories, ask } = parts;
   const { machine, allocatable, dnsAddress } = parts.node();
   const places = placesOf(directories, pod);
-  mkdirSync(places.directory, { recursive: true, mode: 0o750 });
+  mkdirSync(places.admittedMark, { recursive: true, mode: 0o750 });
   mkdirSync(places.logs, { recursive: true });
   // The umask has removed permissions, but log collectors without root rights must be able to read the logs.
   chmodSync(places.logs, 0o755);
+  parts.sources.follow(pod);
+  await parts.volumes.provide(pod, await parts.startSources.read(pod, parts.services()), 'sandbox');
   const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
   const config = sandboxOnThisMachine(pod, attempt, places.logs, dnsAddress);
   try {
+    if (wantedHostname(pod).length > longestHostname)
+      parts.earlier.refuse(
+        pod,
+        `the FQDN ${wantedHostname(pod)} is too long for setHostnameAsFQDN: shorten it to ${longestHostname} characters`,
+      );
     for (const group of groups) await ask({ operation: 'makeCgroup', ...group });
     const runtimeHandler = await handlerOf(api, pod);
     await parts.turns.take(() => engine.runPodSandbox({ config, runtimeHandler }));

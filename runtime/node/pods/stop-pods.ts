@@ -11,6 +11,7 @@ import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { ContainerEnds } from '../hooks/end-containers.ts';
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
+import { endRank } from '../plan/plan-end.ts';
 import { podUidLabel } from './labels.ts';
 import { type PodDirectories, placesOf } from './places.ts';
 
@@ -61,6 +62,7 @@ async function stopSome(options: StopPodsOptions, pods: readonly Pod[], limitMs:
     if (left === 0) resolve();
   };
   const ends = new ContainerEnds({ engine, clock, log, tell: () => {}, onChange, signal: ending.signal });
+  running.sort((a, b) => endRank(a.pod, a.name) - endRank(b.pod, b.name));
   for (const { pod, id, name } of running) {
     if (pod.spec?.restartPolicy !== 'Always') rememberStop(directories, pod);
     const graceSeconds = Number(pod.spec?.terminationGracePeriodSeconds ?? defaultGraceSeconds);

@@ -25,19 +25,19 @@ export function terminationMessage(
   container: Container | undefined,
   places: PodPlaces,
 ): string {
-  const written = readPart(places.terminationMessage(name, restarts), longestMessage, 'start');
+  const written = readEnd(places.terminationMessage(name, restarts), longestMessage);
   if (written !== '') return written;
   if (message !== '' || exitCode === 0 || container?.terminationMessagePolicy !== 'FallbackToLogsOnError')
     return message;
-  const log = readPart(path.join(places.logs, logPath(name, restarts)), readLogBytes, 'end');
+  const log = readEnd(path.join(places.logs, logPath(name, restarts)), readLogBytes);
   const lines = textOfLog(log).split('\n');
   return Buffer.from(lines.slice(-mostLogLines - 1).join('\n'))
     .subarray(-longestLogEnd)
     .toString();
 }
 
-/** Returns '' if there is no such file. */
-function readPart(file: string, bytes: number, part: 'start' | 'end'): string {
+/** Reads the end of a file. Returns '' if there is no such file. */
+function readEnd(file: string, bytes: number): string {
   let descriptor: number;
   try {
     descriptor = openSync(file, 'r');
@@ -47,13 +47,7 @@ function readPart(file: string, bytes: number, part: 'start' | 'end'): string {
   try {
     const { size } = fstatSync(descriptor);
     const buffer = Buffer.alloc(Math.min(size, bytes));
-    const length = readSync(
-      descriptor,
-      buffer,
-      0,
-      buffer.length,
-      part === 'start' ? 0 : size - buffer.length,
-    );
+    const length = readSync(descriptor, buffer, 0, buffer.length, size - buffer.length);
     return buffer.toString('utf8', 0, length);
   } finally {
     closeSync(descriptor);

@@ -1,7 +1,7 @@
 import t from 'tap';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { fakeClock } from '../../controllers/testing/fake-clock.ts';
-import { refusePod } from '../plan/refuse-pod.ts';
+import { refusePod } from '../admission/refuse-pod.ts';
 import { chooseVictim, type PodUse } from './choose-victim.ts';
 import { exceededDiskLimit } from './pod-disk-limits.ts';
 import { PodEnds } from './pod-ends.ts';
@@ -104,4 +104,12 @@ t.test('refusePod refuses a pod whose host port an earlier pod uses', async (t) 
   t.equal(refusePod(withPort('new', { hostPort: 8080, protocol: 'UDP' }), earlier), null);
   t.equal(refusePod(withPort('new', { hostPort: 8080, hostIP: '192.0.2.2' }), earlier), null);
   t.equal(refusePod(withPort('new', {}), earlier), null);
+});
+
+t.test('the disk limit of an init container is enforced', async (t) => {
+  const initContainers = [{ name: 'init', resources: { limits: { 'ephemeral-storage': '1Ki' } } }];
+  const pod = { spec: { initContainers, containers: [{ name: 'main' }] } };
+  const use = (name: string) => ({ containers: new Map([[name, 2_000]]), volumes: new Map() });
+  t.match(exceededDiskLimit(pod, use('init')), 'Container init exceeded');
+  t.equal(exceededDiskLimit(pod, use('main')), null);
 });

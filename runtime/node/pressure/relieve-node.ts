@@ -7,11 +7,15 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
+import { podUsage } from '../../resources/quota/pod-usage.ts';
+import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import { bytesOf } from '../container/resources.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
 import type { TellEvent } from '../events.ts';
 import type { AskHelper } from '../helper.ts';
+import { plentifulDiskBytes } from '../images/plentiful-disk.ts';
+import { allContainersOf } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { type PodDirectories, placesOf } from '../pods/places.ts';
 import { chooseVictim } from './choose-victim.ts';
@@ -29,6 +33,8 @@ export interface RelieveNodeOptions {
   readonly readState: () => MachineState;
   /** Removes unused images from the disk. Pods are evicted only if that does not free enough space. */
   readonly tidyDisk: () => Promise<void>;
+  /** The init containers of these workloads are not measured, because earlier versions did not limit them. */
+  readonly earlier?: Pick<EarlierWorkloads, 'has'>;
   readonly podEnds: PodEnds;
   readonly tell: TellEvent;
   /** Called with the UID of a pod that must end. */
@@ -76,8 +82,9 @@ async function relievePressure(options: RelieveNodeOptions): Promise<void> {
   }
   if (!isDiskFull(readState())) return;
   await tidyDisk();
-  const { usedDisk, freeInodes } = readState();
-  if (!isDiskFull({ usedDisk, freeInodes })) return;
+  const state = readState();
+  if (!isDiskFull(state)) return;
+  const { usedDisk, freeInodes } = state;
   const free = `${Math.round((1 - usedDisk) * 100)} % of the disk and ${Math.round(freeInodes * 100)} % of its inodes are free.`;
   const uses = await diskOfPods(options, pods());
   const totals = new Map([...uses].map(([uid, use]) => [uid, sumOf(use.containers) + sumOf(use.volumes)]));
@@ -89,8 +96,9 @@ async function relievePressure(options: RelieveNodeOptions): Promise<void> {
   );
 }
 
-function isDiskFull({ usedDisk, freeInodes }: Pick<MachineState, 'usedDisk' | 'freeInodes'>): boolean {
-  return 1 - usedDisk < leastFreeDisk || freeInodes < leastFreeInodes;
+function isDiskFull({ usedDisk, freeInodes, diskBytes }: MachineState): boolean {
+  const leastBytes = Math.min(leastFreeDisk * diskBytes, plentifulDiskBytes);
+  return (1 - usedDisk) * diskBytes < leastBytes || freeInodes < leastFreeInodes;
 }
 
 async function endOne(
@@ -105,10 +113,7 @@ async function endOne(
       uid: metadata?.uid ?? '',
       priority: spec?.priority ?? 0,
       usedBytes: used.get(metadata?.uid ?? '') ?? 0,
-      requestedBytes: (spec?.containers ?? []).reduce(
-        (sum, { resources }) => sum + bytesOf(resources?.requests?.[resource]),
-        0,
-      ),
+      requestedBytes: bytesOf(podUsage({ spec }, 0)[`requests.${resource}`]),
     })),
   );
   const pod = pods.find(({ metadata }) => metadata?.uid === victim?.uid);
@@ -147,7 +152,7 @@ async function memoryOfPods({ engine }: RelieveNodeOptions): Promise<ReadonlyMap
 }
 
 async function diskOfPods(
-  { engine, directories, ask }: RelieveNodeOptions,
+  { engine, directories, ask, earlier }: RelieveNodeOptions,
   pods: readonly Pod[],
 ): Promise<ReadonlyMap<string, PodDiskUse>> {
   const stats = await statsOf(engine);
@@ -156,14 +161,14 @@ async function diskOfPods(
     const places = placesOf(directories, pod);
     const uid = pod.metadata?.uid ?? '';
     const containers = new Map<string, number>();
-    for (const { name } of pod.spec?.containers ?? []) {
+    for (const { name } of earlier?.has(pod) ? (pod.spec?.containers ?? []) : allContainersOf(pod)) {
       const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
       const layer = own?.writableLayer?.usedBytes?.value ?? 0;
       containers.set(name, layer + (await diskUse(`${places.logs}/${name}`)));
     }
     const volumes = new Map<string, number>();
     for (const { name, emptyDir } of pod.spec?.volumes ?? [])
-      if (emptyDir !== undefined && emptyDir.medium !== 'Memory')
+      if (emptyDir !== undefined && !emptyDir.medium)
         volumes.set(name, (await ask({ operation: 'measure', path: places.volume(name) })).bytes ?? 0);
     uses.set(uid, { containers, volumes });
   }

@@ -27,7 +27,10 @@ t.test('a probe or hook with an invalid request fails, but does not reject', asy
     [{ grpc: { port: 70_000 } }, /url/i],
   ];
   for (const [probe, why] of cases) {
-    t.match(await askProbe(engine, probe, probed), { kind: 'failed', why });
+    t.match(await askProbe(engine, probe, probed), {
+      kind: why.source.includes('none named') ? 'errored' : 'failed',
+      why,
+    });
     const { signal } = new AbortController();
     if (probe.httpGet !== undefined)
       t.match(await runHook({ engine, clock: realClock }, probe, probed, signal), why);
@@ -50,9 +53,9 @@ t.test('an HTTP probe follows redirects to the same host, and judges the last an
     const [code, location] = {
       '/ok': [302, '/200'],
       '/broken': [301, '/500'],
-      '/away': [302, 'http://192.0.2.1/'],
+      '/away': [302, `http://localhost:${port}/500`],
     }[url] ?? [url === '/loop' ? 302 : Number(url.slice(1)), '/loop'];
-    answer.writeHead(Number(code), { location: String(location) }).end();
+    answer.writeHead(Number(code), { location: String(location) }).end('text');
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.teardown(() => server.close());
@@ -60,7 +63,11 @@ t.test('an HTTP probe follows redirects to the same host, and judges the last an
   const ask = (path: string) => askProbe(engine, { httpGet: { port, path } }, probed);
   t.same(await ask('/ok'), { kind: 'passed' });
   t.match(await ask('/broken'), { kind: 'failed', why: /statuscode: 500/ });
-  t.same(await ask('/away'), { kind: 'passed' }, 'a redirect to another host is not followed');
+  t.match(
+    await ask('/away'),
+    { kind: 'warning', why: 'Probe terminated redirects, Response body: text' },
+    'a redirect to another host is not followed',
+  );
   t.match(await ask('/loop'), { kind: 'failed', why: /stopped after 10 redirects/ });
 });
 
@@ -68,7 +75,7 @@ t.test('a probe with a command is skipped if the engine itself has failed', asyn
   const missing = 'OCI runtime exec failed: exec failed: "x": executable file not found in $PATH: unknown';
   for (const [code, message, kind] of [
     ['deadlineExceeded', 'timeout 1s exceeded', 'failed'],
-    ['unknown', missing, 'failed'],
+    ['unknown', missing, 'errored'],
     ['unavailable', 'connect ENOENT /run/containerd.sock', 'skipped'],
     ['unknown', 'failed to dial the shim: no such file or directory', 'skipped'],
   ] as const) {
@@ -103,4 +110,25 @@ t.test('a gRPC probe asks for the health of the service that it names', async (t
       Buffer.concat([Buffer.from([0, 0, 0, message.length >> 8, message.length & 0xff]), message]),
     );
   }
+});
+
+t.test('probes and hooks send the requests that the kubelet sends', async (t) => {
+  const requests: http.IncomingMessage[] = [];
+  const server = http.createServer((request, answer) => {
+    requests.push(request);
+    answer.end();
+  });
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+  t.teardown(() => server.close());
+  const { port } = server.address() as AddressInfo;
+  const httpHeaders = Object.entries({ Accept: '', 'X-A': '1', 'x-a': '2', Authorization: 'a' }).map(
+    ([name, value]) => ({ name, value }),
+  );
+  const httpGet = { port, path: 'healthz#top', httpHeaders };
+  await askProbe(engine, { httpGet, timeoutSeconds: 30 }, probed);
+  t.equal(requests[0]?.url, '/healthz');
+  t.has(requests[0]?.headers, { accept: undefined, 'x-a': '1, 2' });
+  const hook = { httpGet: { ...httpGet, scheme: 'HTTPS' } };
+  t.equal(await runHook({ engine, clock: realClock }, hook, probed, new AbortController().signal), null);
+  t.has(requests[1]?.headers, { authorization: undefined, 'user-agent': 'kube-lifecycle/1.32' });
 });

@@ -2,35 +2,37 @@
 import net from 'node:net';
 import type { HTTPGetAction, Probe } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { messageOf } from '../../message-of.ts';
+import { expand } from '../container/expansion.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { getHttp } from './get-http.ts';
 import { askGrpcHealth } from './grpc-health.ts';
-import { type Probed, portOf } from './probed.ts';
+import { type Probed, ProbeError, portOf } from './probed.ts';
 
 export type ProbeResult =
   /** `skipped`: the engine itself has failed, so nothing is known about the container. */
-  { readonly kind: 'passed' | 'skipped' } | { readonly kind: 'failed'; readonly why: string };
+  | { readonly kind: 'passed' | 'skipped' }
+  /** `warning` counts as passed. `errored` counts neither way: the probe's port or program does not exist. */
+  | { readonly kind: 'failed' | 'warning' | 'errored'; readonly why: string };
 
-/**
- * Runs a probe once. Never rejects. A probe with an invalid request counts as failed, for example if no port
- * has the given name.
- */
+/** Runs a probe once. Never rejects. */
 export async function askProbe(engine: CriClient, probe: Probe, probed: Probed): Promise<ProbeResult> {
   try {
+    if (probe.httpGet !== undefined)
+      return await askHttp(probe.httpGet, probed, (probe.timeoutSeconds ?? 1) * 1000);
     const why = await whyFailed(engine, probe, probed);
     return why === null ? { kind: 'passed' } : { kind: 'failed', why };
   } catch (error) {
-    return error instanceof CriError ? { kind: 'skipped' } : { kind: 'failed', why: messageOf(error) };
+    if (error instanceof CriError) return { kind: 'skipped' };
+    return { kind: error instanceof ProbeError ? 'errored' : 'failed', why: messageOf(error) };
   }
 }
 
 /** Returns null if the probe has passed, otherwise the reason for its failure. */
 async function whyFailed(engine: CriClient, probe: Probe, probed: Probed): Promise<string | null> {
-  const { timeoutSeconds = 1, exec, httpGet, tcpSocket, grpc } = probe;
+  const { timeoutSeconds = 1, exec, tcpSocket, grpc } = probe;
   const milliseconds = timeoutSeconds * 1000;
   if (exec !== undefined) return await askCommand(engine, probed, exec.command ?? [], timeoutSeconds);
-  if (httpGet !== undefined) return await askHttp(httpGet, probed, milliseconds);
   if (tcpSocket !== undefined) {
     const host = tcpSocket.host || probed.host;
     return await connects(host, portOf(tcpSocket.port, probed.container), milliseconds);
@@ -43,10 +45,13 @@ async function whyFailed(engine: CriClient, probe: Probe, probed: Probed): Promi
 /** @throws CriError if the engine itself has failed */
 async function askCommand(
   engine: CriClient,
-  { containerId }: Probed,
-  cmd: readonly string[],
+  { containerId, container }: Probed,
+  command: readonly string[],
   timeout: number,
 ): Promise<string | null> {
+  // Only literal values are inserted. A variable with `valueFrom` is empty here, as it is for the kubelet.
+  const variables = new Map((container.env ?? []).map(({ name, value = '' }) => [name, value]));
+  const cmd = command.map((word) => expand(word, variables));
   try {
     const { exitCode, stdout, stderr } = await engine.execSync({ containerId, cmd, timeout });
     if (exitCode === 0) return null;
@@ -54,7 +59,7 @@ async function askCommand(
   } catch (error) {
     if (error instanceof CriError && error.code === 'deadlineExceeded')
       return `command timed out after ${timeout}s`;
-    if (missingProgram.test(messageOf(error))) return messageOf(error);
+    if (missingProgram.test(messageOf(error))) throw new ProbeError(messageOf(error));
     throw error;
   }
 }
@@ -64,10 +69,13 @@ const missingProgram = /OCI runtime exec failed.*(not found|no such file|permiss
 
 const longestText = 1_024;
 
-async function askHttp(action: HTTPGetAction, probed: Probed, milliseconds: number): Promise<string | null> {
+async function askHttp(action: HTTPGetAction, probed: Probed, milliseconds: number): Promise<ProbeResult> {
   const answer = await getHttp(action, probed, milliseconds);
-  if (typeof answer === 'string') return answer;
-  return answer >= 200 && answer < 400 ? null : `HTTP probe failed with statuscode: ${answer}`;
+  if (typeof answer === 'string') return { kind: 'failed', why: answer };
+  const { code, body } = answer;
+  if (code < 200 || code >= 400) return { kind: 'failed', why: `HTTP probe failed with statuscode: ${code}` };
+  if (code < 300) return { kind: 'passed' };
+  return { kind: 'warning', why: `Probe terminated redirects, Response body: ${body.slice(0, longestText)}` };
 }
 
 function connects(host: string, port: number, milliseconds: number): Promise<string | null> {

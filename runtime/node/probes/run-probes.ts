@@ -31,6 +31,25 @@ interface Followed {
 
 type Kind = 'Startup' | 'Liveness' | 'Readiness';
 
+interface ProbeRun {
+  readonly pod: Pod;
+  readonly probed: () => Probed;
+  readonly kind: Kind;
+  readonly probe: Probe;
+  /** The start of the container, on the monotonic clock. The initial delay of every probe counts from it. */
+  readonly beganMs: number;
+  /** The state before the first result. */
+  readonly isPassing: boolean;
+  readonly onChange: (passes: boolean) => void;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * A failure within this time after the container's start does not count, because no program listens so soon.
+ * The kubelet does not probe that early. Probing at once lets fast programs get ready sooner.
+ */
+const earlyMilliseconds = 1_000;
+
 export class Probes {
   readonly #options: ProbesOptions;
   readonly #byContainer = new Map<string, Followed>();
@@ -56,10 +75,10 @@ export class Probes {
     const uid = pod.metadata?.uid ?? '';
     const declared = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     const running = containers.filter(({ state }) => state === 'running');
-    for (const { id, name } of running) {
+    for (const { id, name, startedMs } of running) {
       const container = declared.find((one) => one.name === name);
       if (container !== undefined && hasProbe(container) && !this.#byContainer.has(id))
-        this.#start(pod, id, container, host);
+        this.#start(pod, id, container, host, startedMs);
     }
     for (const [id, { uid: of, ending, restartProbes }] of this.#byContainer) {
       if (of !== uid) continue;
@@ -71,11 +90,16 @@ export class Probes {
     return new Map([...this.#byContainer].map(([id, { results }]) => [id, results]));
   }
 
-  #start(pod: Pod, containerId: string, container: Container, host: () => string): void {
+  #start(pod: Pod, containerId: string, container: Container, host: () => string, startedMs: number): void {
+    const { clock } = this.#options;
+    const beganMs = clock.now() - Math.max(0, clock.wallNow() - startedMs);
     const probed = (): Probed => ({ containerId, container, host: host() });
     const { startupProbe, livenessProbe, readinessProbe } = container;
     // After a restart of this agent, a container keeps its state from the API until a probe changes it.
-    const before = pod.status?.containerStatuses?.find(({ name }) => name === container.name);
+    const { containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+    const before = [...containerStatuses, ...initContainerStatuses].find(
+      ({ name }) => name === container.name,
+    );
     const isKnown = before?.containerID === `containerd://${containerId}`;
     const followed: Followed = {
       uid: pod.metadata?.uid ?? '',
@@ -101,7 +125,8 @@ export class Probes {
       onChange: (passes: boolean) => void,
     ) => {
       const { signal } = kind === 'Readiness' ? ending : restartProbes;
-      if (probe !== undefined) void this.#repeat(pod, probed, kind, probe, isPassing, onChange, signal);
+      if (probe !== undefined)
+        void this.#repeat({ pod, probed, kind, probe, beganMs, isPassing, onChange, signal });
     };
     const runOthers = (): void => {
       run('Liveness', livenessProbe, true, (alive) => change({ alive }));
@@ -116,37 +141,35 @@ export class Probes {
       });
   }
 
-  async #repeat(
-    pod: Pod,
-    probed: () => Probed,
-    kind: Kind,
-    probe: Probe,
-    isPassing: boolean,
-    onChange: (passes: boolean) => void,
-    signal: AbortSignal,
-  ): Promise<void> {
+  async #repeat({ pod, probed, kind, probe, beganMs, isPassing, onChange, signal }: ProbeRun): Promise<void> {
     const { engine, clock, tell } = this.#options;
     let count: ProbeCount = { isPassing, contrary: 0 };
-    await pause(clock, (probe.initialDelaySeconds ?? 0) * 1000, signal);
-    while (!signal.aborted) {
+    let atMs = beganMs + (probe.initialDelaySeconds ?? 0) * 1000;
+    for (;;) {
+      atMs = Math.max(atMs, clock.now());
+      await pause(clock, Math.max(0, atMs - clock.now()), signal);
+      if (signal.aborted) return;
       const asked = probed();
       const result = await askProbe(engine, probe, asked);
       if (signal.aborted) return;
-      if (result.kind === 'failed')
+      const isEarly = result.kind === 'failed' && atMs < beganMs + earlyMilliseconds;
+      atMs += isEarly && kind === 'Readiness' ? earlyMilliseconds : (probe.periodSeconds ?? 10) * 1000;
+      if (isEarly || result.kind === 'skipped') continue;
+      if ('why' in result)
         tell(pod, {
           type: 'Warning',
-          reason: 'Unhealthy',
-          message: `${kind} probe failed: ${result.why}`,
+          reason: result.kind === 'warning' ? 'ProbeWarning' : 'Unhealthy',
+          message: `${kind} probe ${result.kind}: ${result.why}`,
           container: asked.container.name,
         });
-      if (result.kind !== 'skipped') {
-        const before = count;
-        const hasPassed = result.kind === 'passed';
-        count = countResult(count, hasPassed, probe);
-        if (kind === 'Startup' && hasPassed) return onChange(true);
-        if (count.isPassing !== before.isPassing) onChange(count.isPassing);
-      }
-      await pause(clock, (probe.periodSeconds ?? 10) * 1000, signal);
+      if (result.kind === 'errored') continue;
+      const before = count;
+      const hasPassed = result.kind !== 'failed';
+      count = countResult(count, hasPassed, probe);
+      if (kind === 'Startup' && hasPassed) return onChange(true);
+      if (count.isPassing !== before.isPassing) onChange(count.isPassing);
+      // The container is now being ended. A late success must not change that.
+      if (kind !== 'Readiness' && !count.isPassing) return;
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Runs the pods of one node, `n1`, with a real API server and a real container engine. */
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
@@ -19,6 +20,7 @@ import { createLog } from '../../logging/log.ts';
 import { until } from '../../testing/until.ts';
 import { busyboxImage, type Engine, startEngine } from '../engine/testing/engine.ts';
 import { startHelper } from '../engine/testing/start-helper.ts';
+import { textOfLog } from '../logs/log-line.ts';
 import type { PodDirectories } from '../pods/places.ts';
 import { type RunningPods, type RunPodsOptions, runPods } from '../run-pods.ts';
 
@@ -43,6 +45,12 @@ export interface TestNode {
   readonly untilPhase: (name: string, phase: string) => Promise<void>;
   /** Returns the log file of the first run of `main`. Its lines begin with their times. */
   readonly logOf: (name: string) => Promise<string>;
+  /** Runs a shell script in a new pod, and returns its output when the pod has finished. */
+  readonly output: (name: string, script: string, spec?: TestPodSpec) => Promise<string>;
+  /** Runs a shell script in the private host of the engine, and returns its output. */
+  readonly shell: (script: string) => string;
+  /** Waits for an event whose `REASON: MESSAGE` matches. */
+  readonly untilEvent: (pattern: RegExp) => Promise<void>;
   /** Returns the messages of all events. */
   readonly events: () => Promise<readonly string[]>;
   /** Ends the agent, and starts another one. The pods keep running. */
@@ -71,7 +79,11 @@ export async function openNode(
     await engine.close();
   });
   const { directory } = engine.containerd;
-  const directories = { pods: path.join(directory, 'pods'), logs: path.join(directory, 'logs') };
+  const directories = {
+    pods: path.join(directory, 'pods'),
+    logs: path.join(directory, 'logs'),
+    kubelet: path.join(directory, 'pods/kubelet'),
+  };
   const { ask } = await startHelper(engine);
   const log = createLog((line) => t.comment(line.trimEnd()), 'info');
   const run = (): RunningPods => {
@@ -107,7 +119,7 @@ export async function openNode(
     const whole = { apiVersion: 'v1', ...object, metadata: { ...metadata, namespace: 'd' } };
     await api.create(resource, whole as unknown as ApiObject);
   };
-  return {
+  const node: TestNode = {
     api,
     engine,
     directories,
@@ -140,6 +152,30 @@ export async function openNode(
       const { metadata } = await api.get(place(name));
       return readFileSync(path.join(directories.logs, `d_${name}_${metadata.uid}`, 'main/0.log'), 'utf8');
     },
+    output: async (name, script, spec) => {
+      await node.create(name, ['sh', '-c', `exec 2>&1; ${script}; true`], {
+        restartPolicy: 'Never',
+        ...spec,
+      });
+      await node.untilPhase(name, 'Succeeded').catch(async (error: unknown) => {
+        t.comment((await node.events()).slice(-20).join('\n'), JSON.stringify(await statusOf(name)));
+        throw error;
+      });
+      return textOfLog(await node.logOf(name)).trim();
+    },
+    shell: (script) => {
+      const enter = ['--target', String(engine.containerd.host.pid), '--all', '/bin/sh', '-ec', script];
+      const { stdout, stderr, status } = spawnSync('nsenter', enter, { encoding: 'utf8' });
+      if (status !== 0) throw new Error(`${script}: ${stderr}`);
+      return stdout.trim();
+    },
+    untilEvent: async (pattern) => {
+      const exists = async () => {
+        const { items } = await api.list({ ...resources.events, namespace: 'd' });
+        return items.some(({ reason, message }) => pattern.test(`${reason}: ${message}`));
+      };
+      await until(`an event matches ${pattern}`, exists, limitSeconds);
+    },
     events: async () => {
       const { items } = await api.list({ ...resources.events, namespace: 'd' });
       return items.map((event) => String(event.message));
@@ -154,4 +190,5 @@ export async function openNode(
       await running.stopAll(10_000);
     },
   };
+  return node;
 }

@@ -18,6 +18,8 @@ import type { PodSources } from '../container/environment.ts';
 export interface PlannedFile {
   readonly content: Uint8Array;
   readonly mode: number;
+  /** The file's owner. Default: root. */
+  readonly user?: number;
 }
 
 /** The files by their paths below the volume's directory. */
@@ -29,6 +31,8 @@ export interface FileSources extends PodSources {
    * @throws ConfigError if the service account is missing
    */
   readonly token: (projection: TokenProjection) => string;
+  /** Whether tokens get the volume's mode, even if the pod names its user or group. */
+  readonly sharesTokens?: boolean;
 }
 
 export type TokenProjection = NonNullable<VolumeProjection['serviceAccountToken']>;
@@ -80,13 +84,24 @@ function filesOf(
   }
   if (serviceAccountToken !== undefined) {
     const content = Buffer.from(sources.token(serviceAccountToken));
-    return new Map([[serviceAccountToken.path, { content, mode }]]);
+    return new Map([
+      [serviceAccountToken.path, { content, ...(sources.sharesTokens ? { mode } : tokenAccess(pod, mode)) }],
+    ]);
   }
   const fields = (downwardAPI?.items ?? []).map((file): [string, PlannedFile] => [
     file.path,
     { content: Buffer.from(fieldOf(pod, file, around)), mode: file.mode ?? mode },
   ]);
   return new Map(fields);
+}
+
+/** Hides a token from other users if the pod says who must read it: one user for all containers, or a group. */
+function tokenAccess({ spec }: Pod, mode: number): Omit<PlannedFile, 'content'> {
+  const { containers = [], initContainers = [], securityContext: { runAsUser, fsGroup } = {} } = spec ?? {};
+  const users = [...initContainers, ...containers].map((one) => one.securityContext?.runAsUser ?? runAsUser);
+  const [user] = users;
+  if (user !== undefined && users.every((one) => one === user)) return { mode: 0o600, user: Number(user) };
+  return { mode: fsGroup === undefined ? mode : 0o600 };
 }
 
 function fieldOf(
@@ -126,7 +141,8 @@ function pick(contents: Contents | null, { what, items, optional, mode }: Wish):
     if (optional) return new Map();
     throw new ConfigError(`${what} not found`);
   }
-  if (items === undefined) return new Map([...contents].map(([key, content]) => [key, { content, mode }]));
+  if (items === undefined || items.length === 0)
+    return new Map([...contents].map(([key, content]) => [key, { content, mode }]));
   return new Map(
     items.flatMap((item): [string, PlannedFile][] => {
       const content = contents.get(item.key);

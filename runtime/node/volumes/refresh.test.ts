@@ -42,7 +42,12 @@ t.test(
             },
           },
         ],
-        main: { volumeMounts: [{ name: 'all', mountPath: '/etc/all' }] },
+        main: {
+          volumeMounts: [
+            { name: 'constant', mountPath: '/constant' },
+            { name: 'all', mountPath: '/etc/all' },
+          ],
+        },
       },
     );
     const untilLog = (text: string) =>

@@ -1,20 +1,60 @@
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
-import t from 'tap';
-import type { Container, Pod, Volume } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { type AskHelper, HelperError, type HelperRequest } from '../helper.ts';
-import { containerConfig } from '../pods/container-config.ts';
+import t, { type Test } from 'tap';
+import type {
+  Container,
+  Pod,
+  Volume,
+  VolumeMount,
+} from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../controllers/client/api-client.ts';
+import { EarlierWorkloads } from '../admission/earlier-workloads.ts';
+import type { TellEvent } from '../events.ts';
+import type { AskHelper, HelperRequest } from '../helper.ts';
 import { placesOf } from '../pods/places.ts';
-import { mountSources } from './mount-sources.ts';
-import { refreshVolumes } from './provide-volumes.ts';
+import { prepareMounts } from './container-mounts.ts';
+import { PodVolumes } from './pod-volumes.ts';
 import { writeFiles } from './write-files.ts';
 
-const around = { hostAddresses: [], podAddresses: [], allocatable: {} };
+const sources = {
+  configMap: (name: string) => (name === 'kept' ? { data: { mode: 'new' } } : null),
+  secret: () => ({}),
+  services: [],
+  token: () => '',
+};
 
-function podWith(volumes: readonly Volume[], container: Partial<Container> = {}) {
-  const main: Container = { name: 'main', ...container };
-  const pod: Pod = { metadata: { uid: 'u' }, spec: { containers: [main], volumes } };
-  return { pod, main };
+/** Provides volumes with a helper that only creates directories. */
+function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Container> = {}) {
+  const directory = t.testdir({});
+  const directories = { pods: directory, logs: directory, kubelet: directory };
+  const all: readonly VolumeMount[] = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
+  const pod: Pod = {
+    metadata: { uid: 'u' },
+    spec: { containers: [{ name: 'main', volumeMounts: all, ...more }], volumes },
+  };
+  const asked: HelperRequest[] = [];
+  const ask: AskHelper = async (request) => {
+    asked.push(request);
+    if (request.operation === 'makeDirectory') mkdirSync(request.path, { recursive: true });
+    return {};
+  };
+  const told: string[] = [];
+  const tell: TellEvent = (_, { message }) => void told.push(message);
+  const earlier = new EarlierWorkloads(directories, tell);
+  const allocatable = () => ({ memory: '1Gi' });
+  const podVolumes = new PodVolumes({ api: {} as ApiClient, ask, tell, directories, earlier, allocatable });
+  const places = placesOf(directories, pod);
+  const mount = async (volumeMounts = all) =>
+    prepareMounts({
+      pod,
+      places,
+      ask,
+      container: { name: 'main', volumeMounts },
+      volumes: await podVolumes.provide(pod, sources, 'container'),
+      environment: new Map([['UP', '../../other']]),
+      refuse: (message) => earlier.refuse(pod, message),
+    });
+  return { pod, podVolumes, places, mount, asked, told };
 }
 
 t.test('every user can read the files of a volume, whatever the umask is', async (t) => {
@@ -32,80 +72,65 @@ t.test('every user can read the files of a volume, whatever the umask is', async
 
 t.test('containers cannot write to volumes whose files come from the API', async (t) => {
   const volumes: readonly Volume[] = [
-    { name: 'settings', configMap: { name: 's' } },
+    { name: 'settings', configMap: { name: 'kept' } },
     { name: 'login', secret: { secretName: 's' } },
     { name: 'token', projected: { sources: [] } },
     { name: 'labels', downwardAPI: {} },
     { name: 'data', emptyDir: {} },
   ];
-  const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
-  const { pod, main } = podWith(volumes, { volumeMounts });
-  const { mounts = [] } = containerConfig({
-    pod,
-    container: main,
-    restarts: 0,
-    shortRuns: 0,
-    image: { id: 'i', uid: null, username: '' } as Parameters<typeof containerConfig>[0]['image'],
-    environment: new Map(),
-    places: placesOf({ pods: '/pods', logs: '/logs' }, pod),
-    sources: new Map(),
-    machine: { memoryBytes: 1, hasUnifiedGroups: false },
-  });
+  const mounts = await openVolumes(t, volumes).mount();
   t.same(
-    mounts.slice(0, 5).map((mount) => mount?.readonly),
+    mounts.map((mount) => mount.readonly),
     [true, true, true, true, false],
   );
 });
 
 t.test('a subPath never leads out of its volume', async (t) => {
-  const directory = t.testdir({});
-  const mount = (subPathExpr: string, volume: Partial<Volume>) => {
-    const volumeMounts = [{ name: 'v', mountPath: '/v', subPathExpr }];
-    const { pod, main } = podWith([{ name: 'v', ...volume }], { volumeMounts });
-    const places = placesOf({ pods: directory, logs: directory }, pod);
-    const ask: AskHelper = async () => ({});
-    return mountSources(pod, main, places, new Map([['UP', '../../other']]), ask);
-  };
-  const volume = path.join(directory, 'u/volumes/v');
-  mkdirSync(volume, { recursive: true });
-  writeFileSync(path.join(volume, 'file'), '');
-  symlinkSync('/', path.join(volume, 'link'));
-  const configMap = { name: 's' };
-  t.same([...(await mount('file', { configMap })).values()], [path.join(volume, 'file')]);
-  await t.rejects(mount('link', { configMap }), /has no file "link"/);
-  await t.rejects(mount('link/etc', { configMap }), /has no file/);
-  await t.rejects(mount('$(UP)', { emptyDir: {} }), /relative path without/);
-  await t.rejects(mount('/etc', { emptyDir: {} }), /relative path without/);
-});
-
-t.test('a subPath is mounted again after its file was replaced', async (t) => {
-  const asked: string[] = [];
-  const ask: AskHelper = async (request: HelperRequest) => {
-    asked.push(request.operation);
-    if (request.operation === 'bind' && !asked.includes('unmount')) throw new HelperError('EBUSY', '');
-    return {};
-  };
-  const volumeMounts = [{ name: 'v', mountPath: '/v', subPath: 'a' }];
-  const { pod, main } = podWith([{ name: 'v', emptyDir: {} }], { volumeMounts });
-  await mountSources(pod, main, placesOf({ pods: '/pods', logs: '/logs' }, pod), new Map(), ask);
-  t.same(asked, ['makeDirectory', 'makeDirectory', 'bind', 'unmount', 'remove', 'bind']);
+  const { mount, places } = openVolumes(t, [{ name: 'v', configMap: { name: 'kept' } }]);
+  const sourceOf = async (subPathExpr: string) =>
+    (await mount([{ name: 'v', mountPath: '/v', subPathExpr }]))[0]?.hostPath ?? '';
+  t.equal(readFileSync(await sourceOf('mode'), 'utf8'), 'new');
+  symlinkSync('/', path.join(places.volume('v'), 'link'));
+  t.equal(await sourceOf('link/etc'), places.part('main', 0));
+  await t.rejects(sourceOf('$(UP)'), /relative path without/);
+  await t.rejects(sourceOf('/etc'), /relative path without/);
+  await t.rejects(sourceOf('$(NONE)'), /missing value for NONE/);
 });
 
 t.test('a volume is updated even if the object of another volume is missing', async (t) => {
-  const directory = t.testdir({});
-  const { pod } = podWith([
-    { name: 'lost', configMap: { name: 'lost' } },
-    { name: 'kept', configMap: { name: 'kept' } },
-  ]);
-  const places = placesOf({ pods: directory, logs: directory }, pod);
-  mkdirSync(places.volume('kept'), { recursive: true });
-  const sources = {
-    configMap: (name: string) => (name === 'kept' ? { data: { mode: 'new' } } : null),
-    secret: () => null,
-    services: [],
-    token: () => '',
-  };
-  const problems = await refreshVolumes(pod, places, sources, around, async () => ({}));
-  t.same(problems, ['volume "lost": configmap "lost" not found']);
+  const { pod, podVolumes, places, told } = openVolumes(
+    t,
+    ['lost', 'kept'].map((name) => ({ name, configMap: { name } })),
+  );
+  await podVolumes.provide(pod, sources, 'refresh');
+  t.same(told, ['Volume "lost": configmap "lost" not found']);
   t.equal(readFileSync(path.join(places.volume('kept'), 'mode'), 'utf8'), 'new');
+});
+
+t.test('a deleted ConfigMap stops a new sandbox, but not the restart of a container', async (t) => {
+  const { pod, podVolumes } = openVolumes(t, [{ name: 'v', configMap: { name: 'kept' } }]);
+  await podVolumes.provide(pod, sources, 'sandbox');
+  const without = { ...sources, configMap: () => null };
+  await t.resolves(podVolumes.provide(pod, without, 'container'));
+  await t.rejects(podVolumes.provide(pod, without, 'sandbox'), /MountVolume.SetUp failed for volume "v"/);
+});
+
+t.test('volumes in memory take their sizes from the limits of the pod', async (t) => {
+  const volumes = ['Memory', 'HugePages', 'HugePages-1Gi'].map((medium) => ({
+    name: medium,
+    emptyDir: { medium },
+  }));
+  const limits = { memory: '64Mi', 'hugepages-2Mi': '8Mi' };
+  const { mount, asked } = openVolumes(t, volumes, { resources: { limits } });
+  await t.rejects(mount(), /HugePages-1Gi needs exactly one matching/);
+  t.match(
+    asked.filter(({ operation }) => operation.startsWith('mount')),
+    [{ sizeBytes: 64 << 20, mode: 0o1777 }, { pageBytes: 2 << 20 }],
+  );
+});
+
+t.test('an update of the files keeps the mount points in a volume', async (t) => {
+  const directory = t.testdir({ point: {} });
+  await writeFiles(directory, new Map([['a', { content: Buffer.from('x'), mode: 0o644 }]]));
+  t.ok(statSync(path.join(directory, 'point')).isDirectory());
 });

@@ -5,6 +5,7 @@
  * programs see are links to the files below `..data`. Upstream has the same layout, and some programs rely on
  * it. (pkg/volume/util/atomic_writer.go)
  */
+import { createHash } from 'node:crypto';
 import {
   chmodSync,
   existsSync,
@@ -24,6 +25,11 @@ import type { PlannedFiles } from './plan-files.ts';
 
 const dataLink = '..data';
 const generationPrefix = '..generation-';
+/**
+ * Stands for the content if a file belongs to the pod's user, because the agent has no capability to read
+ * such a file. Earlier versions notice the additional file, and so replace all files without reading them.
+ */
+const digestName = '..digest';
 
 /**
  * Does nothing if the directory already has these files.
@@ -45,6 +51,8 @@ export async function writeFiles(
     writeFileSync(file, content);
     chmodSync(file, mode);
   }
+  if ([...files.values()].some(({ user }) => user !== undefined))
+    writeFileSync(path.join(next, digestName), digestOf(files), { mode: 0o600 });
   await prepare(next);
   const link = path.join(directory, '..data_tmp');
   rmSync(link, { force: true });
@@ -55,6 +63,10 @@ export async function writeFiles(
   for (const old of readdirSync(directory))
     if (old.startsWith(generationPrefix) && old !== path.basename(next))
       rmSync(path.join(directory, old), { recursive: true, force: true });
+}
+
+export function hasWrittenFiles(directory: string): boolean {
+  return linkTarget(path.join(directory, dataLink)) !== null;
 }
 
 /** @param below the path of the directory below `top`; '.' for `top` itself */
@@ -84,12 +96,24 @@ function linkTarget(file: string): string | null {
 }
 
 function hasFiles(directory: string, files: PlannedFiles): boolean {
+  const digest = path.join(directory, digestName);
+  if (existsSync(digest)) return readFileSync(digest, 'utf8') === digestOf(files);
   const present = readdirSync(directory, { recursive: true, withFileTypes: true }).filter((entry) =>
     entry.isFile(),
   );
   if (present.length !== files.size) return false;
-  return [...files].every(([name, { content }]) => {
-    const file = path.join(directory, name);
-    return existsSync(file) && readFileSync(file).equals(content);
-  });
+  try {
+    return [...files].every(([name, { content }]) =>
+      readFileSync(path.join(directory, name)).equals(content),
+    );
+  } catch {
+    // A file is missing, or its mode does not let the agent read it.
+    return false;
+  }
+}
+
+function digestOf(files: PlannedFiles): string {
+  const hash = createHash('sha256');
+  for (const [name, { content }] of files) hash.update(`${name}\0${content.length}\0`).update(content);
+  return hash.digest('hex');
 }

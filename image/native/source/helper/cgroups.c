@@ -17,7 +17,7 @@ static const char *const settings[] = {
 };
 
 /* The controllers that pods use, if the kernel has them. */
-static const char *const controllers[] = {"cpu", "cpuset", "io", "memory", "pids"};
+static const char *const controllers[] = {"cpu", "cpuset", "hugetlb", "io", "memory", "pids"};
 
 static bool write_setting(int directory, const char *name, const char *value, struct problem *problem) {
   int file = open_beneath(directory, name, O_WRONLY);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "mounts.h"
 #include "operations.h"
 #include "paths.h"
 #include "walk.h"
@@ -60,9 +61,12 @@ bool remove_tree(const struct json *request, struct problem *problem) {
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   int parent = open_parent(&place, problem);
   if (parent < 0) return problem->code == ENOENT;
+  const bool unmounts = has_flag(request, "unmount");
+  while (unmounts && detach(parent, place.name)) continue;
   int moved, top = open_beneath(parent, place.name, O_PATH);
   const struct removal removal = {.top = top, .moved = &moved};
-  const struct visitor visitor = {.visit = remove_visited, .context = &removal, .visit_deep = lift};
+  const struct visitor visitor = {
+      .visit = remove_visited, .context = &removal, .unmounts = unmounts, .visit_deep = lift};
   bool is_done;
   do {
     moved = 0;

@@ -1,4 +1,6 @@
 /* Mounts below the pods' directory. containerd sees them, because the helper shares its mount namespace. */
+#include "mounts.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/magic.h>
@@ -22,32 +24,51 @@ static bool is_occupied(const struct place *place, struct problem *problem) {
   return fail(problem, EBUSY, "Something else is already mounted at %.500s. Unmount it first", place->shown);
 }
 
-static int create_tmpfs(long long size_bytes, long long mode) {
+/* A file system in memory. */
+struct memory_type {
+  const char *name;
+  long magic;
+  /* The request's field with a size, and the mount option that gets its value. */
+  const char *field, *option;
+};
+
+static int create_memory(const struct memory_type *type, long long size_bytes, long long mode) {
   char size_text[32], mode_text[8];
   snprintf(size_text, sizeof size_text, "%lld", size_bytes);
   snprintf(mode_text, sizeof mode_text, "%04llo", mode);
-  int context = fsopen("tmpfs", FSOPEN_CLOEXEC);
-  bool is_ready = context >= 0 && fsconfig(context, FSCONFIG_SET_STRING, "size", size_text, 0) == 0 &&
+  int context = fsopen(type->name, FSOPEN_CLOEXEC);
+  bool is_ready = context >= 0 && fsconfig(context, FSCONFIG_SET_STRING, type->option, size_text, 0) == 0 &&
                   fsconfig(context, FSCONFIG_SET_STRING, "mode", mode_text, 0) == 0 &&
                   fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
   /* Use the same options as /var, where the other volumes are. */
   return is_ready ? fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV) : -1;
 }
 
-bool mount_tmpfs(const struct json *request, struct problem *problem) {
+static bool mount_memory(const struct memory_type *type, const struct json *request,
+                         struct problem *problem) {
   struct place place;
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   int target = open_place(&place, problem);
   if (target < 0) return false;
   if (is_mount_point(target)) {
-    /* An agent that was restarted repeats its requests, so an existing tmpfs is not an error. */
+    /* An agent that was restarted repeats its requests, so an existing mount is not an error. */
     struct statfs status;
-    return (fstatfs(target, &status) == 0 && status.f_type == TMPFS_MAGIC) || is_occupied(&place, problem);
+    return (fstatfs(target, &status) == 0 && status.f_type == type->magic) || is_occupied(&place, problem);
   }
-  int mount = create_tmpfs(json_member(request, "sizeBytes")->number, json_member(request, "mode")->number);
-  if (mount < 0) return fail(problem, errno, "A tmpfs cannot be created: %s", strerror(errno));
+  int mount =
+      create_memory(type, json_member(request, type->field)->number, json_member(request, "mode")->number);
+  if (mount < 0) return fail(problem, errno, "A %s cannot be created: %s", type->name, strerror(errno));
   const int flags = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
   return move_mount(mount, "", target, "", flags) == 0 || fail_at(&place, problem);
+}
+
+bool mount_tmpfs(const struct json *request, struct problem *problem) {
+  return mount_memory(&(struct memory_type){"tmpfs", TMPFS_MAGIC, "sizeBytes", "size"}, request, problem);
+}
+
+bool mount_huge_pages(const struct json *request, struct problem *problem) {
+  const struct memory_type type = {"hugetlbfs", HUGETLBFS_MAGIC, "pageBytes", "pagesize"};
+  return mount_memory(&type, request, problem);
 }
 
 /* Opens the target of a bind mount. Creates it if it is missing, as a file or directory like the source. */
@@ -72,28 +93,38 @@ static bool is_bound(int source, int target, bool is_read_only) {
          (!is_read_only || mount.f_flag & ST_RDONLY);
 }
 
-bool bind_mount(const struct json *request, struct problem *problem) {
-  const struct json *read_only = json_member(request, "readOnly");
-  const bool is_read_only = read_only != NULL && read_only->number;
-  struct place from, to;
-  if (!find_place(json_member(request, "source")->string, &from, problem)) return false;
-  if (!find_place(json_member(request, "target")->string, &to, problem)) return false;
-  int source = open_place(&from, problem);
-  if (source < 0) return false;
+bool bind_opened(int source, const char *path, struct mount_attr attributes, unsigned flags,
+                 struct problem *problem) {
+  struct place to;
+  if (!find_place(path, &to, problem)) return false;
   struct stat status;
-  if (fstat(source, &status) != 0) return fail_at(&from, problem);
+  if (fstat(source, &status) != 0) return fail_at(&to, problem);
   int target = open_target(&to, S_ISDIR(status.st_mode), problem);
   if (target < 0) return false;
-  if (is_mount_point(target)) return is_bound(source, target, is_read_only) || is_occupied(&to, problem);
-  int mount = open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH);
-  if (mount < 0) return fail_at(&from, problem);
+  if (is_mount_point(target))
+    return is_bound(source, target, attributes.attr_set & MOUNT_ATTR_RDONLY) || is_occupied(&to, problem);
+  int mount = open_tree(source, "", OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_EMPTY_PATH | flags);
+  if (mount < 0 || mount_setattr(mount, "", AT_EMPTY_PATH | flags, &attributes, sizeof attributes) != 0)
+    return fail_at(&to, problem);
+  return move_mount(mount, "", target, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH) == 0 ||
+         fail_at(&to, problem);
+}
+
+bool bind_mount(const struct json *request, struct problem *problem) {
+  struct place from;
+  if (!find_place(json_member(request, "source")->string, &from, problem)) return false;
+  int source = open_place(&from, problem);
   /* Without MS_PRIVATE, later mounts in the source would appear here too. */
-  struct mount_attr attributes = {.attr_set = is_read_only ? MOUNT_ATTR_RDONLY : 0,
-                                  .propagation = MS_PRIVATE};
-  if (mount_setattr(mount, "", AT_EMPTY_PATH, &attributes, sizeof attributes) != 0)
-    return fail_at(&from, problem);
-  const int flags = MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH;
-  return move_mount(mount, "", target, "", flags) == 0 || fail_at(&to, problem);
+  const struct mount_attr attributes = {.attr_set = has_flag(request, "readOnly") ? MOUNT_ATTR_RDONLY : 0,
+                                        .propagation = MS_PRIVATE};
+  return source >= 0 && bind_opened(source, json_member(request, "target")->string, attributes, 0, problem);
+}
+
+bool detach(int parent, const char *name) {
+  /* umount2 takes no descriptor. This path refers to the open directory, so it cannot be redirected. */
+  char path[512];
+  snprintf(path, sizeof path, "/proc/self/fd/%d/%s", parent, name);
+  return umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0;
 }
 
 bool unmount(const struct json *request, struct problem *problem) {
@@ -101,11 +132,7 @@ bool unmount(const struct json *request, struct problem *problem) {
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   int parent = open_parent(&place, problem);
   if (parent < 0) return problem->code == ENOENT;
-  /* umount2 takes no descriptor. This path refers to the open directory, so it cannot be redirected. */
-  char path[512];
-  snprintf(path, sizeof path, "/proc/self/fd/%d/%s", parent, place.name);
-  /* The mount disappears at once, even if a process still uses it. */
-  if (umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) return true;
+  if (detach(parent, place.name)) return true;
   /* It is not an error if nothing is mounted there: the agent may repeat its request. */
   return errno == EINVAL || errno == ENOENT || fail_at(&place, problem);
 }

@@ -20,13 +20,18 @@ struct operation {
 static const struct operation operations[] = {
     {"mountTmpfs", mount_tmpfs, {{"path", PATH}, {"sizeBytes", SIZE}, {"mode", MODE}}},
     {"bind", bind_mount, {{"source", PATH}, {"target", PATH}, {"readOnly", FLAG, true}}},
+    {"mountHugePages", mount_huge_pages, {{"path", PATH}, {"pageBytes", SIZE}, {"mode", MODE}}},
+    {"bindHostPath", bind_host_path, {{"source", PATH}, {"target", PATH}, {"options", TEXT}}},
+    {"bindSubPath", bind_sub_path, {{"volume", PATH}, {"subPath", TEXT}, {"target", PATH}}},
     {"unmount", unmount, {{"path", PATH}}},
     {"makeDirectory", make_directory, {{"path", PATH}, {"mode", MODE}}},
-    {"remove", remove_tree, {{"path", PATH}}},
+    {"remove", remove_tree, {{"path", PATH}, {"unmount", FLAG, true}}},
     {"measure", measure, {{"path", PATH}}},
     {"checkHostPath", check_host_path, {{"path", PATH}, {"type", TEXT}}},
     {"setOwner", set_owner, {{"path", PATH}, {"user", ID, true}, {"group", ID, true}, {"mode", MODE, true}}},
-    {"shareWithGroup", share_with_group, {{"path", PATH}, {"group", ID}, {"readOnly", FLAG, true}}},
+    {"shareWithGroup",
+     share_with_group,
+     {{"path", PATH}, {"group", ID}, {"readOnly", FLAG, true}, {"onRootMismatch", FLAG, true}}},
     {"makeCgroup", make_cgroup, {{"path", PATH}, {"settings", OBJECT, true}}},
     {"removeCgroup", remove_cgroup, {{"path", PATH}}},
     {"ip", run_ip, {{"input", TEXT}}},
@@ -112,4 +117,9 @@ bool run_operation(const struct json *request, struct problem *problem) {
   }
   return fail(problem, EINVAL, "There is no operation \"%s\". Perhaps this helper is older than the agent",
               name);
+}
+
+bool has_flag(const struct json *request, const char *name) {
+  const struct json *flag = json_member(request, name);
+  return flag != NULL && flag->number;
 }

@@ -6,6 +6,9 @@
 /* Checks the request and performs its operation. The code of a problem is an errno. */
 bool run_operation(const struct json *request, struct problem *problem);
 
+/* Whether an optional flag of a checked request is true. */
+bool has_flag(const struct json *request, const char *name);
+
 /* The result of `measure` in bytes. -1 after other operations. */
 extern long long measured_bytes;
 
@@ -15,6 +18,9 @@ extern long long measured_bytes;
  */
 bool mount_tmpfs(const struct json *request, struct problem *problem);
 bool bind_mount(const struct json *request, struct problem *problem);
+bool mount_huge_pages(const struct json *request, struct problem *problem);
+bool bind_host_path(const struct json *request, struct problem *problem);
+bool bind_sub_path(const struct json *request, struct problem *problem);
 bool unmount(const struct json *request, struct problem *problem);
 bool make_directory(const struct json *request, struct problem *problem);
 bool remove_tree(const struct json *request, struct problem *problem);

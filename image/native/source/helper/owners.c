@@ -36,13 +36,16 @@ struct sharing {
   bool is_read_only;
 };
 
+static mode_t shared_mode(mode_t old, const struct sharing *sharing) {
+  return old | (sharing->is_read_only ? 0440 : 0660) | (S_ISDIR(old) ? S_ISGID | 0110 : 0) |
+         (old & 0111 ? S_IXGRP : 0);
+}
+
 static bool share(const struct visited *visited, const void *context, struct problem *problem) {
   const struct sharing *sharing = context;
-  const mode_t old = visited->status.st_mode;
-  const bool is_directory = S_ISDIR(old);
-  const mode_t access = sharing->is_read_only ? S_IRGRP : S_IRGRP | S_IWGRP;
-  const mode_t search = is_directory || old & (S_IXUSR | S_IXGRP | S_IXOTH) ? S_IXGRP : 0;
-  const mode_t mode = old | access | search | (is_directory ? S_ISGID : 0);
+  const mode_t old = visited->status.st_mode, mode = shared_mode(old, sharing);
+  /* Write nothing for a file that is already right, because every new pod walks its volumes again. */
+  if (visited->status.st_gid == sharing->group && mode == old) return true;
   bool is_done = visited->status.st_gid == sharing->group ||
                  fchownat(visited->file, "", (uid_t)-1, sharing->group, AT_EMPTY_PATH) == 0;
   if (is_done && !S_ISLNK(old)) is_done = change_mode(visited->file, mode & 07777) == 0;
@@ -51,14 +54,18 @@ static bool share(const struct visited *visited, const void *context, struct pro
 }
 
 bool share_with_group(const struct json *request, struct problem *problem) {
-  const struct json *read_only = json_member(request, "readOnly");
   const struct sharing sharing = {.group = (gid_t)json_member(request, "group")->number,
-                                  .is_read_only = read_only != NULL && read_only->number};
+                                  .is_read_only = has_flag(request, "readOnly")};
   struct place place;
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   /* Open the volume here, because it may be a mount, which walk() would skip. */
   int volume = open_place(&place, problem);
   if (volume < 0) return false;
+  /* The walk changes the root last, so a matching root means that an earlier walk was complete. */
+  struct stat root;
+  if (has_flag(request, "onRootMismatch") && fstat(volume, &root) == 0 && root.st_gid == sharing.group &&
+      root.st_mode == shared_mode(root.st_mode, &sharing))
+    return true;
   return walk_opened(volume, place.name,
                      &(struct visitor){.visit = share, .context = &sharing, .skips_mounts = true}, problem);
 }

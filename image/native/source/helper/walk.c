@@ -8,6 +8,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "mounts.h"
+
 /* Limits the recursion, because a pod can nest directories as deep as it likes. */
 enum { max_levels = 4000 };
 
@@ -53,7 +55,9 @@ static bool walk_level(int parent, const char *name, const struct visitor *visit
   const struct open_how how = {.flags = O_PATH | O_NOFOLLOW | O_CLOEXEC,
                                .resolve = RESOLVE_BENEATH | RESOLVE_NO_SYMLINKS | RESOLVE_NO_XDEV};
   struct visited visited = {.parent = parent, .name = name};
-  visited.file = (int)syscall(SYS_openat2, parent, name, &how, sizeof how);
+  do {
+    visited.file = (int)syscall(SYS_openat2, parent, name, &how, sizeof how);
+  } while (visited.file < 0 && errno == EXDEV && visitor->unmounts && detach(parent, name));
   if (visited.file < 0 && errno == ENOENT) return true;
   if (visited.file < 0 && errno == EXDEV) {
     return visitor->skips_mounts ||

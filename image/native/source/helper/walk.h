@@ -18,6 +18,8 @@ struct visitor {
   const void *context;
   /* Whether a mount in the tree is skipped. Otherwise, the walk fails there with EBUSY. */
   bool skips_mounts;
+  /* Whether a mount in the tree is unmounted. The walk then visits the file that the mount has covered. */
+  bool unmounts;
   /*
    * Called instead of entering a directory that is too deep in the tree. Default: the walk fails there with
    * ENAMETOOLONG.

@@ -1,7 +1,7 @@
 /** Finds pods that this node must not run. (pkg/kubelet/sysctl, pkg/kubelet/lifecycle) Pure. */
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { hostPortsOf, isSamePort } from '../../resources/core/pods/host-ports.ts';
-import { allContainersOf, type PodEnd } from './observed.ts';
+import { allContainersOf, type PodEnd } from '../plan/observed.ts';
 
 /** Kernel parameters that affect only the pod that sets them, and so cannot harm other pods. */
 const safeSysctls = new Set([
