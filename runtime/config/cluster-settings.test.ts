@@ -22,7 +22,13 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     key
       .split('.')
       .reduce((value: unknown, step) => (value as Record<string, unknown> | undefined)?.[step], base);
-  const optional = ['cluster.enrolment.nodes', 'cluster.enrolment.hours', 'cluster.enrolment.serials'];
+  const optional = [
+    'cluster.enrolment.nodes',
+    'cluster.enrolment.hours',
+    'cluster.enrolment.serials',
+    'node.maxPods',
+    'node.allowedSysctls',
+  ];
   for (const key of Object.keys(settableFields))
     t.equal(valueAt(key) === undefined, optional.includes(key), key);
 });
