@@ -1,7 +1,7 @@
 /**
  * Remembers the workloads that a version before 0.3.0 ran on this node. Those versions checked less, and an
- * update must not stop a workload, not even when its pods are replaced. So such pods get a warning where other
- * pods are refused. Earlier versions ignore the records, which are empty files in the pods' directory.
+ * update must not stop a workload, not even when its pods are replaced. So such pods get a warning where
+ * other pods are refused. Earlier versions ignore the records, which are empty files in the pods' directory.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';

@@ -54,7 +54,9 @@ export function hugePagesOf(amounts: Readonly<Record<string, string>> = {}): Rea
   return new Map(pages.map(([name, amount]) => [bytesOf(name.slice(prefix.length)), bytesOf(amount)]));
 }
 
-/** Returns a limit for each size of huge pages that the node has. A container gets only what it has asked for. */
+/**
+ * Returns a limit for each size of huge pages that the node has. A container gets only what it has asked for.
+ */
 export function hugePageLimits({ resources }: Container, allocatable: Readonly<Record<string, string>>) {
   const own = hugePagesOf(resources?.limits);
   const offered = [...hugePagesOf(allocatable)].filter(([, bytes]) => bytes > 0);
@@ -87,7 +89,9 @@ function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number):
   return Math.min(Math.max(score, 3), 999);
 }
 
-/** Returns the memory request that counts for `oomScoreAdj`. A sidecar must not be killed before its users. */
+/**
+ * Returns the memory request that counts for `oomScoreAdj`. A sidecar must not be killed before its users.
+ */
 function protectedBytes({ containers }: PodSpec, container: Container): number {
   const requestOf = ({ resources }: Container): number => bytesOf(resources?.requests?.memory);
   const least = container.restartPolicy === 'Always' ? Math.min(...containers.map(requestOf)) : 0;

@@ -81,7 +81,8 @@ export class ContainerEnds {
       return;
     }
     const deadline = new Deadline(clock, atMs);
-    // A sidecar's hook runs at once, so that a proxy can begin to drain. Only its SIGTERM waits for the others.
+    // A sidecar's hook runs at once, so that a proxy can begin to drain. Only its SIGTERM waits for the
+    // others.
     const waits = isWholePod && endRank(pod, name) > 0;
     const before = [...this.#ending.values()]
       .filter((one) => waits && one.uid === uid)

@@ -31,7 +31,9 @@ export function linkLogs(directories: PodDirectories, { pod, containers }: Obser
   }
 }
 
-/** Removes the links to removed logs. Do not call this during a rotation, when a log is missing for a moment. */
+/**
+ * Removes the links to removed logs. Do not call this during a rotation, when a log is missing for a moment.
+ */
 export function removeDeadLinks(logs: string): void {
   const links = linksDirectory(logs);
   for (const link of namesIn(links).map((name) => path.join(links, name))) {

@@ -52,7 +52,8 @@ export async function streamLog(
       const text = Buffer.concat([rest, block.subarray(0, length)]);
       const end = text.lastIndexOf(newline) + 1;
       rest = text.subarray(end);
-      // Latin-1 keeps every byte. A log need not be UTF-8, and the engine splits long lines within characters.
+      // Latin-1 keeps every byte. A log need not be UTF-8, and the engine splits long lines within
+      // characters.
       await writer.write(text.toString('latin1', 0, end));
       if (length > 0) continue;
       const state = reader.look();
@@ -110,7 +111,9 @@ class LogWriter {
   }
 }
 
-/** Restores the zeros that the engine leaves out of a time's fraction, so that times can be sorted as texts. */
+/**
+ * Restores the zeros that the engine leaves out of a time's fraction, so that times can be sorted as texts.
+ */
 function withNineDigits(time: string): string {
   return time.replace(/(?<=T\d\d:\d\d:\d\d)\.?(\d*)/, (_, digits: string) => `.${digits.padEnd(9, '0')}`);
 }

@@ -57,8 +57,8 @@ function planRelief({ pod, hasVolumes, containers }: ObservedPod): readonly EndA
 }
 
 /**
- * Returns a container's position in the end of its pod: 0 for ordinary containers, then the sidecars from last
- * to first. `hooks/end-containers.ts` lets each sidecar wait for the containers before it.
+ * Returns a container's position in the end of its pod: 0 for ordinary containers, then the sidecars from
+ * last to first. `hooks/end-containers.ts` lets each sidecar wait for the containers before it.
  */
 export function endRank({ spec }: Pod, name: string): number {
   const sidecars = (spec?.initContainers ?? []).filter(isSidecar).toReversed();

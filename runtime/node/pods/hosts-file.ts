@@ -15,7 +15,9 @@ const longestLabel = 63;
 /** The kernel refuses a longer host name. */
 export const longestHostname = 64;
 
-/** Returns the pod's short name, and its name in the cluster's DNS. Without a subdomain, both are the same. */
+/**
+ * Returns the pod's short name, and its name in the cluster's DNS. Without a subdomain, both are the same.
+ */
 export function hostnamesOf({ metadata, spec }: Pod): { readonly short: string; readonly full: string } {
   const short = spec?.hostname || (metadata?.name ?? '').slice(0, longestLabel).replace(/[-.]+$/, '');
   return {

@@ -157,7 +157,10 @@ function toStartError(error: unknown): never {
   throw isKnown ? error : new StartError('CreateContainerConfigError', messageOf(error));
 }
 
-/** Writes a file that containers mount. An unchanged file is not written, because containers may be reading it. */
+/**
+ * Writes a file that containers mount. An unchanged file is not written, because containers may be reading
+ * it.
+ */
 function putFile(file: string, text: string, mode: number): void {
   mkdirSync(path.dirname(file), { recursive: true });
   // Compare the size first, because a container can make the file very large.

@@ -63,7 +63,9 @@ function headersOf(own: readonly HTTPHeader[], userAgent: string): Headers {
   return Object.fromEntries(headers);
 }
 
-/** Reads the text as a URL, and keeps its path and query. Escapes spaces and all characters outside of ASCII. */
+/**
+ * Reads the text as a URL, and keeps its path and query. Escapes spaces and all characters outside of ASCII.
+ */
 function requestPath(text: string): string {
   return text
     .replace(/^(https?:\/\/[^/?#]*)?\/?/, '/')

@@ -5,7 +5,9 @@ import type { CriClient } from '../engine/cri-client.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
 import { Probes } from './run-probes.ts';
 
-/** Probes a program that needs `startSeconds` to start, for 35 seconds. Returns each command with its second. */
+/**
+ * Probes a program that needs `startSeconds` to start, for 35 seconds. Returns each command with its second.
+ */
 async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: number) {
   const clock = fakeClock();
   const beganMs = clock.now();

@@ -124,7 +124,10 @@ async function provideDirectory(context: VolumeContext, directory: LocalDirector
   return { kind: 'path', path: options.length > 0 ? published : source, isReadOnly };
 }
 
-/** Applies `fsGroup`. Spares the files of running programs, because databases depend on the modes that they set. */
+/**
+ * Applies `fsGroup`. Spares the files of running programs, because databases depend on the modes that they
+ * set.
+ */
 async function applyGroup(
   { pod, ask, warn, occasion, isEarlier }: VolumeContext,
   { source, isManaged }: LocalDirectory,

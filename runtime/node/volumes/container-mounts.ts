@@ -33,7 +33,8 @@ export async function prepareMounts(context: MountContext): Promise<readonly Cri
   for (const [index, mount] of (container.volumeMounts ?? []).entries())
     sources.set(mount, await sourceOf(context, mount, places.part(container.name, index)));
   makeMountPoints(pod, sources);
-  // containerd 1.7 makes only the top mount read-only. So give it a copy of the tree that is read-only already.
+  // containerd 1.7 makes only the top mount read-only. So give it a copy of the tree that is read-only
+  // already.
   for (const { mount, target } of readOnlyCopies(context)) {
     await clearTarget(context, target);
     await ask({ operation: 'bindHostPath', source: sources.get(mount) ?? '', target, options: 'rro' });
@@ -47,7 +48,9 @@ export async function prepareMounts(context: MountContext): Promise<readonly Cri
   }));
 }
 
-/** Unmounts the read-only copies. A copy of `/` contains other pods' mounts, and would block their removal. */
+/**
+ * Unmounts the read-only copies. A copy of `/` contains other pods' mounts, and would block their removal.
+ */
 export async function releaseMounts(context: MountContext): Promise<void> {
   for (const { target } of readOnlyCopies(context)) await context.ask({ operation: 'unmount', path: target });
 }

@@ -1,7 +1,7 @@
 /**
  * Shows volumes where the kubelet keeps them: `/var/lib/kubelet/pods/UID/volumes/kubernetes.io~KIND/NAME`.
- * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays in
- * the pods' directory, where earlier versions of Trivet find it after a rollback.
+ * Backup tools such as Velero read and restore them there. These paths are only bind mounts. The data stays
+ * in the pods' directory, where earlier versions of Trivet find it after a rollback.
  */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,9 @@ import { namesIn } from '../logs/log-files.ts';
 import type { PodPlaces } from '../pods/places.ts';
 
 const mode = 0o750;
-/** Marks a pod's directory as Trivet's. A directory that a real kubelet has left holds data, and must stay. */
+/**
+ * Marks a pod's directory as Trivet's. A directory that a real kubelet has left holds data, and must stay.
+ */
 const mark = 'trivet';
 
 /** Returns the path of a pod's own volume, below the pod's published directory. */

@@ -95,7 +95,9 @@ function filesOf(
   return new Map(fields);
 }
 
-/** Hides a token from other users if the pod says who must read it: one user for all containers, or a group. */
+/**
+ * Hides a token from other users if the pod says who must read it: one user for all containers, or a group.
+ */
 function tokenAccess({ spec }: Pod, mode: number): Omit<PlannedFile, 'content'> {
   const { containers = [], initContainers = [], securityContext: { runAsUser, fsGroup } = {} } = spec ?? {};
   const users = [...initContainers, ...containers].map((one) => one.securityContext?.runAsUser ?? runAsUser);

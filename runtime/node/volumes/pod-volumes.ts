@@ -1,6 +1,6 @@
 /**
- * Sets up the volumes of pods, once for each pod, and keeps their files up to date. A volume that no container
- * uses is left out. (pkg/kubelet/volumemanager)
+ * Sets up the volumes of pods, once for each pod, and keeps their files up to date. A volume that no
+ * container uses is left out. (pkg/kubelet/volumemanager)
  */
 import path from 'node:path';
 import type { Pod, Volume } from '../../apiserver/schemas/generated/types/api-core-v1.ts';

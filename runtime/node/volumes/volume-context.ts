@@ -19,7 +19,9 @@ export interface VolumeContext {
   /** The node's resources for pods. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly occasion: Occasion;
-  /** Whether a version before 0.3.0 ran the pod's workload. Its files then keep the permissions of that time. */
+  /**
+   * Whether a version before 0.3.0 ran the pod's workload. Its files then keep the permissions of that time.
+   */
   readonly isEarlier: boolean;
   /** Writes an event about a problem that does not stop the pod. */
   readonly warn: (message: string) => void;
@@ -29,8 +31,8 @@ export interface VolumeContext {
 
 export interface ProvidedVolume {
   /**
-   * `files`: the agent writes the content. `device`: a block device. `unchecked`: a `hostPath` without a type,
-   * which need not exist before a container mounts it. `path`: any other file or directory.
+   * `files`: the agent writes the content. `device`: a block device. `unchecked`: a `hostPath` without a
+   * type, which need not exist before a container mounts it. `path`: any other file or directory.
    */
   readonly kind: 'files' | 'device' | 'unchecked' | 'path';
   readonly path: string;
