@@ -408,7 +408,7 @@ const testsMayAlsoImport: Readonly<Record<string, readonly string[]>> = {
   image: ['runtime/agent', 'runtime/node/engine'],
   'runtime/node': ['runtime/cluster'],
   // The tests run kubectl.
-  'image/up': ['runtime/datastore'],
+  'image/up': ['runtime/datastore', 'image/cli'],
 };
 
 /** Every file may import these. */

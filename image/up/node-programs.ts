@@ -81,7 +81,8 @@ export async function providePackages(
   components?: readonly string[],
 ): Promise<Package[]> {
   const apt = await openApt(cache, hostArchitecture.debian, components);
-  await updateLists(apt, false);
+  // Without a network, use the lists of an earlier start.
+  await updateLists(apt, false).catch((error) => updateLists(apt, true).catch(() => Promise.reject(error)));
   const packages = await resolvePackages(apt, cache, names);
   await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
   return [...packages];

@@ -5,12 +5,10 @@
 import path from 'node:path';
 import { json } from 'node:stream/consumers';
 import t from 'tap';
-import { whyNoMachines } from '../../network/testing/machines.ts';
-import { busyboxImage } from '../../node/engine/testing/engine.ts';
+import { busyboxImage, upCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
+import { runScript } from '../../private-host/private-host.ts';
 import type { PageRequest } from '../../testing/page-load.ts';
 import { until } from '../../testing/until.ts';
-import { makeConnectedNodes } from './testing/connected-nodes.ts';
-import { type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(300_000);
 
@@ -46,36 +44,26 @@ spec:
   ports: [{ port: 80, targetPort: 8080, nodePort: ${nodePort} }]
 `;
 
-t.test('a rolling update loses no request', { skip: whyNoMachines() }, async (t) => {
-  const { nodes, hosts, outside, operator } = await makeConnectedNodes(t, 3);
-  for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  const kubectl = async (...words: readonly string[]): Promise<string> => {
-    const { code, out, err } = await operator.kubectl(nodes[0] as TestNode, words);
-    if (code !== 0) throw new Error(`kubectl ${words.join(' ')}: ${err}`);
-    return out.trim();
-  };
-  const untilCount = (kind: string, count: number): Promise<boolean> =>
-    until(`there are ${count} ${kind}`, async () =>
-      (await kubectl('get', kind, '-o', 'name')).split('\n').length === count ? true : null,
-    );
-  await untilCount('nodes', 3);
-  await kubectl('wait', 'nodes', '--all', '--for=condition=Ready', '--timeout=60s');
-  operator.write('page.yaml', manifest);
-  await kubectl('apply', '-f', 'page.yaml');
-  await kubectl('rollout', 'status', 'deployment/page', '--timeout=80s');
+t.test('a rolling update loses no request', withNodes, async (t) => {
+  const { nodes, network, kubectl } = await upCluster(t, 3);
+  const hosts = nodes.map(({ address }) => address);
+  await kubectl(['apply', '-f', '-'], manifest);
+  await kubectl(['rollout', 'status', 'deployment/page', '--timeout=80s']);
   for (const host of hosts) {
     const tenRequests = `for i in $(seq 10); do wget -q -T 1 -O - http://${host}:${nodePort}/ || exit; done`;
-    await until(`${host} shows the page`, () => outside.run(tenRequests));
+    await until(`${host} shows the page`, () => runScript(network.host, tenRequests));
   }
 
   const words = [visitorsProgram, String(requestsPerSecond), String(nodePort), ...hosts];
-  const visitors = outside.spawnInNetwork(process.execPath, words);
+  const visitors = network.host.spawnInNetwork(process.execPath, words);
   t.teardown(() => visitors.kill());
-  await kubectl('set', 'env', 'deployment/page', 'VERSION=new');
-  await kubectl('rollout', 'status', 'deployment/page', '--timeout=80s');
+  await kubectl(['set', 'env', 'deployment/page', 'VERSION=new']);
+  await kubectl(['rollout', 'status', 'deployment/page', '--timeout=80s']);
   // The rollout is complete before the last old pod has ended.
-  await untilCount('pods', 3);
+  await until(
+    'three pods remain',
+    async () => (await kubectl(['get', 'pods', '-o', 'name'])).split('\n').length === 3,
+  );
   visitors.stdin?.end();
   const requests = (await json(visitors.stdout!)) as readonly PageRequest[];
 

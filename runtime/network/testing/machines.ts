@@ -199,20 +199,20 @@ async function startMachine(t: Ending, options: MachineOptions): Promise<Machine
 }
 
 /** Starts a machine with an Ethernet switch: the bridge `switch`. */
-export async function startSwitch(t: Ending): Promise<Machine> {
+async function startSwitch(t: Ending): Promise<Machine> {
   const network = await startMachine(t, { addresses: [], pods: [] });
   await network.run('ip link add switch type bridge && ip link set switch up');
   return network;
 }
 
 /** Connects the network namespace of the process `pid` to a new port of the switch, with a link `eth0`. */
-export async function plugIn(network: Machine, port: string, pid: number): Promise<void> {
+async function plugIn(network: Machine, port: string, pid: number): Promise<void> {
   addLink(network.pid, port, pid);
   await network.run(`ip link set ${port} master switch up`);
 }
 
 /** Starts a userspace WireGuard if this kernel has no WireGuard support. */
-export async function provideTunnel(host: PrivateHost): Promise<void> {
+async function provideTunnel(host: PrivateHost): Promise<void> {
   await runScript(host, 'ip link add wg0 type wireguard || wireguard-go wg0 >/dev/null 2>&1');
 }
 

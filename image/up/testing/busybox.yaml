@@ -1,0 +1,10 @@
+# The recipe of the tests' local clusters.
+name: busybox
+architecture: x86_64
+target: cloud
+images:
+  - name: busybox
+    debian: [busybox-static]
+    command: [/usr/bin/busybox, sleep, "1000"]
+    # Debian's package has no links to Busybox. Its shell finds the other commands without them.
+    files: [{ path: /usr/bin/sh, mode: "0755", content: "#!/usr/bin/busybox sh\nexec /usr/bin/busybox sh \"$@\"\n" }]
