@@ -1,7 +1,10 @@
 /** Updates the status of resource quotas. A resource is watched only if a quota limits it. */
 import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import type { ResourceQuota } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../apiserver/status.ts';
-import { resourcesOfQuota } from '../../resources/quota/usage.ts';
+import { moreThan } from '../../resources/quota/amounts.ts';
+import { countsFor, resourcesOfQuota, usageOf } from '../../resources/quota/usage.ts';
 import { discoverResources } from '../client/discover.ts';
 import { keyOf, resources, splitKey } from '../client/places.ts';
 import { perform, type Write } from '../client/writes.ts';
@@ -18,15 +21,24 @@ const gatherMilliseconds = 200;
  * no event announces that moment.
  */
 const everyMilliseconds = 60_000;
+/** Ends the key of a count that may only raise the usage. */
+const onlyRaising = ' raising';
 
 export function runQuotas(context: ControllerContext): void {
   const { clock, informers } = context;
   const client = context.clientOf('resourcequota-controller');
   const quotas = informers.of(resources.resourceQuotas);
   const followed = new Map<string, Promise<Informer | null>>();
-  const changed = (namespace: string): void => {
-    for (const quota of quotas.lister.inNamespace(namespace))
-      queue.addAfter(keyOf(quota), gatherMilliseconds);
+  const changed = (of: GroupResource, old: ApiObject | null, next: ApiObject | null): void => {
+    const namespace = (next ?? old)?.metadata.namespace ?? '';
+    for (const quota of quotas.lister.inNamespace(namespace)) {
+      const usage = (object: ApiObject | null) =>
+        object !== null && countsFor(quota as unknown as ResourceQuota, of, object)
+          ? usageOf(of, object, clock.wallNow())
+          : {};
+      const hasFreed = Object.keys(moreThan(usage(old), usage(next))).length > 0;
+      queue.addAfter(keyOf(quota) + (hasFreed || next === null ? '' : onlyRaising), gatherMilliseconds);
+    }
   };
   const follow = (of: GroupResource): Promise<Informer | null> => {
     const key = `${of.group}/${of.resource}`;
@@ -44,7 +56,7 @@ export function runQuotas(context: ControllerContext): void {
     if (found === undefined || !found.namespaced || !found.verbs.includes('watch')) return null;
     const informer = informers.of(found, { metadataOnly: !isRead(of) });
     await informer.synced;
-    informer.listen(({ old, next }) => changed((next ?? old)?.metadata.namespace ?? ''));
+    informer.listen(({ old, next }) => changed(of, old, next));
     return informer;
   };
   const queue: WorkQueue = runController(
@@ -52,7 +64,8 @@ export function runQuotas(context: ControllerContext): void {
       name: 'quotas',
       sources: [],
       reads: [quotas],
-      observe: async (key): Promise<ObservedQuota> => {
+      observe: async (queued): Promise<ObservedQuota> => {
+        const key = queued.replace(onlyRaising, '');
         const quota = quotas.lister.byKey(key);
         const { namespace } = splitKey(key);
         const wanted = quota === null ? [] : resourcesOfQuota(Object.keys(limitsOf(quota)));
@@ -64,7 +77,7 @@ export function runQuotas(context: ControllerContext): void {
         );
         // Use the quota object that was read before counting. If admission has changed the usage meanwhile,
         // the write then fails with a conflict, and the count is repeated.
-        return { quota, counted, nowMs: clock.wallNow() };
+        return { quota, counted, mayLower: key === queued, nowMs: clock.wallNow() };
       },
       plan: planQuota,
       act: (write: Write) => perform(client, write),

@@ -8,7 +8,7 @@ import { objectAt } from '../../apiserver/objects/read-path.ts';
 import type { ResourceQuota } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../apiserver/status.ts';
 import type { Quantities } from '../../resources/meta/quantities.ts';
-import { sumQuantities } from '../../resources/quota/amounts.ts';
+import { moreThan, sumQuantities } from '../../resources/quota/amounts.ts';
 import { countsFor, usageOf } from '../../resources/quota/usage.ts';
 import { resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
@@ -23,11 +23,16 @@ export interface ObservedQuota {
   /** null if it was deleted */
   readonly quota: ApiObject | null;
   readonly counted: readonly Counted[];
+  /**
+   * False if nothing was freed. A higher usage in the status then belongs to objects that admission has
+   * charged, and that are about to be stored. Lowering it would admit more than the quota allows.
+   */
+  readonly mayLower: boolean;
   /** Milliseconds since 1970. */
   readonly nowMs: number;
 }
 
-export function planQuota({ quota, counted, nowMs }: ObservedQuota): readonly Write[] {
+export function planQuota({ quota, counted, mayLower, nowMs }: ObservedQuota): readonly Write[] {
   if (quota === null) return [];
   const hard = limitsOf(quota);
   const total = sumQuantities(
@@ -39,7 +44,10 @@ export function planQuota({ quota, counted, nowMs }: ObservedQuota): readonly Wr
   );
   const before = objectAt(quota, 'status', 'used') as Quantities;
   const names = Object.keys(hard).sort();
-  const used = Object.fromEntries(names.map((name) => [name, total[name] ?? '0']));
+  const charged = mayLower ? {} : moreThan(before, total);
+  const used = Object.fromEntries(
+    names.map((name) => [name, (name in charged ? before : total)[name] ?? '0']),
+  );
   const status = { hard, used };
   if (isDeepStrictEqual(status, { hard: objectAt(quota, 'status', 'hard'), used: before })) return [];
   return [

@@ -44,6 +44,17 @@ t.test(
     }
     // The ConfigMap with the CA counts, too.
     await used({ pods: '2', 'requests.cpu': '500m', 'count/configmaps': '1' });
+    // Admission has charged a third pod, which is not stored yet. Another new object must not undo that.
+    await client.patch(
+      { ...place, subresource: 'status' },
+      { kind: 'merge', body: { status: { used: { pods: '3' } } } },
+    );
+    await client.create(resources.configMaps, {
+      kind: 'ConfigMap',
+      apiVersion: 'v1',
+      metadata: { name: 'more', namespace: 'd' },
+    });
+    await used({ pods: '3', 'count/configmaps': '2' });
     await client.remove({ ...pods, namespace: 'd', name: 'a' }, { graceSeconds: 0 });
     await used({ pods: '1', 'requests.cpu': '250m' });
     await client.patch(place, { kind: 'merge', body: { spec: { hard: { pods: null, secrets: '3' } } } });
