@@ -1,7 +1,7 @@
 /**
  * Parses the command line so that each word stays the text that was typed. On its own, the parser `cac` turns
  * "007" and "1e3" into numbers, drops a single hyphen, reads "true" after a flag as the flag's value, and
- * ignores what follows "--".
+ * ignores what follows "--". It also takes any word for the value of a flag with a hyphen in its name.
  */
 import type { CAC } from 'cac';
 
@@ -17,7 +17,8 @@ export function parseWords(cli: CAC, argv: readonly string[]): void {
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const before = words.slice(0, end).map((word) => (isOption(word) ? markValue(word) : markWord(word)));
   const after = words.slice(end + 1).map((word) => mark + word);
-  cli.parse([...program, ...before, ...after], { run: false });
+  const flags = flagsWithHyphens(cli, words);
+  cli.parse([...program, ...before.map((word) => flags.get(word) ?? word), ...after], { run: false });
   cli.args = cli.args.map(unmark);
   cli.options = Object.fromEntries(
     Object.entries(cli.options).map(([name, value]) => [
@@ -25,6 +26,14 @@ export function parseWords(cli: CAC, argv: readonly string[]): void {
       Array.isArray(value) ? value.map(unmark) : unmark(value),
     ]),
   );
+}
+
+/** Maps flags such as `--api-only` to `--apiOnly`, because `cac` knows only the second form as a flag. */
+function flagsWithHyphens(cli: CAC, words: readonly string[]): ReadonlyMap<string, string> {
+  const name = words.find((word) => !isOption(word)) ?? '';
+  const options = cli.commands.find((command) => command.isMatched(name))?.options ?? [];
+  const flags = options.filter(({ isBoolean, negated }) => isBoolean && !negated);
+  return new Map(flags.map((flag) => [flag.rawName.replace(/^-\w, /, ''), `--${flag.name}`]));
 }
 
 /** Values can begin with hyphens too: a list in YAML (`- a`), a YAML document or a certificate (`---`). */
