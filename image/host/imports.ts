@@ -406,7 +406,6 @@ const testsMayAlsoImport: Readonly<Record<string, readonly string[]>> = {
   // The tests of the executable run its agent.
   // Container images are compared with what containerd unpacks.
   image: ['runtime/agent', 'runtime/node/engine'],
-  'runtime/node': ['runtime/cluster'],
   // The tests run kubectl.
   'image/up': ['runtime/datastore', 'image/cli'],
 };

@@ -41,18 +41,7 @@ t.test('a cluster runs a recipe, and leaves nothing behind', withNodes, async (t
   };
   writeFileSync(kubeconfig, stringify({ ...own, 'current-context': 'real' }));
   const before = machineSettings();
-  const report = await up(
-    shop,
-    '--offline',
-    '--nodes',
-    '2',
-    '--name',
-    name,
-    '-p',
-    '0:80',
-    '-p',
-    '0:5300/udp',
-  );
+  const report = await up(shop, '--offline', '--nodes', '2', '--name', name, '-p', '0:80', '-p', '0:53/udp');
   const [web, names] = report.ports.map(({ port }) => port);
 
   await t.test('the published ports lead to the node that has the pod', async (t) => {

@@ -11,28 +11,31 @@ import { openWorkstation } from './testing/workstation.ts';
 
 t.setTimeout(900_000);
 
-/** The outer machine has a web server, and a name server on loopback as with systemd-resolved. */
 const outerMachine = `set -e
 ip link set lo up
 ip address add 192.0.2.1/32 dev lo
 mount --bind resolv.conf /etc/resolv.conf
-dnsd -i 127.0.0.53 -c names 2>/dev/null & names=$!
-httpd -f -p 8080 -h . & web=$!
-echo ready
-read _ || kill $names $web`;
+exec "$0" "$1"`;
+const servers = path.join(import.meta.dirname, 'testing/outer-servers.ts');
 
 t.test('pods reach what the machine reaches, unless the cluster is offline', withNodes, async (t) => {
   // Fill the cache now, because the outer namespace reaches no mirror.
   const { debian } = await provideNodePrograms(openCache());
   await providePackages(openCache(), ['busybox-static']);
-  const cwd = t.testdir({
-    'resolv.conf': 'nameserver 127.0.0.53\n',
-    names: 'outside.test 192.0.2.1\n',
-    'index.html': 'outside',
-  });
+  // The name server is on loopback, as with systemd-resolved.
+  const cwd = t.testdir({ 'resolv.conf': 'nameserver 127.0.0.53\n' });
   const outer = spawn(
     'unshare',
-    ['--net', '--mount', path.join(debian, 'usr/bin/busybox'), 'sh', '-c', outerMachine],
+    [
+      '--net',
+      '--mount',
+      path.join(debian, 'usr/bin/busybox'),
+      'sh',
+      '-c',
+      outerMachine,
+      process.execPath,
+      servers,
+    ],
     { cwd, stdio: ['pipe', 'pipe', 'inherit'] },
   );
   t.teardown(() => outer.stdin.end());

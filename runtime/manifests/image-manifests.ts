@@ -2,6 +2,7 @@
  * Lets every node read the manifests and the configured sources of the newest image. The controllers may run
  * on a machine that has a different image. So a machine with the newest image stores a copy in the cluster.
  */
+import { existsSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import * as z from 'zod';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
@@ -57,9 +58,14 @@ export function imageManifestsReader(
     readonly objects: readonly ApiObject[];
     readonly sources: readonly ManifestSource[];
   } | null = null;
+  // The nodes of `trivet up` run no image, but all have the manifests of the same recipe.
+  const ofRecipe =
+    !own.isImage && existsSync(own.file)
+      ? { origin: 'the recipe', objects: readOrReport(own.file, log) }
+      : null;
   return async (nodes) => {
     const { name, version, manifests: hash } = chooseList(factsOf(nodes)) ?? {};
-    if (hash === undefined) return { list: null, sources: own.isImage ? [] : own.sources };
+    if (hash === undefined) return { list: ofRecipe, sources: own.isImage ? [] : own.sources };
     if (known?.hash !== hash && hash === own.hash)
       known = { hash, objects: readOrReport(own.file, log), sources: own.sources };
     if (known?.hash !== hash) {

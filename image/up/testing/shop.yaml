@@ -1,6 +1,15 @@
 # A recipe with an application, with settings that apply to local nodes, and with some that do not.
-extends: busybox.yaml
 name: shop
+architecture: x86_64
+target: cloud
+images:
+  - name: web
+    debian: [busybox-static]
+    command: [/usr/bin/busybox, httpd, -f, -h, /www]
+    files: [{ path: /www/index.html, content: "open\n" }]
+  - name: names
+    debian: [dnsmasq-base]
+    command: [/usr/sbin/dnsmasq, --no-daemon, --no-resolv, --address=/shop/192.0.2.9]
 node: { labels: { example.com/room: kitchen } }
 kernel: { modules: [dummy], sysctls: { vm.swappiness: "13" } }
 data: { maxSize: 2G }
@@ -11,8 +20,12 @@ manifests:
       metadata: { name: shop }
       spec:
         nodeSelector: { example.com/room: kitchen, kubernetes.io/hostname: node-2 }
-        containers:
-          - name: shop
-            image: trivet.local/busybox:1
-            command: [sh, -c, "echo open >/index.html; echo 'shop 192.0.2.9' >/names; dnsd -c /names & httpd -f -h /"]
-            ports: [{ containerPort: 80, hostPort: 80 }, { containerPort: 53, hostPort: 5300, protocol: UDP }]
+        containers: [{ name: web, image: "trivet.local/web:1", ports: [{ containerPort: 80, hostPort: 80 }] }]
+      ---
+      apiVersion: v1
+      kind: Pod
+      metadata: { name: names }
+      spec:
+        nodeSelector: { kubernetes.io/hostname: node-2 }
+        hostNetwork: true
+        containers: [{ name: names, image: "trivet.local/names:1" }]

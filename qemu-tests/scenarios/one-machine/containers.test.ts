@@ -147,3 +147,19 @@ await t.test('the cluster has applied the manifests in the image', async (t) => 
   );
   t.equal(menu, 'soup');
 });
+
+await t.test('the machine has what charts expect', async (t) => {
+  const kubeconfig = path.join(lab.directory, 'kubeconfig');
+  await kubectl(kubeconfig, ['create', '-f', path.join(import.meta.dirname, '../testing/chart-pod.yaml')]);
+  await waitUntil(
+    { what: 'the pod has ended', limitSeconds: returnLimitSeconds, report: () => machine.report() },
+    async () =>
+      /Succeeded|Failed/.exec(
+        await kubectl(kubeconfig, ['get', 'pod', 'chart', '-o', 'jsonpath={.status.phase}']),
+      ),
+  ).catch(async (error) => t.error(error, await kubectl(kubeconfig, ['describe', 'pod', 'chart'])));
+  const logOf = async (container: string): Promise<readonly string[]> =>
+    (await kubectl(kubeconfig, ['logs', 'chart', '-c', container])).trim().split('\n');
+  t.same(await logOf('redirect'), ['tun', 'bridge', 'vxlan', 'macvlan', 'writable', 'logs', 'volumes']);
+  t.same(await logOf('main'), ['hello', 'hello', '600 1000', 'TZif', '1048576', '13']);
+});

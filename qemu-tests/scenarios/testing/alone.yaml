@@ -4,6 +4,7 @@ name: alone
 cluster: { expect: 1 }
 # Most tests need no containers. containers.test.ts switches them on.
 node: { containers: off }
+kernel: { sysctls: { vm.swappiness: "13" } }
 # For containers.test.ts. The other tests do not start these units.
 enable: [check-containers.path]
 files:
@@ -16,6 +17,7 @@ images:
     debian: [busybox-static]
     command: [/usr/bin/busybox, httpd, -f, -p, "8080", -h, /var/www]
     files: [{ path: /var/www/index.html, content: "hello\n" }]
+  - { name: mesh, debian: [busybox-static, iptables], command: [/usr/bin/busybox, sh] }
 # The cluster creates this object by itself.
 manifests:
   - content: |

@@ -2,7 +2,6 @@
  * Assembles the Kubernetes API of this node: the registry, the kinds, access, controllers and the cluster's
  * data.
  */
-import { existsSync } from 'node:fs';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { webhookCaller } from '../../apiserver/custom-resources/conversion/call-webhook.ts';
 import { openCustomKinds } from '../../apiserver/custom-resources/custom-kinds.ts';
@@ -40,7 +39,6 @@ import { openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import type { Store } from '../../datastore/store.ts';
 import { logUnits } from '../../journal/read-journal.ts';
 import type { Log } from '../../logging/log.ts';
-import { manifestsFile } from '../../manifests/manifest-list.ts';
 import { openManifests } from '../../manifests/open-manifests.ts';
 import { type AgentPagesOptions, answerAgentPage } from '../../node/connections/agent-pages.ts';
 import { type PodConnectionsOptions, podConnections } from '../../node/connections/pod-connections.ts';
@@ -241,8 +239,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     server,
     clock,
     log,
-    // Nodes of `trivet up` have the manifests of a recipe, but no image.
-    isImage: readImage() !== null || existsSync(manifestsFile),
+    isImage: readImage() !== null,
     sources: config.base.manifests.sources,
     clusterSources: () => options.settings().manifestSources,
     fetchSource: fetchOnThread(),
