@@ -121,7 +121,7 @@ t.test('wrong input is refused, and leaves no cluster', async (t) => {
   t.match(await trivet('down', '--name', '../x'), { code: 2, err: /lower-case letters/ });
   const recipe = `${kubeconfig}.yaml`;
   writeFileSync(recipe, `extends: ${shop}\nimagez: []\n`);
-  t.match(await trivet('up', '--api-only', recipe), { code: 1, err: /yaml:2.*imagez/ });
+  t.match(await trivet('up', '--api-only', recipe), { code: 1, err: /line 2: imagez/ });
   writeFileSync(kubeconfig, 'users: 5\n');
   t.match(await trivet('up', '--api-only'), { code: 1, err: /is not a kubeconfig/ });
   t.same(readdirSync(clusters), []);
