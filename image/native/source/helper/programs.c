@@ -122,8 +122,22 @@ bool run_wg(const struct json *request, struct problem *problem) {
   return run(&wg, json_member(request, "input")->string, problem);
 }
 
+/* Refuses `include`, because `nft` would read any file, and quote its lines in error messages. */
+static bool check_nft_text(const char *text, struct problem *problem) {
+  static const char word[] = "include";
+  for (const char *next = text; *next != '\0'; next += 1) {
+    /* Skip strings and comments. A string can be the name of an interface, and a comment can have a quote. */
+    const char *end = *next == '"' ? strchr(next + 1, '"') : *next == '#' ? strchr(next, '\n') : NULL;
+    if (end != NULL) next = end;
+    else if (strncmp(next, word, sizeof word - 1) == 0)
+      return fail(problem, EINVAL, "nft: \"input\" cannot include files. Send the rules themselves");
+  }
+  return true;
+}
+
 bool run_nft(const struct json *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
   static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments};
-  return run(&nft, json_member(request, "input")->string, problem);
+  const char *text = json_member(request, "input")->string;
+  return check_nft_text(text, problem) && run(&nft, text, problem);
 }
