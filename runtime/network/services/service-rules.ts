@@ -131,6 +131,7 @@ function rules(facts: ServiceFacts): string {
   const isOutside = `${family} saddr != @pod-ranges`;
   // Matches packets that have ports. `nft` requires this condition for the translation of a port.
   const ported = 'meta l4proto { tcp, udp, sctp }';
+  const dns = dnsRules(facts);
   return `table ${family} ${table} {
   chain translate {
     ${ported} dnat ${family} to ${service} . meta mark map @endpoints
@@ -185,7 +186,13 @@ ${places().join('\n')}
     ct status dnat ${isOutside} goto own-address
     ${family} saddr @pod-ranges ${family} daddr != @pod-ranges goto own-address
   }
-${dnsRules(facts)}
+  chain untracked-in {
+    iifname "pod*" fib saddr . iif oif missing drop
+${dns.incoming}
+  }
+  chain untracked-out {
+${dns.outgoing}
+  }
 }
 `;
 }
@@ -203,8 +210,8 @@ function places(): readonly string[] {
  * Replaces the address and port of the DNS server in each packet, without connection tracking. This is
  * faster than DNAT. Also, two questions that a client sends at once cannot disturb each other.
  */
-function dnsRules({ family, dns, tunnel }: ServiceFacts): string {
-  if (dns === null) return '';
+function dnsRules({ family, dns, tunnel }: ServiceFacts): Record<'incoming' | 'outgoing', string> {
+  if (dns === null) return { incoming: '', outgoing: '' };
   const { service, listener } = dns;
   const ported = 'meta l4proto { tcp, udp } th';
   // Each protocol has its own rule, because `nft` corrects the checksum only if it knows the protocol.
@@ -219,14 +226,11 @@ function dnsRules({ family, dns, tunnel }: ServiceFacts): string {
   const asked = { address: service, port: 53 };
   const server = { address: listener, port: dnsPort };
   const question = replace('d', asked, server);
-  return `  chain untracked-in {
-    iifname != "lo" ${family} daddr ${listener} drop
+  const incoming = `    iifname != "lo" ${family} daddr ${listener} drop
     iifname != { "lo", "pod*", "${tunnel}" } ${family} daddr ${service} drop
     ${question}
-    ${family} saddr ${service} ${ported} sport 53 notrack
-  }
-  chain untracked-out {
-    ${question}
-    ${replace('s', server, asked)}
-  }`;
+    ${family} saddr ${service} ${ported} sport 53 notrack`;
+  const outgoing = `    ${question}
+    ${replace('s', server, asked)}`;
+  return { incoming, outgoing };
 }
