@@ -344,6 +344,12 @@ t.test(
       [JSON.stringify({ operation: 'nft', input: 'a\0b' }), /not valid JSON/],
       [JSON.stringify({ operation: 'forgetConnections', address: '10.1.1.1', port: 0 }), /"port" must be/],
       [JSON.stringify({ operation: 'forgetConnections', address: 'a', port: 53 }), /"address" must be an IP/],
+      [
+        JSON.stringify({ operation: 'forgetStaleConnections', input: '10.1.1.1 53\n10.1.1.1 70000' }),
+        /line 2 of/,
+      ],
+      [JSON.stringify({ operation: 'nft', input: `include "${path}"` }), /cannot include files/],
+      [JSON.stringify({ operation: 'nft', input: `# "\n;include"${path}"` }), /cannot include files/],
     ];
     const connection = connect(socket);
     connection.end(`${cases.map(([line]) => line).join('\n')}\n{"operation":"remove","path":"${path}"}\n`);

@@ -22,6 +22,10 @@ export function normalAddress(text: string): Address | null {
   return address === null ? null : write(address);
 }
 
+export function isLoopback(address: string): boolean {
+  return address === '::1' || address.startsWith('127.');
+}
+
 export interface Range extends Address {
   /** The length of the prefix. */
   readonly length: number;

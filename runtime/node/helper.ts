@@ -77,8 +77,11 @@ export type HelperRequest =
       readonly settings?: Readonly<Record<string, string>>;
     }
   | { readonly operation: 'removeCgroup'; readonly path: string }
-  /** Makes the kernel forget UDP connections that a Service has directed to this endpoint. */
-  | { readonly operation: 'forgetConnections'; readonly address: string; readonly port: number }
+  /**
+   * Makes the kernel forget UDP connections to the listed frontends that lead to no listed endpoint. Each
+   * line of `input` has the address and port of a frontend, and optionally those of an endpoint.
+   */
+  | { readonly operation: 'forgetStaleConnections'; readonly input: string }
   /** `input` has the lines for `ip -batch -`, the rules for `nft -f -`, or the settings for `wg syncconf`. */
   | { readonly operation: 'ip' | 'nft' | 'wg'; readonly input: string };
 

@@ -22,6 +22,7 @@ import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements } from './host-ports.ts';
 import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
 import { openServiceTable, type ServiceTable } from './service-table.ts';
+import { nodePortAddresses } from './udp-routes.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
 /** The agent reads the machine's own addresses at this interval, because it is not told when they change. */
@@ -61,13 +62,15 @@ export function runServices(options: Surroundings): void {
       await table.write(async (input) => {
         await ask({ operation: 'nft', input });
       });
-      // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
-      // connections would go to the old endpoint again.
-      await table.forgetLeft(async ({ address, port }) => {
-        await ask({ operation: 'forgetConnections', address, port });
-      });
     }
     writtenAtMs = clock.now();
+    // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
+    // connections would go to the old endpoint again.
+    for (const table of tables) {
+      await table.forgetStale(nodePortAddresses(table.family, interfaces), async (input) => {
+        await ask({ operation: 'forgetStaleConnections', input });
+      });
+    }
   };
   const queue = openWorkQueue({
     clock,

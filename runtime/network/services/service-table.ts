@@ -4,11 +4,12 @@
  */
 import type { Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../apiserver/schemas/generated/types/api-discovery-v1.ts';
-import type { Target, Viewpoint } from './choose-endpoints.ts';
+import type { Viewpoint } from './choose-endpoints.ts';
 import { ElementTable } from './element-table.ts';
 import { changesText } from './element-text.ts';
 import { type Elements, serviceElements } from './service-elements.ts';
 import { deletion, type ServiceFacts, serviceRules } from './service-rules.ts';
+import { type Frontends, frontendsOf, planCleanup, type UdpRoute, udpRoutesOf } from './udp-routes.ts';
 
 export interface ServiceTable {
   /**
@@ -23,10 +24,13 @@ export interface ServiceTable {
     view: Viewpoint,
   ) => void;
   /**
-   * Calls `forget` for each UDP endpoint that was removed from a Service. If `forget` rejects, the next call
-   * of `forgetLeft` begins with the same endpoint.
+   * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of them,
+   * because senders may have begun before the rules existed. If `forget` rejects, the next call repeats them.
    */
-  readonly forgetLeft: (forget: (endpoint: Target) => Promise<void>) => Promise<void>;
+  readonly forgetStale: (
+    nodeAddresses: readonly string[],
+    forget: (input: string) => Promise<void>,
+  ) => Promise<void>;
   /** Brings the kernel up to date. After a failure, the next call writes everything. */
   readonly write: (run: (text: string) => Promise<void>) => Promise<void>;
 }
@@ -34,35 +38,35 @@ export interface ServiceTable {
 export function openServiceTable(facts: ServiceFacts): ServiceTable {
   const { family } = facts;
   const elements = new ElementTable();
-  const datagramTargets = new Map<string, ReadonlyMap<string, Target>>();
-  const left: Target[] = [];
+  const udpRoutes = new Map<string, readonly UdpRoute[]>();
+  let cleaned: Frontends = new Map();
   let isWritten = false;
   let chains = new Set<number>();
   const writeAll = async (run: (text: string) => Promise<void>): Promise<void> => {
     chains = new Set();
+    // Another program may have removed the rules for a while. No connection is known to be correct then.
+    cleaned = new Map([...cleaned.keys()].map((frontend) => [frontend, new Set(['unknown'])]));
     const all = changesText(family, { removed: [], added: elements.takeAll() }, chains);
     const text = `${serviceRules(facts)}${all}`;
     // Keep the table if possible, because it remembers the endpoints of clients. If another version of Trivet
     // has declared the table differently, `nft` fails. Then delete the table first.
     await run(text).catch(() => run(`${deletion(family)}${text}`));
   };
+  const put: ServiceTable['put'] = (owner, wanted) => {
+    elements.put(owner, wanted);
+    const routes = udpRoutesOf(wanted);
+    if (routes.length === 0) udpRoutes.delete(owner);
+    else udpRoutes.set(owner, routes);
+  };
   return {
-    put: (owner, wanted) => elements.put(owner, wanted),
-    putService: (key, service, slices, view) => {
-      const wanted = service === null ? new Map() : serviceElements(service, slices, family, view);
-      elements.put(key, wanted);
-      const before = datagramTargets.get(key);
-      const hasDatagrams = service?.spec?.ports?.some(({ protocol }) => protocol === 'UDP') === true;
-      const targets = hasDatagrams ? datagramTargetsOf(wanted) : new Map<string, Target>();
-      for (const [text, target] of before ?? []) if (!targets.has(text)) left.push(target);
-      if (targets.size === 0) datagramTargets.delete(key);
-      else datagramTargets.set(key, targets);
-    },
-    forgetLeft: async (forget) => {
-      for (let next = left[0]; next !== undefined; next = left[0]) {
-        await forget(next);
-        left.shift();
-      }
+    put,
+    putService: (key, service, slices, view) =>
+      put(key, service === null ? new Map() : serviceElements(service, slices, family, view)),
+    forgetStale: async (nodeAddresses, forget) => {
+      const frontends = frontendsOf([...udpRoutes.values()].flat(), nodeAddresses);
+      const input = planCleanup(cleaned, frontends);
+      if (input !== '') await forget(input);
+      cleaned = frontends;
     },
     write: async (run) => {
       const isFirst = !isWritten;
@@ -75,14 +79,4 @@ export function openServiceTable(facts: ServiceFacts): ServiceTable {
       isWritten = true;
     },
   };
-}
-
-function datagramTargetsOf(elements: Elements): ReadonlyMap<string, Target> {
-  return new Map(
-    [...elements].flatMap(([element, value]) => {
-      const [address = '', port] = value.split(' . ');
-      const isTarget = /^(node-)?endpoints /.test(element) && / udp \. /.test(element);
-      return isTarget ? [[value, { address, port: Number(port) }] as const] : [];
-    }),
-  );
 }

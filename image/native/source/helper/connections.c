@@ -1,7 +1,6 @@
 /*
- * Deletes the conntrack entries of UDP connections that a Service has directed to a removed endpoint.
- * Otherwise, the packets of a client that always uses the same port would still be sent to the removed
- * endpoint.
+ * Deletes the conntrack entries of UDP connections that lead to the wrong place. Each packet renews its
+ * entry, so a client that always uses the same port would otherwise never follow a change of the rules.
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -15,12 +14,16 @@
 #include <unistd.h>
 
 #include "operations.h"
+#include "udp-routes.h"
 
 struct endpoint {
   int family;
   unsigned char address[16];
   uint16_t port;
 };
+
+/* Decides whether an entry is deleted. */
+typedef bool entry_filter(const struct nlmsghdr *entry, const void *context);
 
 struct message {
   struct nlmsghdr header;
@@ -57,7 +60,8 @@ static bool holds(const struct nlattr *attribute, const void *data, size_t size)
  * Whether a Service has directed the connection to this endpoint. Such a connection has DNAT, and its replies
  * come from the endpoint.
  */
-static bool leads_to(const struct nlmsghdr *entry, const struct endpoint *endpoint) {
+static bool leads_to(const struct nlmsghdr *entry, const void *context) {
+  const struct endpoint *endpoint = context;
   const char *attributes = (const char *)entry + fixed_size;
   const size_t size = entry->nlmsg_len - fixed_size;
   const struct nlattr *status = find(attributes, size, CTA_STATUS);
@@ -97,10 +101,10 @@ static void delete_entry(int netlink, const struct nlmsghdr *entry, int family) 
   if (tuple != NULL) send_request(netlink, IPCTNL_MSG_CT_DELETE, 0, family, tuple);
 }
 
-/* Reads the kernel's list of connections, and deletes those to the endpoint. Returns 0 or an errno. */
-static int forget(int list, int deletion, const struct endpoint *endpoint) {
+/* Reads the kernel's list of connections, and deletes those that match. Returns 0 or an errno. */
+static int forget(int list, int deletion, int family, entry_filter *matches, const void *context) {
   static _Alignas(struct nlmsghdr) char answer[65536];
-  if (!send_request(list, IPCTNL_MSG_CT_GET, NLM_F_DUMP, endpoint->family, NULL)) return errno;
+  if (!send_request(list, IPCTNL_MSG_CT_GET, NLM_F_DUMP, family, NULL)) return errno;
   for (;;) {
     ssize_t received = recv(list, answer, sizeof answer, 0);
     if (received < 0) return errno;
@@ -108,10 +112,17 @@ static int forget(int list, int deletion, const struct endpoint *endpoint) {
     for (struct nlmsghdr *entry = (void *)answer; NLMSG_OK(entry, size); entry = NLMSG_NEXT(entry, size)) {
       if (entry->nlmsg_type == NLMSG_DONE) return 0;
       if (entry->nlmsg_type == NLMSG_ERROR) return -((struct nlmsgerr *)NLMSG_DATA(entry))->error;
-      if (entry->nlmsg_len >= fixed_size && leads_to(entry, endpoint))
-        delete_entry(deletion, entry, endpoint->family);
+      if (entry->nlmsg_len >= fixed_size && matches(entry, context)) delete_entry(deletion, entry, family);
     }
   }
+}
+
+static bool forget_matching(int family, entry_filter *matches, const void *context, struct problem *problem) {
+  int list = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+  int deletion = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
+  int error = list < 0 || deletion < 0 ? errno : forget(list, deletion, family, matches, context);
+  return error == 0 ||
+         fail(problem, error, "The kernel's list of connections cannot be read: %s", strerror(error));
 }
 
 bool forget_connections(const struct json *request, struct problem *problem) {
@@ -120,9 +131,39 @@ bool forget_connections(const struct json *request, struct problem *problem) {
                               .port = htons((uint16_t)json_member(request, "port")->number)};
   if (inet_pton(endpoint.family, address, endpoint.address) != 1)
     return fail(problem, EINVAL, "forgetConnections: \"address\" must be an IP address, not \"%.60s\"", address);
-  int list = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
-  int deletion = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER);
-  int error = list < 0 || deletion < 0 ? errno : forget(list, deletion, &endpoint);
-  return error == 0 ||
-         fail(problem, error, "The kernel's list of connections cannot be read: %s", strerror(error));
+  return forget_matching(endpoint.family, leads_to, &endpoint, problem);
+}
+
+/* Reads the destination or the source of a tuple. Returns false if the tuple is not one of UDP. */
+static bool read_end(const struct nlattr *tuple, int family, bool is_source, struct udp_address *end) {
+  const struct nlattr *protocol = find_in(tuple, CTA_TUPLE_PROTO);
+  const int source = family == AF_INET ? CTA_IP_V4_SRC : CTA_IP_V6_SRC;
+  const int destination = family == AF_INET ? CTA_IP_V4_DST : CTA_IP_V6_DST;
+  const struct nlattr *address = find_in(find_in(tuple, CTA_TUPLE_IP), is_source ? source : destination);
+  const struct nlattr *port = find_in(protocol, is_source ? CTA_PROTO_SRC_PORT : CTA_PROTO_DST_PORT);
+  const uint8_t udp = IPPROTO_UDP;
+  if (!holds(find_in(protocol, CTA_PROTO_NUM), &udp, sizeof udp) || address == NULL || port == NULL)
+    return false;
+  memcpy(end->address, address + 1, family == AF_INET ? 4 : 16);
+  memcpy(&end->port, port + 1, sizeof end->port);
+  return true;
+}
+
+/* The source of the replies tells where a connection leads. Without DNAT, it is the frontend itself. */
+static bool is_stale(const struct nlmsghdr *entry, const void *context) {
+  const struct udp_routes *routes = context;
+  const char *attributes = (const char *)entry + fixed_size;
+  const size_t size = entry->nlmsg_len - fixed_size;
+  struct udp_route taken = {0};
+  return read_end(find(attributes, size, CTA_TUPLE_ORIG), routes->family, false, &taken.frontend) &&
+         read_end(find(attributes, size, CTA_TUPLE_REPLY), routes->family, true, &taken.endpoint) &&
+         is_stale_route(routes, &taken);
+}
+
+bool forget_stale_connections(const struct json *request, struct problem *problem) {
+  struct udp_routes routes;
+  const bool is_done = parse_udp_routes(json_member(request, "input")->string, &routes, problem) &&
+                       forget_matching(routes.family, is_stale, &routes, problem);
+  free(routes.sorted);
+  return is_done;
 }

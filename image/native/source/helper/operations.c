@@ -38,6 +38,7 @@ static const struct operation operations[] = {
     {"nft", run_nft, {{"input", TEXT}}},
     {"wg", run_wg, {{"input", TEXT}}},
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
+    {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
 };
 
 /* The end of the message "… must be", for a field of each type. */

@@ -34,3 +34,4 @@ bool run_ip(const struct json *request, struct problem *problem);
 bool run_nft(const struct json *request, struct problem *problem);
 bool run_wg(const struct json *request, struct problem *problem);
 bool forget_connections(const struct json *request, struct problem *problem);
+bool forget_stale_connections(const struct json *request, struct problem *problem);
