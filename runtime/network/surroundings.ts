@@ -8,6 +8,7 @@ import type { AskHelper } from '../node/helper.ts';
 import type { Members } from './members.ts';
 import type { NodeRange } from './node-network.ts';
 import type { ServiceIndex } from './service-index.ts';
+import type { Link } from './tunnel/mtu.ts';
 
 export interface Surroundings {
   readonly nodeName: string;
@@ -28,6 +29,8 @@ export interface Surroundings {
   readonly ask: AskHelper;
   /** The network interfaces. Default: those of this machine. */
   readonly interfaces?: typeof networkInterfaces;
+  /** The links with these names. Default: those of this machine. */
+  readonly links?: (names: string[]) => readonly Link[];
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;

@@ -11,6 +11,7 @@ import { openCluster } from '../../controllers/testing/open-cluster.ts';
 import { createLog } from '../../logging/log.ts';
 import { dnsListener, rangesOfNode } from '../node-network.ts';
 import { runNetwork } from '../run-network.ts';
+import { readLinks } from '../tunnel/mtu.ts';
 import { type Machine, startMachines } from './machines.ts';
 
 export interface Lab {
@@ -101,6 +102,7 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
       // answered a probe count as online.
       probe: async () => false,
       interfaces: () => machine.interfaces(),
+      links: (names) => readLinks(names, `/proc/${machine.pid}/root`),
       dns: {
         sockets: [{ protocol: 'udp', address: '127.0.0.1', port: 0 }],
         nameServers: () => [],

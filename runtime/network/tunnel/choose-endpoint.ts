@@ -33,6 +33,11 @@ export function chooseEndpoint(
   return candidates.find((address) => usable.some(({ range }) => isRoutable(address, range))) ?? null;
 }
 
+/** Returns the link whose network contains the endpoint. Null if the endpoint is behind a router. */
+export function linkTo(endpoint: string, own: readonly OwnAddress[]): string | null {
+  return own.find(({ range }) => isNear(endpoint, range))?.link ?? null;
+}
+
 function rangeOf(text: string): Range | null {
   const [address = ''] = text.split(/[%/]/);
   return normalRange(`${address}/${isIPv6(address) ? 128 : 32}`);

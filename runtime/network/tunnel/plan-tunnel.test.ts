@@ -25,6 +25,10 @@ t.test('planTunnel lists the other nodes that have a key, with their pod ranges'
     serviceRanges: ['10.96.0.0/12'],
     serviceNetworks: ['10.96.0.0/12'],
     ownAddresses: [{ link: 'eth0', range: '192.168.7.1/24' }],
+    links: [
+      { name: 'eth0', mtu: 1500, hasDefaultRoute: false },
+      { name: 'vpn', mtu: 1280, hasDefaultRoute: true },
+    ],
     nodes: [node(3, 'damaged\n[Peer]'), node(2, keyOfNumber(2)), node(1, keyOfNumber(1))],
   };
   const { settings, routes } = planTunnel(observed);
@@ -35,6 +39,7 @@ t.test('planTunnel lists the other nodes that have a key, with their pod ranges'
     '[Peer]',
     `PublicKey = ${keyOfNumber(2)}`,
     'AllowedIPs = 10.42.2.0/24, fd42:0:0:2:0:0:0:0/64',
+    'PersistentKeepalive = 25',
     'Endpoint = 192.168.7.2:51820',
   ]);
   t.same(routes.trim().split('\n'), [

@@ -9,14 +9,15 @@ import { tunnel } from '../../cluster-network.ts';
 import { keyOf } from '../../controllers/client/places.ts';
 import { normalRange, type Range } from '../addresses.ts';
 import { dnsListener, type NodeRange } from '../node-network.ts';
-import { chooseEndpoint, type OwnAddress } from './choose-endpoint.ts';
+import { chooseEndpoint, linkTo, type OwnAddress } from './choose-endpoint.ts';
+import { type Link, mtuOver } from './mtu.ts';
 import { isKey, type NodeKey } from './node-key.ts';
 
 /** The annotation of a Node that contains its public WireGuard key. */
 export const keyAnnotation = 'trivet/wireguard-key';
 export const tunnelPort = 51_820;
-/** Packets can have 1500 bytes, and WireGuard adds up to 80. */
-const mtu = 1420;
+/** An empty packet at this interval keeps the way to this node open through NAT and stateful firewalls. */
+const keepaliveSeconds = 25;
 
 export interface ObservedTunnel {
   readonly nodeName: string;
@@ -26,6 +27,7 @@ export interface ObservedTunnel {
   /** The same as `serviceRanges`, or only the single addresses of Services (`service-networks.ts`). */
   readonly serviceNetworks: readonly string[];
   readonly ownAddresses: readonly OwnAddress[];
+  readonly links: readonly Link[];
   readonly nodes: readonly ApiObject[];
 }
 
@@ -49,7 +51,7 @@ export function planTunnel(observed: ObservedTunnel): TunnelPlan {
     .flatMap((node) => peerOf(node, observed.ownAddresses, inside) ?? []);
   const own = nodes.filter((node) => keyOf(node) === nodeName).flatMap(podRangesOf);
   const lines = [
-    `link set ${tunnel} mtu ${mtu} up`,
+    `link set ${tunnel} mtu ${mtuOf(observed, others, inside)} up`,
     // With this route, connections to a pod that does not exist fail at once. Otherwise, they would leave
     // through the default route.
     ...rangesIn(own).map((range) => `route replace unreachable ${textOf(range)} metric 4096`),
@@ -79,18 +81,35 @@ function peerOf(node: ApiObject, own: readonly OwnAddress[], inside: readonly Ra
   const publicKey = stringAt(node.metadata, 'annotations', keyAnnotation);
   const ranges = rangesIn(podRangesOf(node));
   if (!isKey(publicKey) || ranges.length === 0) return null;
-  const addresses = listAt(node, 'status', 'addresses')
-    .filter((entry) => stringAt(entry, 'type') === 'InternalIP')
-    .map((entry) => stringAt(entry, 'address'));
-  const endpoint = chooseEndpoint(addresses, own, inside);
+  const endpoint = endpointOf(node, own, inside);
   return [
     '[Peer]',
     `PublicKey = ${publicKey}`,
     `AllowedIPs = ${ranges.map(textOf).join(', ')}`,
+    `PersistentKeepalive = ${keepaliveSeconds}`,
     ...(endpoint === null
       ? []
       : [`Endpoint = ${isIPv6(endpoint) ? `[${endpoint}]` : endpoint}:${tunnelPort}`]),
   ].join('\n');
+}
+
+/** Only links that lead to other nodes count, so an unrelated VPN does not shrink the tunnel. */
+function mtuOf(
+  { links, ownAddresses }: ObservedTunnel,
+  others: readonly ApiObject[],
+  inside: readonly Range[],
+): number {
+  const sizes = others
+    .flatMap((node) => endpointOf(node, ownAddresses, inside) ?? [])
+    .map((endpoint) => mtuOver(links, linkTo(endpoint, ownAddresses)));
+  return sizes.length === 0 ? mtuOver(links) : Math.min(...sizes);
+}
+
+function endpointOf(node: ApiObject, own: readonly OwnAddress[], inside: readonly Range[]): string | null {
+  const addresses = listAt(node, 'status', 'addresses')
+    .filter((entry) => stringAt(entry, 'type') === 'InternalIP')
+    .map((entry) => stringAt(entry, 'address'));
+  return chooseEndpoint(addresses, own, inside);
 }
 
 function podRangesOf(node: ApiObject): readonly string[] {

@@ -5,6 +5,8 @@ import { until } from '../../testing/until.ts';
 import { type LabOptions, startLab } from '../testing/lab.ts';
 import { whyNoMachines } from '../testing/machines.ts';
 
+t.setTimeout(120_000);
+
 const skip = whyNoMachines();
 
 t.test('pods reach pods of other machines, and keep their own source addresses', { skip }, async (t) => {
@@ -24,6 +26,12 @@ t.test('pods reach pods of other machines, and keep their own source addresses',
   t.equal(await received(), before, 'machines outside cannot send with the address of a pod');
   await outside.run(`ping -c 1 -W 1 ${b}`);
   t.not(await received(), before);
+
+  await second.run('ip link set eth0 mtu 1460');
+  await until('the tunnel follows the link', () => second.run('ip link show wg0 | grep "mtu 1380"'), 20);
+  await second.run(`head -c 100000 /dev/zero >${second.directory}/pages/b/large`);
+  const size = await first.run(`ip netns exec a wget -q -T 10 -O - http://${b}:8080/large | wc -c`);
+  t.equal(size, '100000', 'a pod with the earlier MTU can send full packets');
 
   await second.run('ip address delete 192.168.77.2/24 dev eth0 && ip address add 192.168.77.22/24 dev eth0');
   const status = { addresses: [{ type: 'InternalIP', address: '192.168.77.22' }] };

@@ -14,6 +14,7 @@ import { messageOf } from '../../message-of.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { OwnAddress } from './choose-endpoint.ts';
+import { readLinks } from './mtu.ts';
 import { openNodeKey } from './node-key.ts';
 import { keyAnnotation, planTunnel, type TunnelPlan } from './plan-tunnel.ts';
 
@@ -48,6 +49,7 @@ export function runTunnel(options: TunnelOptions): void {
     const seen = {
       serviceNetworks: serviceNetworks(options),
       ownAddresses: ownAddresses(interfaces),
+      links: (options.links ?? readLinks)(Object.keys(interfaces)),
       nodes: nodes.lister.all(),
     };
     const isDue = written.settings === '' || clock.now() - written.atMs >= repairMilliseconds;

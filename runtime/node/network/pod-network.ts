@@ -6,12 +6,10 @@ import type { Node } from '../../apiserver/schemas/generated/types/api-core-v1.t
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
+import { mtuOver, readLinks } from '../../network/tunnel/mtu.ts';
 import type { AskHelper } from '../helper.ts';
 import { planPluginList } from './plugin-list.ts';
 import { firstAddress } from './ranges.ts';
-
-/** The maximum size of a pod's packets. The tunnel between machines needs 80 of the usual 1500 bytes. */
-const mtu = 1420;
 
 /**
  * Rejects if the cluster's leader has not yet assigned a pod address range to this node.
@@ -29,6 +27,7 @@ export async function preparePodNetwork(
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
   await ask({ operation: 'ip', input: `${lines.join('\n')}\n` });
   const file = path.join(directory, '10-trivet.conflist');
+  const mtu = mtuOver(readLinks());
   const text = planPluginList(readTextIfPresent(file), { type: 'trivet', mtu, ranges });
   mkdirSync(directory, { recursive: true });
   // containerd may read the directory at any time, so the file must be complete when it appears.
