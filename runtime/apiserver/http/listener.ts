@@ -5,10 +5,13 @@
  */
 import https from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { totalmem } from 'node:os';
 import type { TLSSocket } from 'node:tls';
 import type { Http2Connection } from '../http2/connection.ts';
-import { http1Limits } from './connection-limits.ts';
+import { budgetBytesFor, connectionBytes, http1Limits } from './connection-limits.ts';
 import type { HttpHandler } from './exchange.ts';
+import { trackHttp1 } from './http1-accounts.ts';
+import { PeerBudget } from './peer-budget.ts';
 import { type MayUpgrade, serveHttp1 } from './serve-http1.ts';
 import { serveHttp2 } from './serve-http2.ts';
 
@@ -27,6 +30,10 @@ export interface ListenerOptions {
   readonly certificate: ServerCertificate;
   readonly handle: HttpHandler;
   readonly upgrades: MayUpgrade;
+  /** The memory for all connections together. Default: a share of the machine's memory. */
+  readonly budgetBytes?: number;
+  /** Called when a connection of this client was closed to stay within the budget. */
+  readonly onEvicted?: (address: string) => void;
 }
 
 export interface Listener {
@@ -52,6 +59,8 @@ export async function openListener({
   certificate,
   handle,
   upgrades,
+  budgetBytes = budgetBytesFor(totalmem()),
+  onEvicted,
 }: ListenerOptions): Promise<Listener> {
   const server = https.createServer({
     ...contextOf(certificate),
@@ -64,16 +73,24 @@ export async function openListener({
   });
   serveHttp1(server, handle, upgrades);
   const acceptHttp1 = takeConnectionListeners(server);
+  const track = trackHttp1(server);
+  const budget = new PeerBudget(budgetBytes, onEvicted);
+  // The TCP socket has its own account, so that a connection counts before its handshake ends.
+  server.on('connection', (socket) => budget.open(socket).charge(connectionBytes));
   /** Null for HTTP/1.1. */
   const connections = new Map<TLSSocket, Http2Connection | null>();
   server.on('secureConnection', (socket: TLSSocket) => {
+    if (socket.destroyed) return;
     // With keep-alive, the operating system detects clients that have vanished.
     socket.setKeepAlive(true, keepAliveMilliseconds);
     socket.once('close', () => connections.delete(socket));
     socket.on('error', () => {});
+    const account = budget.open(socket);
     const isHttp2 = socket.alpnProtocol === 'h2';
-    connections.set(socket, isHttp2 ? serveHttp2(socket, handle) : null);
-    if (!isHttp2) acceptHttp1(socket);
+    connections.set(socket, isHttp2 ? serveHttp2(socket, handle, account) : null);
+    if (isHttp2) return;
+    acceptHttp1(socket);
+    track(socket, account);
   });
   // Node.js would treat a failed handshake as an invalid request of HTTP/1.1, and try to answer it.
   server.removeAllListeners('tlsClientError');

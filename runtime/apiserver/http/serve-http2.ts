@@ -1,21 +1,37 @@
 /** Serves the requests of an HTTP/2 connection. `../http2/` implements the protocol. */
 import type { TLSSocket } from 'node:tls';
 import { Http2Connection } from '../http2/connection.ts';
+import { Http2Error } from '../http2/frames.ts';
 import type { RequestHead } from '../http2/request-head.ts';
 import type { Http2Stream } from '../http2/stream.ts';
 import { type ClientConnection, readConnection } from './client-connection.ts';
 import { http2Limits } from './connection-limits.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './exchange.ts';
+import type { Account } from './peer-budget.ts';
 import { readBody } from './read-body.ts';
 import { clientIsGone, sendAnswer } from './send-answer.ts';
 import { splitTarget } from './split-target.ts';
 
-export function serveHttp2(socket: TLSSocket, handle: HttpHandler): Http2Connection {
+/** HTTP/2 needs an ephemeral key and an AEAD cipher, as all of TLS 1.3 has. (RFC 9113, 9.2.2) */
+const allowedCipher = /^TLS_((EC)?DHE_\w+_WITH_)?((AES|ARIA)_\d+_[GC]CM|CHACHA20)/;
+
+export function serveHttp2(socket: TLSSocket, handle: HttpHandler, account: Account): Http2Connection {
   // (RFC 9113, 9.2.1)
   socket.disableRenegotiation();
   socket.on('error', () => socket.destroy());
   const client = readConnection(socket);
-  return new Http2Connection(socket, http2Limits, (stream) => serve(stream, client, handle));
+  const connection = new Http2Connection(
+    socket,
+    http2Limits,
+    (stream) => serve(stream, client, handle),
+    account,
+  );
+  const cipher = socket.getCipher().standardName;
+  if (!allowedCipher.test(cipher))
+    connection.fail(
+      new Http2Error('inadequateSecurity', `HTTP/2 forbids ${cipher}. Use AES-GCM or HTTP/1.1`),
+    );
+  return connection;
 }
 
 /** The handler turns its own errors into answers. So this rejects only if the answer cannot be completed. */
@@ -31,6 +47,8 @@ async function serve(stream: Http2Stream, client: ClientConnection, handle: Http
   };
   if (answer === null && stream.head.headers.expect !== undefined) stream.writeHead(100, {});
   answer ??= await handle(toRequest(stream, client, gone.signal));
+  // The reader of a stream may pause for long, as in `kubectl logs | less`.
+  if (typeof answer.body !== 'function') stream.limitStalls();
   await sendAnswer(stream, answer, gone.signal);
 }
 

@@ -1,5 +1,6 @@
 /** The server's end of an HTTP/2 connection. It opens and closes streams, and passes frames to them. */
 import type { Duplex } from 'node:stream';
+import type { Account } from '../http/peer-budget.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   contentOf,
@@ -17,7 +18,8 @@ import {
 import { type HeaderBlock, HeaderBlocks } from './header-blocks.ts';
 import { LateResets } from './late-resets.ts';
 import type { Http2Limits } from './limits.ts';
-import { areValidTrailers, readHead } from './request-head.ts';
+import { areValidTrailers, readHead, unreadHead } from './request-head.ts';
+import { RunningRequests } from './running-requests.ts';
 import { Sender } from './sender.ts';
 import { readSettings, serverSettings } from './settings.ts';
 import { Http2Stream, type StreamContext } from './stream.ts';
@@ -35,6 +37,7 @@ export class Http2Connection {
   readonly #sender: Sender;
   readonly #reader = new FrameReader((frame) => this.#receive(frame));
   readonly #blocks: HeaderBlocks;
+  readonly #requests: RunningRequests;
   readonly #context: StreamContext;
   readonly #streams = new Map<number, Http2Stream>();
   /** Ends an idle connection, and later one that lingers. */
@@ -42,19 +45,19 @@ export class Http2Connection {
   #state: 'open' | 'closing' | 'finished' | 'broken' = 'open';
   #highestStreamId = 0;
   #lastAcceptedStreamId = 0;
-  #unfinished = 0;
   /** The part of the connection's window that the client has used. */
   #usedBytes = 0;
 
-  constructor(socket: Duplex, limits: Http2Limits, handle: StreamHandler) {
+  constructor(socket: Duplex, limits: Http2Limits, handle: StreamHandler, account: Account) {
     this.#socket = socket;
     this.#limits = limits;
     this.#handle = handle;
-    this.#sender = new Sender(socket);
-    this.#blocks = new HeaderBlocks(limits);
+    this.#sender = new Sender(socket, account);
+    this.#blocks = new HeaderBlocks(limits, account);
+    this.#requests = new RunningRequests(limits, account);
     this.#context = {
       sender: this.#sender,
-      lateResets: new LateResets(this.#sender),
+      lateResets: new LateResets(this.#sender, account),
       bodyWindowBytes: limits.streamWindowBytes,
       onClosed: (stream) => this.#forget(stream),
     };
@@ -77,6 +80,12 @@ export class Http2Connection {
     if (this.#streams.size === 0) this.#end('finished');
   }
 
+  /** Ends the connection and all its streams, and tells the client why. */
+  fail({ code, message }: Http2Error): void {
+    this.#sender.send(goAwayFrame(this.#lastAcceptedStreamId, code, message));
+    this.#end('broken');
+  }
+
   /** As large as the windows of all streams together, so that it never makes a client wait. */
   get #windowBytes(): number {
     return this.#limits.maxStreams * this.#limits.streamWindowBytes;
@@ -90,10 +99,7 @@ export class Http2Connection {
       this.#reader.read(piece);
     } catch (error) {
       // Even a fault of this code must end only this connection, and not the agent.
-      const { code, message } =
-        error instanceof Http2Error ? error : new Http2Error('internal', String(error));
-      this.#sender.send(goAwayFrame(this.#lastAcceptedStreamId, code, message));
-      this.#end('broken');
+      this.fail(error instanceof Http2Error ? error : new Http2Error('internal', String(error)));
     }
   }
 
@@ -144,6 +150,7 @@ export class Http2Connection {
     }
     const isLast = (frame.flags & frameFlags.endStream) !== 0;
     if (isLast) this.#context.lateResets.noteEnd(frame.streamId);
+    else if (stream === undefined) this.#context.lateResets.noteData(frame.streamId, frame.payload.length);
     const error = stream?.body.receive(content, frame.payload.length, isLast);
     if (error) stream?.reset(error);
   }
@@ -163,28 +170,23 @@ export class Http2Connection {
   #open({ streamId, endsStream, fields }: HeaderBlock): void {
     this.#highestStreamId = streamId;
     // After GOAWAY, the client knows that it must repeat this request elsewhere.
-    if (this.#state !== 'open') return;
-    const head = fields === null ? null : readHead(fields);
+    if (this.#state !== 'open' || this.#socket.destroyed) return;
+    const head = fields === null ? unreadHead : readHead(fields);
     if (head === null || (endsStream && (head.contentLength ?? 0) > 0))
-      return void this.#sender.send(resetFrame(streamId, fields === null ? 'enhanceYourCalm' : 'protocol'));
-    if (this.#streams.size >= this.#limits.maxStreams)
+      return void this.#sender.send(resetFrame(streamId, 'protocol'));
+    if (this.#streams.size >= this.#limits.maxStreams || !this.#requests.admit(streamId, head, !endsStream))
       return void this.#sender.send(resetFrame(streamId, 'refusedStream'));
-    if (this.#unfinished >= this.#limits.maxUnfinished)
-      throw new Http2Error('enhanceYourCalm', 'too many requests were reset while they were running');
     const stream = new Http2Stream(streamId, head, this.#context);
     if (endsStream) stream.body.receive(noBytes, 0, true);
     this.#streams.set(streamId, stream);
     this.#lastAcceptedStreamId = streamId;
-    this.#unfinished += 1;
-    this.#handle(stream).then(this.#countFinished, () => {
-      this.#countFinished();
+    const release = (): void => this.#requests.release(streamId);
+    const handle = fields === null ? refuseHeaders : this.#handle;
+    handle(stream).then(release, () => {
+      release();
       stream.fail();
     });
   }
-
-  readonly #countFinished = (): void => {
-    this.#unfinished -= 1;
-  };
 
   #applySettings(payload: Buffer): void {
     const windowBytes = readSettings(payload);
@@ -199,6 +201,7 @@ export class Http2Connection {
 
   #forget({ id }: Http2Stream): void {
     this.#streams.delete(id);
+    this.#requests.release(id);
     if (this.#streams.size > 0) return;
     if (this.#state === 'open') this.#timer.refresh();
     else this.#end('finished');
@@ -218,6 +221,13 @@ export class Http2Connection {
     const patience = state === 'finished' ? this.#limits.idleMilliseconds : lingerMilliseconds;
     this.#timer = setTimeout(() => this.#socket.destroy(), patience).unref();
   }
+}
+
+/** (RFC 9113, 10.5.1) */
+async function refuseHeaders(stream: Http2Stream): Promise<void> {
+  stream.limitStalls();
+  stream.writeHead(431, { 'content-type': 'text/plain; charset=utf-8' });
+  stream.end(Buffer.from('The headers of the request are too large. Send fewer or shorter headers.\n'));
 }
 
 function incrementOf({ payload }: Frame): number {

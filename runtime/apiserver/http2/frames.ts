@@ -26,6 +26,7 @@ export const errorCodes = {
   cancel: 8,
   compression: 9,
   enhanceYourCalm: 11,
+  inadequateSecurity: 12,
 } as const;
 
 export type ErrorCode = keyof typeof errorCodes;

@@ -1,6 +1,7 @@
 /** Joins a HEADERS frame with its CONTINUATION frames, and decompresses them. (RFC 9113, 4.3) */
 
 import { GrowingBuffer } from '../../encoding/growing-buffer.ts';
+import type { Account } from '../http/peer-budget.ts';
 import { contentOf, type Frame, frameFlags, frameTypes, Http2Error } from './frames.ts';
 import { HeaderDecoder, type HeaderLimits } from './hpack/decoder.ts';
 import type { Field } from './hpack/field.ts';
@@ -18,12 +19,14 @@ const minCountedBytes = 1024;
 export class HeaderBlocks {
   readonly #decoder: HeaderDecoder;
   readonly #maxBytes: number;
+  readonly #account: Account;
   readonly #content = new GrowingBuffer();
   /** The HEADERS frame of an incomplete block. */
   #first: Frame | null = null;
   #countedBytes = 0;
 
-  constructor(limits: HeaderLimits) {
+  constructor(limits: HeaderLimits, account: Account) {
+    this.#account = account;
     this.#decoder = new HeaderDecoder(limits);
     this.#maxBytes = limits.maxHeaderBytes;
   }
@@ -45,10 +48,14 @@ export class HeaderBlocks {
     this.#countedBytes += Math.max(frame.payload.length, minCountedBytes);
     if (this.#countedBytes > this.#maxBytes)
       throw new Http2Error('enhanceYourCalm', `the headers have more than ${this.#maxBytes} bytes`);
-    this.#content.append(first === frame ? contentOf(frame) : frame.payload);
+    const piece = first === frame ? contentOf(frame) : frame.payload;
+    this.#content.append(piece);
+    // The buffer can be twice as large as its content.
+    this.#account.charge(2 * piece.length);
     this.#first = (frame.flags & frameFlags.endHeaders) === 0 ? first : null;
     if (this.#first !== null) return null;
     this.#countedBytes = 0;
+    this.#account.charge(-2 * this.#content.length);
     return {
       streamId: first.streamId,
       endsStream: (first.flags & frameFlags.endStream) !== 0,

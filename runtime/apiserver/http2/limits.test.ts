@@ -1,4 +1,5 @@
 /** Tests that a client cannot make its connection take unlimited memory or work. */
+import { mock } from 'node:test';
 import t from 'tap';
 import { seededRandom } from '../../raft/testing/seeded-random.ts';
 import { encodeFrames, type Frame, frameFlags, frameTypes, resetFrame, windowUpdateFrame } from './frames.ts';
@@ -58,7 +59,10 @@ t.test('too many or too long headers are refused, and the table stays correct', 
     block(3, ...times(60, () => 0x80 + 19), 0x40, 1, 0x62, 1, 0x63),
     block(5, newest, secondNewest),
   );
-  t.same(client.errors, ['reset 1 enhanceYourCalm', 'reset 3 enhanceYourCalm']);
+  for (const id of [1, 3]) {
+    t.match(String(client.framesOf(frameTypes.headers, id)[0]?.payload), '431');
+    t.match(String(client.bodyOf(id)), 'too large');
+  }
   t.match(client.streams[0]?.head.headers, { a: /^x{2048}$/, b: 'c' });
 });
 
@@ -87,6 +91,46 @@ t.test('a body in frames of one byte does not keep the memory of these frames', 
     client.streams[0]?.body.read({ onData, onEnd: () => {} }),
   );
   t.same([String(body), body.buffer.byteLength <= 2 * body.length], ['x'.repeat(60_000), true]);
+});
+
+const noWindow = settingsFrame([[settingIds.initialWindowSize, 0]]);
+
+t.test('headers count for the connection while their answers wait', async (t) => {
+  const handle = async (stream: Http2Stream) => stream.end(Buffer.from('answer'));
+  const client = await RawClient.open(t, { handle, limits: { maxOpenHeaderBytes: 300 } });
+  await client.send(noWindow);
+  for (const id of [1, 3, 5]) await client.send(headers(id, requestFields, endStream));
+  await client.send(windowUpdateFrame(1, 6), headers(7, requestFields, endStream));
+  t.same([client.errors, client.streams.map(({ id }) => id)], [['reset 5 refusedStream'], [1, 3, 7]]);
+});
+
+t.test('an answer that has not moved for a minute is reset, unless it may stall', async (t) => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  t.teardown(() => mock.timers.reset());
+  const client = await RawClient.open(t);
+  await client.send(noWindow, ...times(3, (id) => headers(id)));
+  for (const stream of client.streams) {
+    if (stream.id !== 5) stream.limitStalls();
+    stream.end(Buffer.from('answer'));
+  }
+  mock.timers.tick(59_000);
+  await client.send(windowUpdateFrame(3, 1), noWindow);
+  mock.timers.tick(1_000);
+  await client.send();
+  t.same(client.errors, ['reset 1 cancel']);
+});
+
+t.test('a refused upload may finish, but cannot continue without end', async (t) => {
+  mock.timers.enable({ apis: ['setTimeout'] });
+  t.teardown(() => mock.timers.reset());
+  const client = await RawClient.open(t, { handle: async (stream) => stream.writeHead(204, {}) });
+  await client.send(headers(1), headers(3));
+  t.equal(client.framesOf(frameTypes.windowUpdate, 1).length, 1);
+  for (let round = 0; round < 20; round += 1) {
+    await client.send(data(1, 'x', round === 19 ? endStream : 0), ...times(1_000, () => data(3, '')));
+    mock.timers.tick(500);
+  }
+  t.same(client.errors, ['reset 3 none']);
 });
 
 async function echo(stream: Http2Stream): Promise<void> {

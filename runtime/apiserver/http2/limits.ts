@@ -10,6 +10,8 @@ export interface Http2Limits {
   /** For the headers of one request, both compressed and decompressed. */
   readonly maxHeaderBytes: number;
   readonly maxHeaderFields: number;
+  /** For the decompressed headers of all running requests. Further streams are refused. */
+  readonly maxOpenHeaderBytes: number;
   /** How much of a body may arrive before its handler reads it. At least the protocol's default of 65,535. */
   readonly streamWindowBytes: number;
   /** A connection without streams is closed after this time. */

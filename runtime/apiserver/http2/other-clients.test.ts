@@ -21,7 +21,7 @@ async function connect(t: Test, options: http2.ClientSessionOptions = {}) {
   const limits = { ...smallLimits, maxStreams: 20, maxUnfinished: 100, maxHeaderBytes: 60_000 };
   const server = net.createServer({ noDelay: true }, (socket) => {
     socket.on('error', () => {});
-    new Http2Connection(socket, limits, echo);
+    new Http2Connection(socket, limits, echo, { charge: () => {} });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const session = http2.connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, options);

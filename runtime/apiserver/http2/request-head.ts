@@ -13,6 +13,15 @@ export interface RequestHead {
   readonly contentLength: number | null;
 }
 
+/** Stands for headers that exceed the limits. */
+export const unreadHead: RequestHead = {
+  method: '',
+  target: '',
+  headers: {},
+  rawHeaders: [],
+  contentLength: null,
+};
+
 const pseudoHeaders: ReadonlySet<string> = new Set([':method', ':scheme', ':authority', ':path']);
 /** These headers are not lists. If one is repeated, its first value counts, as in Go and over HTTP/1.1. */
 const singleHeaders: ReadonlySet<string> = new Set([

@@ -3,6 +3,7 @@
  * cheap that many watches on the connection must see.
  */
 import type { Duplex } from 'node:stream';
+import type { Account } from '../http/peer-budget.ts';
 import {
   defaultWindowBytes,
   encodeFrames,
@@ -28,6 +29,7 @@ export class Sender {
   /** The window with which each stream begins. The client's settings change it. */
   initialStreamWindowBytes = defaultWindowBytes;
   readonly #socket: Duplex;
+  readonly #account: Account;
   #frames: Frame<Uint8Array>[] = [];
   #queuedBytes = 0;
   #unsentWrites = 0;
@@ -35,7 +37,8 @@ export class Sender {
   /** In the order in which they continue. */
   readonly #waiting = new Set<WaitingStream>();
 
-  constructor(socket: Duplex) {
+  constructor(socket: Duplex, account: Account) {
+    this.#account = account;
     this.#socket = socket;
   }
 
@@ -80,15 +83,19 @@ export class Sender {
     this.#queuedBytes = 0;
     if (frames.length === 0 || !this.#socket.writable) return;
     this.#unsentWrites += 1;
-    this.#socket.write(encodeFrames(frames), this.#afterWrite);
+    const bytes = encodeFrames(frames);
+    const { length } = bytes;
+    this.#socket.write(bytes, () => this.#afterWrite(length));
+    this.#account.charge(length);
     if (this.#isBehind) this.#socket.pause();
   };
 
-  readonly #afterWrite = (): void => {
+  #afterWrite(bytes: number): void {
+    this.#account.charge(-bytes);
     this.#unsentWrites -= 1;
     if (this.#socket.isPaused() && !this.#isBehind) this.#socket.resume();
     this.#resumeStreams();
-  };
+  }
 
   /**
    * Frames other than DATA cannot wait. So at twice the limit the connection stops reading, and a client that

@@ -25,6 +25,7 @@ export interface StreamContext {
   readonly onClosed: (stream: Http2Stream) => void;
 }
 
+const stallMilliseconds = 60_000;
 const codesWithoutBody: ReadonlySet<number> = new Set([204, 205, 304]);
 
 /** A closed stream ignores all calls that would send something. */
@@ -40,6 +41,8 @@ export class Http2Stream {
   readonly #pending: Uint8Array[] = [];
   #state: 'open' | 'ending' | 'closed' = 'open';
   #onDrain: (() => void) | null = null;
+  #mayStall = true;
+  #stallTimer: NodeJS.Timeout | undefined;
 
   constructor(id: number, head: RequestHead, context: StreamContext) {
     this.id = id;
@@ -57,6 +60,11 @@ export class Http2Stream {
   /** How many bytes the client accepts on this stream. Negative if its settings have reduced the window. */
   get windowBytes(): number {
     return this.#context.sender.initialStreamWindowBytes + this.#creditBytes;
+  }
+
+  /** From now on, resets the stream if the client accepts no byte of a waiting answer for a minute. */
+  limitStalls(): void {
+    this.#mayStall = false;
   }
 
   /** Ends the answer too, if it can have no body. Throws if a header has forbidden characters. */
@@ -117,8 +125,8 @@ export class Http2Stream {
     const { sender } = this.#context;
     for (let next = this.#pending[0]; next !== undefined; next = this.#pending[0]) {
       // An empty frame, which ends the answer, needs no window.
-      if (next.length > 0 && this.windowBytes <= 0) return;
-      if (next.length > 0 && sender.roomBytes === 0) return void sender.waitForRoom(this);
+      if (next.length > 0 && (this.windowBytes <= 0 || sender.roomBytes === 0))
+        return void this.#waitForClient();
       this.#sendFrame(next);
     }
     const onDrain = this.#onDrain;
@@ -131,15 +139,24 @@ export class Http2Stream {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#pending.length = 0;
+    clearTimeout(this.#stallTimer);
     this.#context.sender.stopWaiting(this);
     this.body.abandon();
     this.#context.onClosed(this);
     this.onClose?.(isAnswered);
   }
 
+  #waitForClient(): void {
+    if (this.windowBytes > 0) this.#context.sender.waitForRoom(this);
+    if (!this.#mayStall)
+      this.#stallTimer ??= setTimeout(() => this.reset('cancel'), stallMilliseconds).unref();
+  }
+
   /** Sends the first pending piece, or its start. */
   #sendFrame(piece: Uint8Array): void {
     const { sender } = this.#context;
+    clearTimeout(this.#stallTimer);
+    this.#stallTimer = undefined;
     const length = Math.min(maxPayloadBytes, sender.roomBytes, Math.max(this.windowBytes, 0));
     const payload = piece.length <= length ? piece : piece.subarray(0, length);
     if (payload === piece) this.#pending.shift();

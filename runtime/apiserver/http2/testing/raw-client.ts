@@ -24,6 +24,7 @@ export const smallLimits: Http2Limits = {
   maxUnfinished: 20,
   maxHeaderBytes: 32 * 1024,
   maxHeaderFields: 50,
+  maxOpenHeaderBytes: 128 * 1024,
   streamWindowBytes: 64 * 1024,
   idleMilliseconds: 60_000,
 };
@@ -67,6 +68,8 @@ export class RawClient {
   /** The streams that have reached the handler. */
   readonly streams: Http2Stream[] = [];
   readonly received: Frame[] = [];
+  /** The balance of the connection's account. */
+  chargedBytes = 0;
   #isReading = true;
   #finishWrite: (() => void) | null = null;
 
@@ -89,10 +92,14 @@ export class RawClient {
         if (this.#isReading) this.#finishWrite();
       },
     });
-    this.connection = new Http2Connection(this.socket, { ...smallLimits, ...limits }, (stream) => {
+    const record: StreamHandler = (stream) => {
       this.streams.push(stream);
       return handle(stream);
-    });
+    };
+    const charge = (bytes: number): void => {
+      this.chargedBytes += bytes;
+    };
+    this.connection = new Http2Connection(this.socket, { ...smallLimits, ...limits }, record, { charge });
   }
 
   /** Resolves when the server has reacted. Without frames, only waits for this. */
