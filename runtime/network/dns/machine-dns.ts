@@ -1,4 +1,4 @@
-/** Reads the DNS settings of this machine from the file that systemd-resolved writes. */
+/** Reads the DNS settings of this machine. */
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import type { Clock } from '../../controllers/machinery/clock.ts';
@@ -16,20 +16,35 @@ export interface NameServer {
   readonly port: number;
 }
 
-const settingsFile = '/run/systemd/resolve/resolv.conf';
+/** With systemd-resolved, /etc/resolv.conf often names only a local stub, which pods cannot reach. */
+const settingsFiles = ['/run/systemd/resolve/resolv.conf', '/etc/resolv.conf'];
 const readAgainMilliseconds = 5_000;
 
-/** Returns empty settings if the file does not exist. */
-export function readMachineDns(file = settingsFile): DnsSettings {
+/** Reads the first file that names a server. Missing files count as empty. */
+export function readMachineDns(files: readonly string[] = settingsFiles): DnsSettings {
+  const all = files.map(readSettings);
+  return (
+    all.find(({ servers }) => servers.length > 0) ?? all[0] ?? { servers: [], searches: [], options: [] }
+  );
+}
+
+function readSettings(file: string): DnsSettings {
   const lines = readIfExists(file)
     .split('\n')
-    .map((line) => line.trim().split(/\s+/));
+    .map((line) =>
+      line
+        .replace(/[#;].*/, '')
+        .trim()
+        .split(/\s+/),
+    );
   const valuesOf = (word: string): readonly string[] =>
     lines.flatMap(([first, ...values]) => (first === word ? values : []));
+  // The last of these lines replaces the earlier ones (resolv.conf(5)).
+  const [, ...domains] = lines.findLast(([first]) => first === 'search' || first === 'domain') ?? [];
   return {
     servers: valuesOf('nameserver').filter((address) => isIP(address) !== 0),
     // systemd-resolved writes a dot if there are no domains.
-    searches: valuesOf('search').filter((domain) => domain !== '.'),
+    searches: domains.filter((domain) => domain !== '.'),
     options: valuesOf('options'),
   };
 }
@@ -60,7 +75,8 @@ function readIfExists(file: string): string {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    // The agent has no capabilities, so it cannot read a private file of another user.
+    if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return '';
     throw error;
   }
 }

@@ -40,14 +40,23 @@ t.test('podDns follows the policy of the pod', async (t) => {
 
 t.test('readMachineDns reads the file of systemd-resolved', async (t) => {
   const file = path.join(t.testdir({}), 'resolv.conf');
-  t.same(readMachineDns(file), { servers: [], searches: [], options: [] });
+  t.same(readMachineDns([file]), { servers: [], searches: [], options: [] });
   writeFileSync(
     file,
     '# comment\nnameserver 192.0.2.53\nnameserver fe80::1%eth0\nsearch .\noptions edns0 trust-ad\n',
   );
-  t.same(readMachineDns(file), {
+  t.same(readMachineDns([file]), {
     servers: ['192.0.2.53', 'fe80::1%eth0'],
     searches: [],
     options: ['edns0', 'trust-ad'],
   });
+});
+
+t.test('a machine without systemd-resolved has name servers for pods', async (t) => {
+  const directory = t.testdir({ empty: '', etc: 'search old\ndomain lan # DHCP\nnameserver 127.0.0.1\n' });
+  const found = readMachineDns(['missing', 'empty', 'etc'].map((name) => path.join(directory, name)));
+  t.same(found, { servers: ['127.0.0.1'], searches: ['lan'], options: [] });
+  const serversOf = (hostNetwork: boolean) =>
+    podDns({ containers: [], dnsPolicy: 'Default', hostNetwork }, 'shop', found, '10.96.0.10').servers;
+  t.same([serversOf(true), serversOf(false)], [['127.0.0.1'], ['10.96.0.10']]);
 });

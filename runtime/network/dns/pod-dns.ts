@@ -1,5 +1,6 @@
 /** Chooses the DNS settings of a pod, which become its /etc/resolv.conf. (pkg/kubelet/network/dns) Pure. */
 import type { PodDNSConfigOption, PodSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { isLoopback } from '../addresses.ts';
 import type { DnsSettings } from './machine-dns.ts';
 import { zone } from './zone.ts';
 
@@ -25,7 +26,9 @@ export function podDns(
   const domains = [`${namespace}.svc.${zone}`, `svc.${zone}`, zone, ...machine.searches];
   const cluster = { servers: [server], searches: domains, options: clusterOptions };
   const none = { servers: [], searches: [], options: [] };
-  const base = dnsPolicy === 'None' ? none : asMachine ? machine : cluster;
+  // A pod with its own network reaches a server on the machine's loopback only through the cluster's server.
+  const reachable = machine.servers.map((one) => (!hostNetwork && isLoopback(one) ? server : one));
+  const base = dnsPolicy === 'None' ? none : asMachine ? { ...machine, servers: reachable } : cluster;
   return {
     servers: distinct([...base.servers, ...(dnsConfig?.nameservers ?? [])]).slice(0, maxServers),
     searches: distinct([...base.searches, ...(dnsConfig?.searches ?? [])]).slice(0, maxSearches),
