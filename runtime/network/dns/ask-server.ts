@@ -7,28 +7,37 @@ import dgram from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';
 import type { NameServer } from './machine-dns.ts';
 
-const limitMilliseconds = 2_000;
 const headerBytes = 12;
 
-/** @returns the answer; null if it did not come in time */
-export function askServer(question: Buffer, server: NameServer, isTcp: boolean): Promise<Buffer | null> {
+/** @returns the answer; null if the server cannot be reached, or when `signal` aborts */
+export function askServer(
+  question: Buffer,
+  server: NameServer,
+  isTcp: boolean,
+  signal: AbortSignal,
+): Promise<Buffer | null> {
   const sent = Buffer.from(question);
   sent.writeUInt16BE(randomInt(0x10000), 0);
-  return isTcp ? askOverTcp(sent, server) : askOverUdp(sent, server);
+  return isTcp ? askOverTcp(sent, server, signal) : askOverUdp(sent, server, signal);
 }
 
-function askOverUdp(sent: Buffer, { address, port }: NameServer): Promise<Buffer | null> {
+function askOverUdp(
+  sent: Buffer,
+  { address, port }: NameServer,
+  signal: AbortSignal,
+): Promise<Buffer | null> {
   const socket = dgram.createSocket(isIPv6(address) ? 'udp6' : 'udp4');
   return new Promise((resolve) => {
     let isOpen = true;
     const finish = (answer: Buffer | null): void => {
-      clearTimeout(timer);
+      signal.removeEventListener('abort', giveUp);
       // Several errors can arrive, and a closed socket cannot be closed again.
       if (isOpen) socket.close();
       isOpen = false;
       resolve(answer);
     };
-    const timer = setTimeout(() => finish(null), limitMilliseconds);
+    const giveUp = (): void => finish(null);
+    signal.addEventListener('abort', giveUp);
     socket.on('error', () => finish(null));
     socket.on('message', (answer) => {
       if (isAnswerTo(sent, answer)) finish(answer);
@@ -42,16 +51,21 @@ function askOverUdp(sent: Buffer, { address, port }: NameServer): Promise<Buffer
   });
 }
 
-function askOverTcp(sent: Buffer, { address, port }: NameServer): Promise<Buffer | null> {
+function askOverTcp(
+  sent: Buffer,
+  { address, port }: NameServer,
+  signal: AbortSignal,
+): Promise<Buffer | null> {
   return new Promise((resolve) => {
     const socket = connect({ host: address, port });
     let received = Buffer.alloc(0);
     const finish = (answer: Buffer | null): void => {
-      clearTimeout(timer);
+      signal.removeEventListener('abort', giveUp);
       socket.destroy();
       resolve(answer);
     };
-    const timer = setTimeout(() => finish(null), limitMilliseconds);
+    const giveUp = (): void => finish(null);
+    signal.addEventListener('abort', giveUp);
     socket.on('error', () => finish(null)).on('end', () => finish(null));
     socket.on('data', (bytes) => {
       received = Buffer.concat([received, bytes]);

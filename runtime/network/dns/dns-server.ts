@@ -2,6 +2,7 @@
 import dgram from 'node:dgram';
 import { once } from 'node:events';
 import { createServer, isIPv6, type Server, type Socket } from 'node:net';
+import { PeerBudget } from '../../apiserver/http/peer-budget.ts';
 import type { AnswerQuestion } from './answer-questions.ts';
 import { withLength } from './ask-server.ts';
 
@@ -15,7 +16,10 @@ export type DnsSocket = { readonly protocol: 'udp' | 'tcp' } & (
 );
 
 const idleMilliseconds = 10_000;
+/** Above this number, the client with the most connections loses its oldest one (RFC 7766, 6.2). */
 const maxConnections = 200;
+/** Limits for the UDP questions whose answers have not been sent yet. Further questions are dropped. */
+const maxPending = { ofClient: 500, total: 4_000 };
 
 /** @returns the port of the socket */
 export function serveDns(socket: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {
@@ -27,9 +31,23 @@ async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortS
   const socket = dgram.createSocket(isVersion6 ? 'udp6' : 'udp4');
   // Ignore errors: the client is gone, and asks again if it still needs the answer.
   socket.on('error', () => {});
-  const respond = async (message: Buffer, client: dgram.RemoteInfo): Promise<void> => {
-    const answered = await answer(message, false);
-    if (answered !== null && !signal.aborted) socket.send(answered, client.port, client.address, () => {});
+  const pending = new Map<string, number>();
+  let total = 0;
+  const count = (address: string, change: number): void => {
+    total += change;
+    pending.set(address, (pending.get(address) ?? 0) + change);
+    if (pending.get(address) === 0) pending.delete(address);
+  };
+  const respond = async (message: Buffer, { address, port }: dgram.RemoteInfo): Promise<void> => {
+    if (total >= maxPending.total || (pending.get(address) ?? 0) >= maxPending.ofClient) return;
+    count(address, 1);
+    try {
+      const answered = await answer(message, false);
+      if (answered !== null && !signal.aborted)
+        await new Promise((sent) => socket.send(answered, port, address, sent));
+    } finally {
+      count(address, -1);
+    }
   };
   // Ignore failures: a question from port 0 cannot be answered.
   socket.on('message', (message, client) => void respond(message, client).catch(() => {}));
@@ -48,14 +66,15 @@ async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortS
 
 async function serveTcp(place: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {
   const connections = new Set<Socket>();
+  const budget = new PeerBudget(maxConnections);
   // A client may close its side before it has received the answers.
   const server: Server = createServer({ allowHalfOpen: true }, (connection) => {
     connections.add(connection);
     connection.on('close', () => connections.delete(connection)).on('error', () => {});
     connection.setTimeout(idleMilliseconds, () => connection.destroy());
+    budget.open(connection).charge(1);
     answerConnection(connection, answer);
   });
-  server.maxConnections = maxConnections;
   // Ignore errors, for example if no descriptor is left for a new connection. Open connections continue.
   server.on('error', () => {});
   server.listen('fd' in place ? { fd: place.fd } : { host: place.address, port: place.port });
@@ -82,7 +101,9 @@ function answerConnection(connection: Socket, answer: AnswerQuestion): void {
         const end = 2 + received.readUInt16BE(0);
         const answered = await answer(received.subarray(2, end), true);
         if (answered === null) return void connection.destroy();
-        connection.write(withLength(answered));
+        // Wait for a client that reads slowly, or its answers would pile up in memory.
+        await new Promise((sent) => connection.write(withLength(answered), sent));
+        if (connection.destroyed) return;
         received = received.subarray(end);
       }
     }

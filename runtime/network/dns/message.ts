@@ -49,6 +49,8 @@ export interface DnsRecord {
 }
 
 const headerBytes = 12;
+/** Longer names (RFC 1035, 2.3.4) and questions are refused as malformed. Real questions are far shorter. */
+const [maxNameBytes, maxQuestionBytes] = [255, 4096];
 const [internetClass, anyClass] = [1, 255];
 const extensionType = 41;
 /**
@@ -64,6 +66,7 @@ export function readQuestion(message: Buffer): Question | number | null {
   // Ignore messages that are themselves answers, because replying to them could start an endless exchange.
   if (message.length < headerBytes || (message.readUInt8(2) & 0x80) !== 0) return null;
   if ((message.readUInt8(2) & 0x78) !== 0) return codes.unsupported;
+  if (message.length > maxQuestionBytes) return codes.malformed;
   const labels: string[] = [];
   let at = headerBytes;
   for (let length = message[at]; length !== 0; length = message[at]) {
@@ -73,6 +76,7 @@ export function readQuestion(message: Buffer): Question | number | null {
     labels.push(message.toString('latin1', at + 1, at + 1 + length).toLowerCase());
     at += 1 + length;
   }
+  if (at + 1 - headerBytes > maxNameBytes) return codes.malformed;
   const end = at + 5;
   if (message.readUInt16BE(4) !== 1 || message.length < end) return codes.malformed;
   const hasExtension =
@@ -89,6 +93,12 @@ export function readQuestion(message: Buffer): Question | number | null {
     isInternet: [internetClass, anyClass].includes(message.readUInt16BE(at + 3)),
     bytes: message.subarray(headerBytes, end),
   };
+}
+
+/** Whether an answer reports an error other than a missing name. */
+export function isFailure(answer: Buffer): boolean {
+  const code = answer.readUInt8(3) & 0xf;
+  return code !== codes.ok && code !== codes.missing;
 }
 
 export interface Answer {

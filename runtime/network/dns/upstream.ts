@@ -3,9 +3,9 @@
  * while they are valid. If several clients ask the same question at the same time, it is sent only once.
  */
 import type { Clock } from '../../controllers/machinery/clock.ts';
-import { askServer } from './ask-server.ts';
+import { Failover } from './failover.ts';
 import type { NameServer } from './machine-dns.ts';
-import { codes } from './message.ts';
+import { isFailure } from './message.ts';
 import { agedCopy, findTimes, shortestTime } from './time-to-live.ts';
 
 export interface Upstream {
@@ -21,32 +21,50 @@ interface Remembered {
 }
 
 const maxCachedSeconds = 30;
-/** The limit of cached answers. Above it, the oldest answer is dropped. */
-const maxRemembered = 10_000;
+/** The limit for the memory of cached answers. Above it, the oldest answers are dropped. */
+const maxRememberedBytes = 8 * 1024 * 1024;
+/** The estimated memory of a cache entry without its question and answer. */
+const entryBytes = 640;
 /**
- * Maximum number of questions that wait for an answer. Each of them needs a socket. Further questions get no
+ * Maximum number of questions that wait for an answer. Each of them needs sockets. Further questions get no
  * answer.
  */
 const maxWaiting = 1_000;
 
-export function openUpstream(servers: () => readonly NameServer[], clock: Pick<Clock, 'now'>): Upstream {
+export function openUpstream(
+  servers: () => readonly NameServer[],
+  clock: Pick<Clock, 'now' | 'after'>,
+): Upstream {
   const remembered = new Map<string, Remembered>();
   const waiting = new Map<string, Promise<Remembered | null>>();
+  const failover = new Failover(servers, clock);
+  let rememberedBytes = 0;
+  const forget = (key: string, entry: Remembered): void => {
+    remembered.delete(key);
+    rememberedBytes -= sizeOf(key, entry);
+  };
+  const remember = (key: string, entry: Remembered): void => {
+    remembered.set(key, entry);
+    rememberedBytes += sizeOf(key, entry);
+    for (const oldest of remembered) {
+      if (rememberedBytes <= maxRememberedBytes) return;
+      forget(...oldest);
+    }
+  };
   const recall = (key: string): Remembered | null => {
     const found = remembered.get(key);
     if (found === undefined) return null;
     if (clock.now() - found.receivedMs < found.validSeconds * 1000) return found;
-    remembered.delete(key);
+    forget(key, found);
     return null;
   };
   const fetch = async (question: Buffer, isTcp: boolean, key: string): Promise<Remembered | null> => {
-    const answer = await askInTurn(question, servers(), isTcp);
+    const answer = await failover.ask(question, isTcp);
     const times = answer === null ? null : findTimes(answer);
     if (answer === null || times === null) return null;
     const validSeconds = isFailure(answer) ? 0 : Math.min(shortestTime(answer, times), maxCachedSeconds);
     const received = { answer, times, receivedMs: clock.now(), validSeconds };
-    if (validSeconds > 0) remembered.set(key, received);
-    if (remembered.size > maxRemembered) remembered.delete(remembered.keys().next().value as string);
+    if (validSeconds > 0) remember(key, received);
     return received;
   };
   const ask: Upstream['ask'] = async (question, isTcp) => {
@@ -73,28 +91,10 @@ export function openUpstream(servers: () => readonly NameServer[], clock: Pick<C
   };
 }
 
+function sizeOf(key: string, { answer, times }: Remembered): number {
+  return entryBytes + key.length + answer.length + 8 * times.length;
+}
+
 function isCut(answer: Buffer): boolean {
   return (answer.readUInt8(2) & 2) !== 0;
-}
-
-/**
- * Asks one server after the other until one answers without an error. If all fail, returns the last answer.
- */
-async function askInTurn(
-  question: Buffer,
-  servers: readonly NameServer[],
-  isTcp: boolean,
-): Promise<Buffer | null> {
-  let last: Buffer | null = null;
-  for (const server of servers) {
-    const answer = await askServer(question, server, isTcp);
-    if (answer !== null && !isFailure(answer)) return answer;
-    last = answer ?? last;
-  }
-  return last;
-}
-
-function isFailure(answer: Buffer): boolean {
-  const code = answer.readUInt8(3) & 0xf;
-  return code !== codes.ok && code !== codes.missing;
 }
