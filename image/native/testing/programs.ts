@@ -1,16 +1,20 @@
 /** Provides the native programs for this machine, under the names that they have in the image. */
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
-import { architectureNames, architectureOf } from '../../architecture.ts';
+import { type Architecture, architectureNames, architectureOf } from '../../architecture.ts';
 import { openCache } from '../../cache/cache.ts';
 import { buildNative, type NativePrograms } from '../build.ts';
 
 export async function buildForHost(): Promise<NativePrograms> {
+  return buildNative({ cache: openCache(), architecture: hostArchitecture() });
+}
+
+export function hostArchitecture(): Architecture {
   const name = architectureNames.find((each) =>
     architectureOf(each).nodePackage.endsWith(`-${process.arch}`),
   );
   if (name === undefined) throw new Error(`no programs can be built for ${process.arch}`);
-  return buildNative({ cache: openCache(), architecture: architectureOf(name) });
+  return architectureOf(name);
 }
 
 /** Creates links to `native` in the directory, one for each job. */
