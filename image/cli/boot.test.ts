@@ -1,6 +1,6 @@
 /**
- * Tests the errors of `trivet boot` for invalid input. `qemu-tests/scenarios/boot-command.long.test.ts` starts
- * machines with the command.
+ * Tests the errors of `trivet boot` for invalid input. `qemu-tests/scenarios/boot-command.long.test.ts`
+ * starts machines with the command.
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * Tests keys and signatures. qemu-tests/scenarios/one-machine/secure-boot.long.test.ts shows that firmware accepts
- * them.
+ * Tests keys and signatures. qemu-tests/scenarios/one-machine/secure-boot.long.test.ts shows that firmware
+ * accepts them.
  */
 import { createPublicKey } from 'node:crypto';
 import { chmodSync, cpSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';

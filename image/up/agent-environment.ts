@@ -5,7 +5,9 @@ import path from 'node:path';
 const unitFile = path.join(import.meta.dirname, '../units/system/trivet.service');
 const privateRanges = '10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,127.0.0.0/8,localhost,.svc,.cluster.local';
 
-/** Reads the settings for memory and threads from the image's systemd unit, so that agents run as on a device. */
+/**
+ * Reads the settings for memory and threads from the image's systemd unit, so that agents run as on a device.
+ */
 export function unitEnvironment(): Record<string, string> {
   const lines = readFileSync(unitFile, 'utf8').matchAll(
     /^Environment="?((?:NODE_OPTIONS|MALLOC_\w+)=[^"\n]*)/gm,

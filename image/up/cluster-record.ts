@@ -60,7 +60,9 @@ export function isRunning(record: ClusterRecord | null): boolean {
   return typeof record?.identity === 'string' && identityOf(record.pid) === record.identity;
 }
 
-/** Returns the machine's boot id and the start time of the process (proc_pid_stat(5)); null if it has ended. */
+/**
+ * Returns the machine's boot id and the start time of the process (proc_pid_stat(5)); null if it has ended.
+ */
 function identityOf(pid: number): string | null {
   try {
     const [state, ...fields] = readFileSync(`/proc/${pid}/stat`, 'utf8')

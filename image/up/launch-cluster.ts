@@ -1,4 +1,6 @@
-/** Starts a local cluster in the background: claims its name, prepares it, and hands it to `supervisor.ts`. */
+/**
+ * Starts a local cluster in the background: claims its name, prepares it, and hands it to `supervisor.ts`.
+ */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';

@@ -28,7 +28,8 @@ export class LocalNetwork {
       `ip link add switch address ${linkAddressOf(addresses.switch)} type bridge`,
       `ip address add ${addresses.switch}/24 dev switch`,
       'ip link set switch up',
-      // In an offline cluster, the switch is a router without routes. So connections to the outside are refused.
+      // In an offline cluster, the switch is a router without routes. So connections to the outside are
+      // refused.
       'echo 1 >/proc/sys/net/ipv4/ip_forward',
     ];
     try {

@@ -1,5 +1,7 @@
 /** Waits until pods can run in a local cluster, and writes its kubeconfig. */
+import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
+import tls from 'node:tls';
 import type { Node } from '../../runtime/apiserver/schemas/generated/types/api-core-v1.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
@@ -12,6 +14,7 @@ import { type ClusterPlan, contextName, pathsOf, runsContainers } from './cluste
 import type { StartedCluster } from './local-cluster.ts';
 
 const againMilliseconds = 100;
+const answerMilliseconds = 10_000;
 /** The objects without which the API refuses a pod, or its node cannot start it. */
 const neededByPods = ['serviceaccounts/default', 'configmaps/kube-root-ca.crt', 'services/kubernetes'];
 
@@ -38,12 +41,28 @@ export async function untilReady(
   const { keys, kubeconfig } = pathsOf(plan.directory);
   const server = `127.0.0.1:${cluster.endpoints[0]?.peerPort}`;
   const session = await openSession({ server, keys, cluster: undefined, fingerprint: undefined });
+  // Ask only a member, because a blank node would log a warning about the operator's connection.
+  await retry(() => requireMember(cluster.endpoints[0]?.apiPort));
   const { own } = await retry(() => askAccess({ ...session, say: () => {} }, server));
   const nodes = cluster.endpoints.map(({ name, apiPort }) => ({ name, host: '127.0.0.1', port: apiPort }));
   for (const name of neededByPods)
     await retry(() => readFromApi({ ...own, node: nodes[0]! }, `/api/v1/namespaces/default/${name}`));
   if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
   writePrivate(kubeconfig, formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes }));
+}
+
+/**
+ * A node opens the port of the API when it has become a member. Nothing is sent, so any certificate will do.
+ */
+async function requireMember(port: number | undefined): Promise<void> {
+  const socket = tls.connect({ host: '127.0.0.1', port, rejectUnauthorized: false });
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(answerMilliseconds) });
+  } catch (cause) {
+    throw new Error('the nodes have not formed a cluster yet', { cause });
+  } finally {
+    socket.destroy();
+  }
 }
 
 /** Rejects with the reason if the node takes no pods. Taints from the recipe do not count. */

@@ -7,4 +7,9 @@ images:
     debian: [busybox-static]
     command: [/usr/bin/busybox, sleep, "1000"]
     # Debian's package has no links to Busybox. Its shell finds the other commands without them.
-    files: [{ path: /usr/bin/sh, mode: "0755", content: "#!/usr/bin/busybox sh\nexec /usr/bin/busybox sh \"$@\"\n" }]
+    files:
+      - path: /usr/bin/sh
+        mode: "0755"
+        content: |
+          #!/usr/bin/busybox sh
+          exec /usr/bin/busybox sh "$@"

@@ -28,7 +28,9 @@ export const withNodes = {
   skip: !canStartPrivateHosts() && 'local nodes need root, and the right to create namespaces',
 };
 
-/** Resolves when pods can run. The cluster is removed after the test; its logs stay if the test has failed. */
+/**
+ * Resolves when pods can run. The cluster is removed after the test; its logs stay if the test has failed.
+ */
 export async function upCluster(t: Test, nodes: number): Promise<UpCluster> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-up-'));
   const { kubeconfig, logs } = pathsOf(directory);

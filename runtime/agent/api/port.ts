@@ -27,6 +27,8 @@ import type { ApiCluster, ApiService } from './service.ts';
 import { within } from './within.ts';
 
 const tryAgainMilliseconds = 5_000;
+/** Closed connections are logged at most once in this interval. */
+const evictionLogMilliseconds = 60_000;
 /**
  * While this node cannot serve, it disconnects its clients at this interval, so that they connect to another
  * node. A load balancer alone would notice the problem only after a while.
@@ -199,6 +201,15 @@ export class ApiPort {
   async #open(certificate: ServerCertificate): Promise<Listener | null> {
     const { openListener } = await import('../../apiserver/http/listener.ts');
     const { address, port } = this.#config.api;
+    let quietUntil = 0;
+    const onEvicted = (client: string): void => {
+      if (performance.now() < quietUntil) return;
+      quietUntil = performance.now() + evictionLogMilliseconds;
+      this.#log.warn(
+        { address: client },
+        'the Kubernetes API closes connections of this client, because they hold too much memory',
+      );
+    };
     try {
       const listener = await openListener({
         address,
@@ -206,6 +217,7 @@ export class ApiPort {
         certificate,
         handle: (request) => this.#handle(request),
         upgrades: (...request) => this.#running?.upgrades(...request) === true,
+        onEvicted,
       });
       this.#log.info({ port: listener.port }, 'the Kubernetes API listens');
       return listener;
