@@ -39,6 +39,7 @@ import { openPodEngine } from './pods/pod-engine.ts';
 import { StartProblems } from './pods/problems.ts';
 import { PodTokens, StartSources } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
+import { ShimGroups } from './pods/shim-groups.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import { Turns } from './pods/turns.ts';
 import { type MachineState, readMachineState } from './pressure/machine-state.ts';
@@ -166,6 +167,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     startHooks,
     images,
     grantDevices: options.grantDevices,
+    shims: new ShimGroups(engine, allPods),
     turns: new Turns(startsAtOnce),
   };
 
@@ -184,6 +186,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
           admission,
           volumes,
           notices,
+          actor.shims,
         ];
         for (const memory of memories) memory.forget(uid);
         return await removeLeftovers(directories, uid, ask);

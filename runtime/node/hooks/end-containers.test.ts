@@ -127,3 +127,15 @@ t.test('the hook of a sidecar runs at once, but its SIGTERM waits for the other 
   await clock.advance(100_000);
   t.same(stops, ['web 5', 'sidecar 5']);
 });
+
+t.test('a stop that had no effect is repeated after a pause, without the hook', async (t) => {
+  const clock = fakeClock();
+  const stops: number[] = [];
+  const stopContainer = async () => stops.push(clock.now() / 1000);
+  const { end } = openEnds({ stopContainer } as unknown as CriClient, clock);
+  for (let step = 0; step < 20; step += 1) {
+    end('web', 30, sleep(3));
+    await clock.advance(250);
+  }
+  t.same(stops, [3, 4, 5]);
+});

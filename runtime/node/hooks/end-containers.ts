@@ -61,6 +61,8 @@ export class ContainerEnds {
   >();
   /** The times at which whole pods began to end, by their UID. */
   readonly #podBeganMs = new Map<string, number>();
+  /** The ID of the container that was last stopped, by the pod's UID and the container's name. */
+  readonly #stopped = new Map<string, Map<string, string>>();
 
   constructor(options: ContainerEndsOptions) {
     this.#options = options;
@@ -89,8 +91,13 @@ export class ContainerEnds {
       .map((one) => one.ended);
     const { promise: ended, resolve } = Promise.withResolvers<void>();
     this.#ending.set(containerId, { uid, deadline, ended });
-    tell(pod, { type: 'Normal', reason: 'Killing', message: request.message, container: name });
-    void this.#run(request, deadline, before).finally(() => {
+    const stopped = this.#stopped.get(uid) ?? new Map<string, string>();
+    const isRepeated = stopped.get(name) === containerId;
+    this.#stopped.set(uid, stopped.set(name, containerId));
+    if (!isRepeated)
+      tell(pod, { type: 'Normal', reason: 'Killing', message: request.message, container: name });
+    const run = isRepeated ? this.#repeat(request, deadline) : this.#run(request, deadline, before);
+    void run.finally(() => {
       resolve();
       deadline.cancel();
       this.#ending.delete(containerId);
@@ -108,6 +115,7 @@ export class ContainerEnds {
   /** Call this when nothing of the pod is left on the node. */
   forget(uid: string): void {
     this.#podBeganMs.delete(uid);
+    this.#stopped.delete(uid);
     this.#options.drains?.forget(uid);
   }
 
@@ -123,6 +131,12 @@ export class ContainerEnds {
     // kill the container at the new deadline.
     const late = deadline.passed.then(() => this.#stop(request, 0));
     await Promise.race([this.#stop(request, Math.ceil(deadline.leftMs / 1000)), late]);
+  }
+
+  /** An overloaded engine can confirm a stop, and still list the container as running. */
+  async #repeat(request: EndRequest, deadline: Deadline): Promise<void> {
+    await pause(this.#options.clock, retryMilliseconds, this.#options.signal);
+    await this.#stop(request, Math.ceil(deadline.leftMs / 1000));
   }
 
   /** Waits for at most half of the grace period, so that the program has time to end. */

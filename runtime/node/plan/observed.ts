@@ -6,6 +6,8 @@ export interface ObservedSandbox {
   readonly id: string;
   /** The number of this sandbox. The pod's newest sandbox has the highest number. */
   readonly attempt: number;
+  /** Names the shim that runs the containers of this sandbox (`pods/shim-groups.ts`). */
+  readonly shimGroup?: string | undefined;
   readonly isReady: boolean;
   /** The pod's addresses; empty if the pod uses the host's network. */
   readonly addresses: readonly string[];

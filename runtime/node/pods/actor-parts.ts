@@ -14,6 +14,7 @@ import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { PodDirectories } from './places.ts';
 import type { PodTokens, StartSources } from './read-sources.ts';
+import type { ShimGroups } from './shim-groups.ts';
 import type { Turns } from './turns.ts';
 
 export interface PodActorParts {
@@ -32,6 +33,7 @@ export interface PodActorParts {
   readonly pods: () => readonly Pod[];
   readonly ends: ContainerEnds;
   readonly startHooks: StartHooks;
+  readonly shims: ShimGroups;
   readonly images: Images;
   readonly grantDevices: GrantDevices | undefined;
   /** Limits how many sandboxes and containers start at the same time. */

@@ -6,6 +6,7 @@ import { CriError } from '../engine/cri-error.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
 import { lostPod, podUidLabel, shortRunsAnnotation, wantedImageAnnotation } from './labels.ts';
+import { groupAnnotation } from './shim-groups.ts';
 
 export interface EngineParts {
   readonly sandboxes: readonly ObservedSandbox[];
@@ -91,6 +92,7 @@ async function sandboxOf(client: CriClient, podSandboxId: string): Promise<reado
     {
       id: status.id,
       attempt: status.metadata?.attempt ?? 0,
+      shimGroup: status.annotations[groupAnnotation],
       isReady: status.state === cri.sandboxState.ready,
       addresses: [ip, ...additionalIps.map((one) => one.ip)].filter((address) => address !== ''),
     },

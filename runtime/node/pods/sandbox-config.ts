@@ -5,17 +5,16 @@ import { dottedSysctl } from '../admission/refuse-pod.ts';
 import { cgroupOf } from '../container/pod-groups.ts';
 import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
-import { allContainersOf } from '../plan/observed.ts';
+import { allContainersOf, type ObservedSandbox } from '../plan/observed.ts';
 import { hostnamesOf, longestHostname, wantedHostname } from './hosts-file.ts';
 import { graceAnnotation, labelsOfPod } from './labels.ts';
+import { groupAnnotation } from './shim-groups.ts';
 
-/** Pods with the same value of this annotation share one shim of containerd, which saves 7 MB per pod. */
-const groupAnnotation = 'io.containerd.runc.v2.group';
-const systemNamespace = 'kube-system';
+export type SandboxIdentity = Pick<ObservedSandbox, 'attempt' | 'shimGroup'>;
 
 export function sandboxConfig(
   pod: Pod,
-  attempt: number,
+  { attempt, shimGroup }: SandboxIdentity,
   logDirectory: string,
   dnsConfig: DnsSettings,
 ): CriDraft<'PodSandboxConfig'> {
@@ -31,7 +30,7 @@ export function sandboxConfig(
     labels: { ...pod.metadata?.labels, ...labelsOfPod(pod) },
     annotations: {
       ...annotations,
-      [groupAnnotation]: namespace === systemNamespace ? 'system' : 'pods',
+      [groupAnnotation]: shimGroup ?? uid,
       [graceAnnotation]: String(spec.terminationGracePeriodSeconds ?? 30),
     },
     linux: {

@@ -49,7 +49,8 @@ export async function startContainer(
   const image = await parts.images.provide(pod, action.container, check).catch(toStartError);
   const context = await gather(parts, start).catch(toStartError);
   const grants = (await parts.grantDevices?.(pod, action.container)) ?? [];
-  await parts.turns.take(async () => {
+  // Containers go before sandboxes. Otherwise, the first of many pods would wait for all their sandboxes.
+  await parts.turns.takeFirst(async () => {
     try {
       const config = await configure(parts, start, context, image).catch(toStartError);
       await run(parts, start, withDevices(config, grants));
@@ -114,12 +115,7 @@ async function run(
   const { dnsAddress, hostAddresses } = parts.node();
   // The engine allows a privileged container by this configuration, not by the one that started the sandbox.
   // So a privileged ephemeral container can join any pod.
-  const sandboxConfig = sandboxOnThisMachine(
-    pod,
-    sandbox.attempt,
-    placesOf(directories, pod).logs,
-    dnsAddress,
-  );
+  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, placesOf(directories, pod).logs, dnsAddress);
   const { containerId } = await engine
     .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
     .catch((error: unknown) => {

@@ -10,7 +10,7 @@ import type { CriDraft } from '../engine/cri-messages.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { longestHostname, wantedHostname } from './hosts-file.ts';
 import { placesOf } from './places.ts';
-import { sandboxConfig } from './sandbox-config.ts';
+import { type SandboxIdentity, sandboxConfig } from './sandbox-config.ts';
 import { StartError } from './start-error.ts';
 
 const runtimeClasses = { group: 'node.k8s.io', version: 'v1', resource: 'runtimeclasses' };
@@ -27,7 +27,8 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
   parts.sources.follow(pod);
   await parts.volumes.provide(pod, await parts.startSources.read(pod, parts.services()), 'sandbox');
   const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
-  const config = sandboxOnThisMachine(pod, attempt, places.logs, dnsAddress);
+  const shimGroup = await parts.shims.join(pod);
+  const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, places.logs, dnsAddress);
   try {
     if (wantedHostname(pod).length > longestHostname)
       parts.earlier.refuse(
@@ -45,13 +46,13 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
 /** Creates the configuration of a sandbox, with the DNS servers for pods of this node. */
 export function sandboxOnThisMachine(
   pod: Pod,
-  attempt: number,
+  sandbox: SandboxIdentity,
   logDirectory: string,
   dnsAddress: string,
 ): CriDraft<'PodSandboxConfig'> {
   const { spec = { containers: [] }, metadata } = pod;
   const dns = podDns(spec, metadata?.namespace ?? '', readMachineDns(), dnsAddress);
-  return sandboxConfig(pod, attempt, logDirectory, dns);
+  return sandboxConfig(pod, sandbox, logDirectory, dns);
 }
 
 /** Returns the engine's name for the runtime of the pod's RuntimeClass; '' for the default runtime. */
