@@ -37,9 +37,10 @@ import { observePod } from './pods/observe-pod.ts';
 import type { PodDirectories } from './pods/places.ts';
 import { openPodEngine } from './pods/pod-engine.ts';
 import { StartProblems } from './pods/problems.ts';
-import { PodTokens, StartSources } from './pods/read-sources.ts';
+import { PodTokens } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
 import { ShimGroups } from './pods/shim-groups.ts';
+import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import { Turns } from './pods/turns.ts';
 import { type MachineState, readMachineState } from './pressure/machine-state.ts';
@@ -113,7 +114,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const podEngine = openPodEngine(engine, clock.now);
   const sources = new VolumeSources({ ...duties, api });
   const tokens = new PodTokens(api, clock.now);
-  const startSources = new StartSources(api, tokens);
+  const startSources = new StartSources({ api, tokens, sources, clock, log });
   const podEnds = new PodEnds(clock);
   const hostAddresses = () => options.node().hostAddresses;
   const statuses = new StatusWriter({ api, findPod, hostAddresses, clock, log, signal });
@@ -152,7 +153,6 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const actor: PodActorParts = {
     engine,
     api,
-    tokens,
     startSources,
     sources,
     tell,

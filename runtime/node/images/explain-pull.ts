@@ -24,3 +24,8 @@ export function explainPull(message: string, hasProxy: boolean): string {
   const hint = hasProxy && proxyRefusal.test(text) ? proxyHint : hints.find(([sign]) => sign.test(text))?.[1];
   return hint === undefined ? text : `${text} (${hint})`;
 }
+
+/** Returns whether the registry was reached, and has denied the access or lacks the image. */
+export function isRefusal(message: string): boolean {
+  return /no basic auth credentials|401 Unauthorized|403 Forbidden|access denied|: not found/.test(message);
+}

@@ -15,9 +15,10 @@ import { StartError } from '../pods/start-error.ts';
 import { parseImageName } from '../registries/endpoints.ts';
 import { writeHostsFiles } from '../registries/hosts-files.ts';
 import { pullCredentials } from '../registries/pull-credentials.ts';
-import { explainPull } from './explain-pull.ts';
+import { isOutage } from '../status/status-writer.ts';
+import { explainPull, isRefusal } from './explain-pull.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
-import { watchPull } from './watch-pull.ts';
+import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
 
 export type Image = CriMessage<'Image'>;
 
@@ -48,6 +49,8 @@ interface Pull {
   readonly ticket: PullTicket;
   /** The reason of the abort is a sentence for the pod's status. */
   readonly ending: AbortController;
+  /** Whether a Secret with credentials could not be read, because the API did not answer. */
+  lacksLogin?: boolean;
 }
 
 /** A pull that waits longer for its turn gets an event. */
@@ -65,9 +68,15 @@ export class Images {
   /**
    * @param beforePull called before a pull. This callback rejects if the container would be unable to start
    * even after the pull.
+   * @param lastId the image of the container's previous run, for the case that the registry is unreachable
    * @throws StartError
    */
-  async provide(pod: Pod, container: Container, beforePull: () => Promise<void>): Promise<Image> {
+  async provide(
+    pod: Pod,
+    container: Container,
+    beforePull: () => Promise<void>,
+    lastId = '',
+  ): Promise<Image> {
     const { name, image = '', imagePullPolicy } = container;
     const tell = (event: PodEvent): void => this.#options.tell(pod, { ...event, container: name });
     const present = await this.#findUsable(container, tell);
@@ -78,12 +87,15 @@ export class Images {
       throw new StartError('ErrImageNeverPull', message);
     }
     await beforePull();
+    const last = lastId === '' ? null : await this.#find(lastId);
     const pull = { pod, image, tell, ticket: this.#queue.enter(image), ending: new AbortController() };
     this.#pulls.add(pull);
     try {
-      await this.#waitForTurn(pull);
-      // Another pod may have pulled the image meanwhile.
-      return (await this.#findUsable(container, tell)) ?? (await this.#pull(pull));
+      const pulled = this.#waitForTurn(pull).then(
+        // Another pod may have pulled the image meanwhile.
+        async () => (await this.#findUsable(container, tell)) ?? (await this.#pull(pull)),
+      );
+      return await (last === null ? pulled : this.#orLast(pull, pulled, last));
     } finally {
       pull.ticket.leave();
       this.#pulls.delete(pull);
@@ -97,6 +109,34 @@ export class Images {
       ending.abort('the pod no longer needs the image');
       ticket.leave();
     }
+  }
+
+  /** Returns the pulled image, or the last one if the registry is unreachable. */
+  async #orLast(pull: Pull, pulled: Promise<Image>, last: Image): Promise<Image> {
+    const { image, ending, tell } = pull;
+    const done = new AbortController();
+    const silent = isSilent({ measure: this.#meter(image), clock: this.#options.clock, signal: done.signal });
+    try {
+      const first = await Promise.race([pulled, silent]);
+      if (typeof first !== 'boolean') return first;
+      ending.abort(`no data for ${patienceSeconds}s`);
+    } catch (error) {
+      const isRefused = isRefusal(messageOf(error)) && pull.lacksLogin !== true;
+      if (!(error instanceof StartError) || ending.signal.aborted || isRefused) throw error;
+    } finally {
+      done.abort();
+    }
+    const message = `Image "${image}" cannot be pulled now. The container restarts from its last image, ${last.repoDigests[0] ?? last.id}`;
+    tell({ type: 'Warning', reason: 'UsingLastImage', message });
+    return last;
+  }
+
+  /** Returns a function that measures the image's download from now on. */
+  #meter(image: string): () => Promise<PullProgress> {
+    const { pulls } = this.#options;
+    const sinceMs = Date.now();
+    if (pulls === undefined) return async () => ({ bytes: 0, isDownloading: true });
+    return () => measurePull(pulls.socket, parseImageName(image).repository, sinceMs);
   }
 
   async #find(image: string): Promise<Image | null> {
@@ -149,8 +189,10 @@ export class Images {
     const { api, pulls } = this.#options;
     const registries = pulls?.registries() ?? [];
     if (pulls !== undefined) writeHostsFiles(pulls.directory, registries);
-    const warn = (message: string): void =>
+    const warn = (message: string, cause: unknown): void => {
+      pull.lacksLogin ||= isOutage(cause);
       this.#options.tell(pull.pod, { type: 'Warning', reason: 'FailedToRetrieveImagePullSecret', message });
+    };
     const sources = { api, logins: pulls?.logins ?? api, registries, warn };
     const credentials = await pullCredentials(sources, pull.pod, pull.image);
     const errors = new Set<string>();
@@ -177,8 +219,7 @@ export class Images {
   #watch({ image, tell, ticket, ending }: Pull, registries: readonly Registry[], signal: AbortSignal): void {
     const { pulls, clock } = this.#options;
     if (pulls === undefined) return;
-    const sinceMs = Date.now();
-    const measure = () => measurePull(pulls.socket, parseImageName(image).repository, sinceMs);
+    const measure = this.#meter(image);
     const onStall = ({ isDownloading }: PullProgress): void => {
       ticket.giveUpTurn();
       if (isDownloading && !isDeepStrictEqual(registries, pulls.registries()))

@@ -49,3 +49,21 @@ export async function watchPull({
     }
   }
 }
+
+/** A container that could restart from its last image waits this long for data. */
+export const patienceSeconds = 10;
+
+/** Resolves to true when no data has come for `patienceSeconds`; to false when the pull has ended. */
+export async function isSilent({
+  measure,
+  clock,
+  signal,
+}: Pick<WatchedPull, 'measure' | 'clock' | 'signal'>): Promise<boolean> {
+  for (let bytes = 0; ; ) {
+    await pause(clock, patienceSeconds * 1000, signal);
+    const now = signal.aborted ? null : await measure().catch(() => null);
+    if (signal.aborted) return false;
+    if (now?.bytes === bytes && (now.isDownloading || bytes === 0)) return true;
+    bytes = now?.bytes ?? bytes;
+  }
+}

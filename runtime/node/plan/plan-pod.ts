@@ -56,15 +56,16 @@ export function planPod(seen: ObservedPod): PodPlan {
       againInMs: null,
     };
   }
-  const plans = [
+  const plans: readonly PodPlan[] = [
     ...planContainers(seen, seen.pod.spec ?? { containers: [] }, sandbox.id),
+    { actions: planLeftovers(seen), againInMs: null },
     // Refresh the volumes last, because a refresh fails while the API does not answer, and containers must
     // start even then.
     planRefresh(seen, sandbox.id),
   ];
   const again = [seen.deadlineInMs, ...plans.map(({ againInMs }) => againInMs)].filter((one) => one !== null);
   return {
-    actions: [...plans.flatMap(({ actions }) => actions), ...planLeftovers(seen)],
+    actions: plans.flatMap(({ actions }) => actions),
     againInMs: again.length === 0 ? null : Math.min(...again),
   };
 }

@@ -13,14 +13,13 @@ import type { Images } from '../images/provide-image.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { PodDirectories } from './places.ts';
-import type { PodTokens, StartSources } from './read-sources.ts';
 import type { ShimGroups } from './shim-groups.ts';
+import type { StartSources } from './start-sources.ts';
 import type { Turns } from './turns.ts';
 
 export interface PodActorParts {
   readonly engine: CriClient;
   readonly api: ApiClient;
-  readonly tokens: PodTokens;
   readonly startSources: StartSources;
   readonly sources: VolumeSources;
   readonly volumes: PodVolumes;

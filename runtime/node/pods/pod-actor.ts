@@ -11,7 +11,6 @@ import type { PodAction } from '../plan/plan-pod.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { logPath, type PodPlaces, placesOf } from './places.ts';
-import { readSources } from './read-sources.ts';
 import { startContainer } from './start-container.ts';
 import { startSandbox } from './start-sandbox.ts';
 
@@ -85,11 +84,11 @@ async function removeGroup({ node, ask }: PodActorParts, { metadata }: Pod): Pro
 
 /** Updates the files in a pod's volumes. If a ConfigMap or Secret is missing, its old files stay. */
 async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
-  const { api, tokens, volumes } = parts;
+  const { startSources, volumes } = parts;
   const { pod } = seen;
   parts.sources.follow(pod);
   try {
-    const sources = await readSources(api, tokens, pod, [], false);
+    const sources = await startSources.renew(pod, []);
     await volumes.provide(pod, sources, 'refresh');
   } catch (error) {
     // Mark the files as outdated again. Otherwise, the next plan would not repeat the update.

@@ -5,7 +5,6 @@ import { isNamespaceTerminating } from '../../controllers/client/answers.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { ConfigError } from '../container/config-error.ts';
-import { isOutage } from '../status/status-writer.ts';
 import type { FileSources, TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
@@ -92,51 +91,17 @@ export class PodTokens {
   }
 }
 
-/**
- * Reads the objects that a container needs to start. If the API does not answer, the objects from the pod's
- * previous container start are used instead.
- */
-export class StartSources {
-  readonly #client: ApiClient;
-  readonly #tokens: PodTokens;
-  readonly #last = new Map<string, FileSources>();
-
-  constructor(client: ApiClient, tokens: PodTokens) {
-    this.#client = client;
-    this.#tokens = tokens;
-  }
-
-  async read(pod: Pod, services: readonly Service[]): Promise<FileSources> {
-    const uid = pod.metadata?.uid ?? '';
-    try {
-      const sources = await readSources(this.#client, this.#tokens, pod, services, true);
-      this.#last.set(uid, sources);
-      return sources;
-    } catch (error) {
-      const last = this.#last.get(uid);
-      if (last === undefined || !isOutage(error)) throw error;
-      return last;
-    }
-  }
-
-  forget(uid: string): void {
-    this.#last.delete(uid);
-  }
-}
-
-/** @param withVariables whether to also read the objects for environment variables */
 export async function readSources(
   client: ApiClient,
   tokens: PodTokens,
   pod: Pod,
   services: readonly Service[],
-  withVariables: boolean,
 ): Promise<FileSources> {
   const namespace = pod.metadata?.namespace ?? '';
   const inVolumes = namesInVolumes(pod);
-  const inVariables = withVariables ? namesInVariables(pod) : null;
+  const inVariables = namesInVariables(pod);
   const read = async <T>(resource: 'configMaps' | 'secrets'): Promise<ReadonlyMap<string, T | null>> => {
-    const wanted = new Set([...inVolumes[resource], ...(inVariables?.[resource] ?? [])]);
+    const wanted = new Set([...inVolumes[resource], ...inVariables[resource]]);
     return new Map(
       await Promise.all(
         [...wanted].map(async (name): Promise<readonly [string, T | null]> => {
@@ -148,21 +113,25 @@ export async function readSources(
   };
   const configMaps = await read<ConfigMap>('configMaps');
   const secrets = await read<Secret>('secrets');
-  const texts = new Map<TokenProjection, string>();
+  const texts = new Map<string, string>();
   for (const projection of inVolumes.tokens) {
     const text = await tokens.get(pod, projection);
-    if (text !== null) texts.set(projection, text);
+    if (text !== null) texts.set(keyOf(projection), text);
   }
   return {
     configMap: (name) => configMaps.get(name) ?? null,
     secret: (name) => secrets.get(name) ?? null,
     services,
     token: (projection) => {
-      const text = texts.get(projection);
+      const text = texts.get(keyOf(projection));
       if (text !== undefined) return text;
       throw new ConfigError(`serviceaccount "${pod.spec?.serviceAccountName ?? 'default'}" not found`);
     },
   };
+}
+
+function keyOf({ audience = '', path }: TokenProjection): string {
+  return `${audience}\0${path}`;
 }
 
 /** A namespace that is being deleted issues no tokens. Its service accounts will soon be missing too. */

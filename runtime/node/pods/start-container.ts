@@ -46,7 +46,9 @@ export async function startContainer(
   };
   // Check for missing objects before the pull. Otherwise, each failed start would pull the image again.
   const check = async () => void (await gather(parts, start));
-  const image = await parts.images.provide(pod, action.container, check).catch(toStartError);
+  const last = lastRun(seen.containers, action.container.name);
+  const lastId = last !== null && last.wantedImage === action.container.image ? last.imageId : '';
+  const image = await parts.images.provide(pod, action.container, check, lastId).catch(toStartError);
   const context = await gather(parts, start).catch(toStartError);
   const grants = (await parts.grantDevices?.(pod, action.container)) ?? [];
   // Containers go before sandboxes. Otherwise, the first of many pods would wait for all their sandboxes.

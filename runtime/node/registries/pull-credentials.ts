@@ -14,7 +14,7 @@ export interface CredentialSources {
   readonly logins: Pick<ApiClient, 'get'>;
   readonly registries: readonly Registry[];
   /** Called for each Secret that cannot be used. */
-  readonly warn: (message: string) => void;
+  readonly warn: (message: string, cause: unknown) => void;
 }
 
 /** Returns the credentials in the order in which to try them: by server, and those of the pod first. */
@@ -27,7 +27,7 @@ export async function pullCredentials(
   const endpoints = endpointsOf(registries, host);
   const hasMirrors = endpoints.some((endpoint) => endpoint.host !== host);
   const skip = (what: string) => (error: unknown) => {
-    warn(`Unable to use ${what}: ${messageOf(error)}`);
+    warn(`Unable to use ${what}: ${messageOf(error)}`, error);
     return [];
   };
   const all: Credential[] = [];

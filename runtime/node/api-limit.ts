@@ -1,0 +1,15 @@
+/** Limits the wait for the API. Without a quorum, a request can hang for long before it fails. */
+import { ApiError } from '../apiserver/status.ts';
+import type { Clock } from '../controllers/machinery/clock.ts';
+
+const limitMilliseconds = 5_000;
+
+/** @throws ApiError that counts as an outage, if the answer is late */
+export function withApiLimit<T>(clock: Clock, answer: Promise<T>): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const callOff = clock.after(limitMilliseconds, () =>
+      reject(new ApiError('ServiceUnavailable', 'the API did not answer in time')),
+    );
+    answer.then(resolve, reject).finally(callOff);
+  });
+}
