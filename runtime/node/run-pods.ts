@@ -32,6 +32,7 @@ import { isFinal } from './plan/phase.ts';
 import { planPod } from './plan/plan-pod.ts';
 import { actOnPlan } from './pods/act-on-plan.ts';
 import type { PodActorParts } from './pods/actor-parts.ts';
+import { expireTokens } from './pods/expire-tokens.ts';
 import { followEngine } from './pods/follow-engine.ts';
 import { observePod } from './pods/observe-pod.ts';
 import type { PodDirectories } from './pods/places.ts';
@@ -62,6 +63,8 @@ export interface RunPodsOptions {
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
   readonly node: PodActorParts['node'];
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds?: () => readonly string[];
   readonly pulls?: PullSupport;
   readonly grantDevices?: GrantDevices;
   /** The sysctls that pods may set besides the safe ones: names, or prefixes such as `net.core.*`. */
@@ -224,6 +227,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     queue.add(uid);
   });
   for (const uid of podsWithFiles(directories)) queue.add(uid);
+  void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
   void followEngine({ engine, podEngine, clock, signal }, onChange);
   const { readState = () => readMachineState(directories.logs) } = options;
   const collector = new ImageCollector({ ...duties, readState });

@@ -69,6 +69,8 @@ export interface NodeOptions {
   readonly registries: () => readonly Registry[];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds: () => readonly string[];
   readonly machine: Machine;
   readonly clock: Clock;
   readonly log: Log;
@@ -257,6 +259,7 @@ async function start(
     directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
     grantDevices: state.devices.grant,
     allowedSysctls: options.allowedSysctls,
+    tokenKeyIds: options.tokenKeyIds,
     pulls: { socket: places.engine, directory: places.registries, registries, logins },
     node: () => {
       const { addresses, allocatable } = observe() ?? own;

@@ -80,6 +80,8 @@ export interface ApiAccess extends Access {
   readonly special: SpecialHandlers;
   /** Signs the tokens that are stored in Secrets of service accounts. These tokens do not expire. */
   readonly accountTokens: AccountTokens;
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds: () => readonly string[];
   readonly issuerDocuments: () => readonly IssuerDocument[];
   readonly close: () => void;
 }
@@ -155,6 +157,7 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
         return isOurs && keysFor(signing().verification, token.keyId).length === 0;
       },
     },
+    tokenKeyIds: () => signing().verification.map(({ keyId }) => keyId),
     issuerDocuments: () => issuerDocuments(issuer, `${issuer}/openid/v1/jwks`, signing().verification),
     close: () => {
       policies.close();

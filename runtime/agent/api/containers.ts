@@ -24,6 +24,8 @@ export interface ContainersOptions {
   readonly members: Members;
   readonly ranges: () => ClusterRanges;
   readonly registries: () => Config['registries'];
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds: () => readonly string[];
   readonly clock: Clock;
   readonly log: Log;
 }

@@ -297,6 +297,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     log,
     observe: () => nodeOf(observe()),
     registries: () => options.settings().registries,
+    tokenKeyIds: access.tokenKeyIds,
     onChange: () => ownNode.reportNow(),
   });
   const ownNode = startNodeAgentApi({

@@ -2,7 +2,7 @@ import t from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
-import { realClock } from '../machinery/clock.ts';
+import { type Clock, realClock } from '../machinery/clock.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 import { nextStartInMs, planCronJob } from './plan-cron-job.ts';
 
@@ -108,4 +108,30 @@ t.test('a cron job starts a job in the cluster, and lists it as active', async (
   });
   const job = await client.get({ ...resources.jobs, namespace: 'd', name: status[0]?.name ?? '' });
   t.match(job.metadata.ownerReferences, [{ kind: 'CronJob', name: 'n', controller: true }]);
+});
+
+t.test('a daily cron job starts when the clock is set past its time', async (t) => {
+  const cluster = await openCluster(t);
+  const { client } = cluster;
+  const hourMs = 3_600_000;
+  let stepMs = 0;
+  const clock: Clock = {
+    ...realClock,
+    wallNow: () => Date.now() + stepMs,
+    after: (ms, run) => {
+      // Set the clock as soon as the controller waits for the start time.
+      if (ms > 3 * hourMs && ms <= 5 * hourMs) stepMs = 6 * hourMs;
+      return realClock.after(ms, run);
+    },
+  };
+  runWorkloads(t, cluster, { clock });
+  runControllers(t, cluster);
+  await client.create(resources.namespaces, namespaceOf('d'));
+  const template = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
+  const schedule = `0 ${(new Date().getUTCHours() + 5) % 24} * * *`;
+  const daily = cronJob({ schedule, timeZone: 'UTC', jobTemplate: { spec: { template } } });
+  await client.create(resources.cronJobs, { ...daily, metadata: { name: 'n', namespace: 'd' } });
+  const jobs = async () => (await client.list({ ...resources.jobs, namespace: 'd' })).items;
+  await until('a job exists', async () => (await jobs()).length > 0, 25);
+  t.equal((await jobs()).length, 1);
 });

@@ -3,6 +3,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { keyOf, resources } from '../client/places.ts';
 import type { ControllerContext } from '../controller-context.ts';
+import { followClockSteps } from '../machinery/clock-steps.ts';
 import { runController } from '../machinery/controller.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, isControlledBy } from '../machinery/ownership.ts';
@@ -22,7 +23,7 @@ export function runCronJobs(context: ControllerContext, isTimeAgreed = () => tru
     const { namespace = '' } = job.metadata;
     return owner?.kind === 'CronJob' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
   };
-  runController<ObservedCronJob, CronAction>(
+  const queue = runController<ObservedCronJob, CronAction>(
     {
       name: 'cron jobs',
       sources: [
@@ -53,4 +54,7 @@ export function runCronJobs(context: ControllerContext, isTimeAgreed = () => tru
     },
     context,
   );
+  void followClockSteps(clock, context.signal, () => {
+    for (const cronJob of cronJobs.lister.all()) queue.add(keyOf(cronJob));
+  });
 }

@@ -3,6 +3,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { fakeClock } from '../../controllers/testing/fake-clock.ts';
+import { expireTokens } from './expire-tokens.ts';
 import { PodTokens } from './read-sources.ts';
 
 t.test('PodTokens renews a token before it expires, and at least once a day', async (t) => {
@@ -48,3 +49,28 @@ t.test(
     t.equal(await tokens.get(pod, projection), 'first', 'also while the namespace is deleted');
   },
 );
+
+t.test('expireTokens renews a token when its key is dropped, or the clock is set', async (t) => {
+  const fake = fakeClock();
+  let [stepMs, keys] = [0, ['old']];
+  const clock = { ...fake, wallNow: () => fake.wallNow() + stepMs };
+  const header = () => Buffer.from(JSON.stringify({ kid: keys[0] })).toString('base64url');
+  const post = async () => ({ status: { token: `${header()}.e30.AA` } });
+  const tokens = new PodTokens({ post } as unknown as ApiClient, clock.now);
+  const changed: string[] = [];
+  const { signal } = new AbortController();
+  void expireTokens({ tokens, keyIds: () => keys, onChange: (uid) => changed.push(uid), clock, signal });
+  for (const [nextKeys, nextStepMs, isDue] of [
+    [['new', 'old'], 0, false],
+    [['new'], 0, true],
+    [['new'], 1e7, true],
+    [['new'], 0, true],
+    [['new'], 500, false],
+  ] as const) {
+    await tokens.get({ metadata: { uid: 'u' } }, { path: 'token' });
+    [stepMs, keys] = [nextStepMs, [...nextKeys]];
+    await clock.advance(30_000);
+    t.same(changed.splice(0), isDue ? ['u'] : []);
+    t.equal(tokens.renewInMs('u') === 0, isDue);
+  }
+});

@@ -86,6 +86,16 @@ export class PodTokens {
     return Math.max(0, Math.min(...own.map(([, { renewAtMs }]) => renewAtMs)) - this.#now());
   }
 
+  /** Makes the matching tokens due for renewal. Returns the UIDs of their pods. */
+  expire(matches: (token: string) => boolean): readonly string[] {
+    const nowMs = this.#now();
+    const found = [...this.#known].filter(
+      ([, { text, renewAtMs }]) => renewAtMs > nowMs && text !== null && matches(text),
+    );
+    for (const [key, { text }] of found) this.#known.set(key, { text, renewAtMs: nowMs });
+    return found.map(([key]) => key.slice(0, key.indexOf('\0')));
+  }
+
   forget(uid: string): void {
     for (const key of this.#known.keys()) if (key.startsWith(`${uid}\0`)) this.#known.delete(key);
   }

@@ -1,0 +1,18 @@
+/** Notices when the wall clock is set. Timers are monotonic, so those that wait for a date are then wrong. */
+import { type Clock, pause } from './clock.ts';
+
+const everyMilliseconds = 10_000;
+const leastStepMilliseconds = 10_000;
+
+/** Calls `onStep` after each step in either direction. Small steps add up. Resolves when `signal` aborts. */
+export async function followClockSteps(clock: Clock, signal: AbortSignal, onStep: () => void): Promise<void> {
+  let knownMs = clock.wallNow() - clock.now();
+  while (!signal.aborted) {
+    const offsetMs = clock.wallNow() - clock.now();
+    if (Math.abs(offsetMs - knownMs) >= leastStepMilliseconds) {
+      knownMs = offsetMs;
+      onStep();
+    }
+    await pause(clock, everyMilliseconds, signal);
+  }
+}
