@@ -90,3 +90,7 @@ t.test('on an emulated processor, Node.js runs with its usual options and with -
   const [, usual = ''] = /^Environment="(NODE_OPTIONS=[^"]*)"$/m.exec(read('system/trivet.service')) ?? [];
   t.ok(read('system/trivet-emulation.service').includes(`echo "${usual} --jitless"`));
 });
+
+t.test('the cache of the pod network does not survive a reboot', async (t) => {
+  t.match(read('tmpfiles.d/trivet.conf'), /^R! \/var\/lib\/cni$/m);
+});

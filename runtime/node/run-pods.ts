@@ -50,6 +50,7 @@ import { relieveNode } from './pressure/relieve-node.ts';
 import { Probes } from './probes/run-probes.ts';
 import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, longestRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
+import { StuckPods } from './status/stuck-pods.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
 import { PodVolumes } from './volumes/pod-volumes.ts';
 
@@ -89,6 +90,8 @@ const workers = 200;
 const startsAtOnce = 8;
 
 export interface RunningPods {
+  /** Returns full sentences for `trivet status`. */
+  readonly warnings: () => readonly string[];
   /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
   readonly stopAll: (limitMilliseconds: number) => Promise<void>;
 }
@@ -127,6 +130,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const allocatable = () => options.node().allocatable;
   const volumes = new PodVolumes({ api, ask, tell, directories, earlier, allocatable });
   const notices = new PodNotices(tell);
+  const stuck = new StuckPods(tell, clock.now);
   const ready = Promise.all([pods.synced, services.synced]).then(() => {
     try {
       earlier.record(allPods());
@@ -211,12 +215,14 @@ export function runPods(options: RunPodsOptions): RunningPods {
     workers,
     longestRetryMilliseconds,
     signal,
-    work,
+    work: (uid) => work(uid).then(() => stuck.forget(uid)),
     onFailure: (uid, error, retryInMs) => {
       const isUsual = isOutage(error) || (error instanceof CriError && error.code === 'unavailable');
       const fields = { uid, retryInMs: Math.round(retryInMs), error: messageOf(error) };
       if (isUsual) log.debug(fields, 'a pod waits for the API or the container engine');
       else log.warn(fields, 'the node could not complete its work for a pod, and tries again');
+      const pod = findPod(uid);
+      if (pod !== null && !isUsual) stuck.add(pod, messageOf(error));
     },
   });
   pods.listen(({ old, next }) => {
@@ -236,6 +242,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   void relieveNode({ ...duties, pods: activePods, directories, ask, readState, tidyDisk, podEnds, earlier });
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
+    warnings: () => stuck.warnings(),
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,

@@ -28,6 +28,7 @@ import type { Machine } from './container/resources.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
+import { followEngineHealth } from './engine/engine-health.ts';
 import { registerImages } from './engine/register-images.ts';
 import { readRootImages } from './engine/root-images.ts';
 import { askHelper } from './helper.ts';
@@ -98,6 +99,8 @@ export interface RunningNode {
   readonly engineVersion: () => string;
   /** The reason why this node cannot run containers now; '' if it can. */
   readonly problem: () => string;
+  /** Returns full sentences for `trivet status`. */
+  readonly warnings: () => readonly string[];
   readonly devices: () => CountedResources;
   readonly localPods: () => LocalPods;
   /**
@@ -154,10 +157,17 @@ export function startNode(options: NodeOptions): RunningNode {
   mkdirSync(path.dirname(places.request), { recursive: true });
   writeFileSync(places.request, '');
   let pods: RunningPods | null = null;
+  const onHealth = (problem: string): void => {
+    state.problem = problem;
+    if (problem === '') log.info('the container engine answers again');
+    else log.error(problem);
+    options.onChange();
+  };
   const run = async (): Promise<void> => {
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       try {
         pods = await start(options, engine, state, signal);
+        void followEngineHealth({ engine, onChange: onHealth, clock, signal });
         return options.onChange();
       } catch (error) {
         if (state.problem !== messageOf(error))
@@ -171,6 +181,10 @@ export function startNode(options: NodeOptions): RunningNode {
   return {
     engineVersion: () => state.version,
     problem: () => state.problem,
+    warnings: () => {
+      if (pods === null) return [];
+      return state.problem === '' ? pods.warnings() : [`This node is not ready: ${state.problem}`];
+    },
     devices: () => state.devices?.counts() ?? {},
     localPods: () => ({
       engine,

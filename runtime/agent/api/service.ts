@@ -314,6 +314,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     serveRollout: updates.serve,
     warnings: async () => [
       ...(await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
+      ...(containers.node?.warnings() ?? []),
       ...settingsWarnings(config.dataDirectory, config.node),
     ],
     close: async () => {
