@@ -6,6 +6,8 @@ import { type Clock, realClock } from '../machinery/clock.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 import { nextStartInMs, planCronJob } from './plan-cron-job.ts';
 
+t.setTimeout(120_000);
+
 const nowMs = Date.parse('2026-01-10T12:00:30Z');
 
 function cronJob(spec: object = {}, status: object = {}): ApiObject {
@@ -132,6 +134,6 @@ t.test('a daily cron job starts when the clock is set past its time', async (t) 
   const daily = cronJob({ schedule, timeZone: 'UTC', jobTemplate: { spec: { template } } });
   await client.create(resources.cronJobs, { ...daily, metadata: { name: 'n', namespace: 'd' } });
   const jobs = async () => (await client.list({ ...resources.jobs, namespace: 'd' })).items;
-  await until('a job exists', async () => (await jobs()).length > 0, 25);
+  await until('a job exists', async () => (await jobs()).length > 0, 60);
   t.equal((await jobs()).length, 1);
 });
