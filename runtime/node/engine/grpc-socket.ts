@@ -1,6 +1,6 @@
 /**
- * gRPC over containerd's unix socket. Loads the gRPC library only at the first call, to save its memory on
- * nodes without containers. Reconnects automatically after a restart of containerd.
+ * gRPC over a unix socket or plain TCP. Loads the gRPC library only at the first call, to save its memory
+ * on nodes without containers. Reconnects automatically after a restart of containerd.
  */
 import type * as grpc from '@grpc/grpc-js';
 import { toCriError } from './cri-error.ts';
@@ -19,6 +19,14 @@ export interface CallOptions {
   /** Cancels the call. */
   readonly signal?: AbortSignal | undefined;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** A server that is not trusted, such as a pod. */
+export interface TcpServer {
+  /** An IP address. */
+  readonly host: string;
+  readonly port: number;
+  readonly maxMessageBytes: number;
 }
 
 interface Open {
@@ -41,12 +49,16 @@ const channelOptions: grpc.ChannelOptions = {
 };
 
 export class GrpcSocket {
-  readonly #socket: string;
+  readonly #socket: string | TcpServer;
   readonly #server: string;
+  readonly #closed = Promise.withResolvers<void>();
   #open: Promise<Open> | null = null;
 
-  /** @param server the name of the server in messages */
-  constructor(socket: string, server = 'containerd') {
+  /**
+   * @param socket the path of a unix socket, or a TCP server
+   * @param server the name of the server in messages
+   */
+  constructor(socket: string | TcpServer, server = 'containerd') {
     this.#server = server;
     this.#socket = socket;
   }
@@ -109,20 +121,60 @@ export class GrpcSocket {
 
   close(): void {
     // If the library could not be loaded, each call has already failed with this error.
-    void this.#open?.then(({ client }) => client.close()).catch(() => {});
+    void this.#open
+      ?.then(({ client }) => client.close())
+      .catch(() => {})
+      .then(this.#closed.resolve);
+  }
+
+  /**
+   * The library closes a connection only if the server cooperates, so each probe of a hung pod would leave
+   * one open. The credentials are the only place where it shows its sockets.
+   */
+  #credentials(library: typeof grpc): grpc.ChannelCredentials {
+    const credentials = library.credentials.createInsecure();
+    if (typeof this.#socket === 'string') return credentials;
+    const create = credentials._createSecureConnector.bind(credentials);
+    credentials._createSecureConnector = (...words) => {
+      const connector = create(...words);
+      return {
+        ...connector,
+        connect: (socket) => {
+          void this.#closed.promise.then(() => socket.destroy());
+          return connector.connect(socket);
+        },
+      };
+    };
+    return credentials;
   }
 
   #opened(): Promise<Open> {
+    const [target, options] = channelOf(this.#socket);
     this.#open ??= import('@grpc/grpc-js').then((library) => ({
       library,
-      client: new library.Client(
-        `unix:${this.#socket}`,
-        library.credentials.createInsecure(),
-        channelOptions,
-      ),
+      client: new library.Client(target, this.#credentials(library), {
+        ...channelOptions,
+        ...options,
+      }),
     }));
     return this.#open;
   }
+}
+
+function channelOf(socket: string | TcpServer): readonly [target: string, options: grpc.ChannelOptions] {
+  if (typeof socket === 'string') return [`unix:${socket}`, {}];
+  const { host, port, maxMessageBytes } = socket;
+  const [scheme, authority] = host.includes(':')
+    ? ['ipv6', `[${host}]:${port}`]
+    : ['ipv4', `${host}:${port}`];
+  return [
+    `${scheme}:${authority}`,
+    {
+      'grpc.default_authority': authority,
+      'grpc.max_receive_message_length': maxMessageBytes,
+      'grpc.enable_retries': 0,
+    },
+  ];
 }
 
 function metadataOf(library: typeof grpc, { headers }: CallOptions): grpc.Metadata {

@@ -24,7 +24,7 @@ t.test('a probe or hook with an invalid request fails, but does not reject', asy
     [{ tcpSocket: { port: 'web' } }, /none named "web"/],
     [{ httpGet: { port: 70_000 } }, /port/i],
     [{ httpGet: { port: 1, httpHeaders } }, /invalid character/i],
-    [{ grpc: { port: 70_000 } }, /url/i],
+    [{ grpc: { port: 70_000 } }, /port/i],
   ];
   for (const [probe, why] of cases) {
     t.match(await askProbe(engine, probe, probed), {
@@ -90,7 +90,8 @@ t.test('a gRPC probe asks for the health of the service that it names', async (t
   server.on('stream', (stream) => {
     stream.on('data', (part: Buffer) => asked.push(part));
     stream.on('end', () => {
-      stream.respond({ ':status': 200, 'content-type': 'application/grpc' });
+      stream.respond({ ':status': 200, 'content-type': 'application/grpc' }, { waitForTrailers: true });
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': '0' }));
       stream.end(Buffer.from([0, 0, 0, 0, 2, 0x08, 0x01]));
     });
   });

@@ -1,56 +1,47 @@
 /** Asks a gRPC server for its health. (grpc.health.v1.Health/Check) */
-import http2 from 'node:http2';
+import { plainMessages } from '../../encoding/message-table.ts';
+import { messageOf } from '../../message-of.ts';
+import { CriError } from '../engine/cri-error.ts';
+import { GrpcSocket } from '../engine/grpc-socket.ts';
 
-const frameHeaderBytes = 5;
-/** The encoded message `HealthCheckResponse { status: SERVING }`. */
-const serving = Buffer.from([0x08, 0x01]);
+const { codec } = plainMessages({
+  Request: { service: 'string 1' },
+  Response: { status: 'int32 1' },
+} as const);
+const check = {
+  path: '/grpc.health.v1.Health/Check',
+  encode: codec('Request').encode,
+  decode: codec('Response').decode,
+};
+const statuses = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
+const maxMessageBytes = 4096;
+const maxReasonLength = 1024;
 
 /** Returns null if the service is healthy, otherwise the reason. */
-export function askGrpcHealth(
+export async function askGrpcHealth(
   host: string,
   port: number,
   service: string,
   milliseconds: number,
 ): Promise<string | null> {
-  return new Promise((resolve) => {
-    const session = http2.connect(`http://${host.includes(':') ? `[${host}]` : host}:${port}`);
-    const settle = (why: string | null): void => {
-      clearTimeout(timer);
-      session.destroy();
-      resolve(why);
-    };
-    const timer = setTimeout(
-      () => settle(`timeout: the service did not answer within ${milliseconds / 1000}s`),
-      milliseconds,
-    );
-    session.on('error', (error) => settle(error.message));
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': '/grpc.health.v1.Health/Check',
-      'content-type': 'application/grpc',
-      te: 'trailers',
-    });
-    const pieces: Buffer[] = [];
-    stream.on('data', (piece: Buffer) => pieces.push(piece));
-    stream.on('error', (error) => settle(error.message));
-    stream.on('end', () =>
-      settle(Buffer.concat(pieces).subarray(frameHeaderBytes).equals(serving) ? null : 'service unhealthy'),
-    );
-    stream.end(requestFor(service));
-  });
-}
-
-/** Encodes the message `HealthCheckRequest { service }` in a gRPC frame. */
-function requestFor(service: string): Buffer {
-  const name = Buffer.from(service);
-  const header = Buffer.from([0x0a, ...varint(name.length)]);
-  const message = name.length === 0 ? name : Buffer.concat([header, name]);
-  const frame = Buffer.alloc(frameHeaderBytes);
-  frame.writeUInt32BE(message.length, 1);
-  return Buffer.concat([frame, message]);
-}
-
-/** Encodes a number as protobuf does: seven bits in each byte, with the top bit set if more bytes follow. */
-function varint(value: number): readonly number[] {
-  return value < 0x80 ? [value] : [(value % 0x80) + 0x80, ...varint(Math.floor(value / 0x80))];
+  if (port < 1 || port > 65_535) return `invalid port number: ${port}`;
+  const socket = new GrpcSocket({ host, port, maxMessageBytes }, 'the health service');
+  const ending = new AbortController();
+  try {
+    let answer: string | null = null;
+    // Read the answer as a stream, to hang up on a server that sends a second message.
+    const options = { limitMilliseconds: milliseconds, signal: ending.signal };
+    for await (const { status } of socket.responses(check, service === '' ? {} : { service }, options)) {
+      if (answer !== null) return 'the health service sent more than one answer';
+      answer = statuses[status] ?? String(status);
+    }
+    return answer === 'SERVING' ? null : `service unhealthy (responded with "${answer ?? ''}")`;
+  } catch (error) {
+    if (error instanceof CriError && error.code === 'deadlineExceeded')
+      return `timeout: the service did not answer within ${milliseconds / 1000}s`;
+    return messageOf(error).slice(0, maxReasonLength);
+  } finally {
+    ending.abort();
+    socket.close();
+  }
 }
