@@ -8,6 +8,7 @@ import type { Config } from '../../config/schema.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
 import type { Members } from '../../network/members.ts';
+import { readMaxProcesses } from '../../node/container/process-limits.ts';
 import { type ObservedNode, type RunningNode, startNode } from '../../node/start-node.ts';
 
 const megabyte = 1_000_000;
@@ -54,6 +55,7 @@ export function openContainers({ config, ...options }: ContainersOptions): Conta
     },
     machine: {
       memoryBytes: os.totalmem(),
+      maxProcesses: readMaxProcesses(os.totalmem()),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     },
   });

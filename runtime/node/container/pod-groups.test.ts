@@ -1,6 +1,7 @@
 import t from 'tap';
 import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { groupsFor } from './pod-groups.ts';
+import { readMaxProcesses, withProcessLimits } from './process-limits.ts';
 
 const allocatable = { cpu: '2', memory: '800Mi' };
 const container = (name: string, resources: Container['resources']): Container => ({ name, resources });
@@ -50,4 +51,18 @@ t.test('a pod has no limit if one of its containers has none', async (t) => {
     path: '/kubepods/podu',
     settings: { 'memory.max': String(1024 ** 3) },
   });
+});
+
+t.test('one pod and all pods get only a part of the processes that the kernel allows', async (t) => {
+  const limitsOf = (controllers: string, isEarlier: boolean) => {
+    const files: Record<string, string> = { 'threads-max': '6000\n', pid_max: '32768\n' };
+    const maxProcesses = readMaxProcesses(1e9, (file) => files[file.split('/').at(-1) ?? ''] ?? controllers);
+    const machine = { memoryBytes: 1e9, hasUnifiedGroups: true, maxProcesses };
+    return withProcessLimits(groupsFor(podWith(), [], allocatable), machine, isEarlier).map(
+      ({ settings }) => settings['pids.max'] ?? '',
+    );
+  };
+  t.same(limitsOf('cpu pids', false), ['4500', '', '', '1500']);
+  t.same(limitsOf('cpu pids', true), ['4500', '', '', '']);
+  t.same(limitsOf('cpu', false), ['', '', '', '']);
 });

@@ -27,6 +27,8 @@ export interface Machine {
   readonly memoryBytes: number;
   /** Whether the machine uses only version 2 of cgroups. Build machines often use both versions. */
   readonly hasUnifiedGroups: boolean;
+  /** The kernel's limit of processes and threads. Missing if cgroups cannot limit them. */
+  readonly maxProcesses?: number | undefined;
 }
 
 export function resourcesOf(

@@ -6,6 +6,7 @@ import { messageOf } from '../../message-of.ts';
 import { readMachineDns } from '../../network/dns/machine-dns.ts';
 import { podDns } from '../../network/dns/pod-dns.ts';
 import { groupsFor } from '../container/pod-groups.ts';
+import { withProcessLimits } from '../container/process-limits.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { longestHostname, wantedHostname } from './hosts-file.ts';
@@ -35,7 +36,8 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
         pod,
         `the FQDN ${wantedHostname(pod)} is too long for setHostnameAsFQDN: shorten it to ${longestHostname} characters`,
       );
-    for (const group of groups) await ask({ operation: 'makeCgroup', ...group });
+    for (const group of withProcessLimits(groups, machine, parts.earlier.has(pod)))
+      await ask({ operation: 'makeCgroup', ...group });
     const runtimeHandler = await handlerOf(api, pod);
     await parts.turns.take(() => engine.runPodSandbox({ config, runtimeHandler }));
   } catch (error) {

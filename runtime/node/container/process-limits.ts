@@ -1,0 +1,44 @@
+/** Limits the processes of pods, so that a fork bomb leaves room for other pods and for the system. */
+import { readFileSync } from 'node:fs';
+import type { PodGroup } from './pod-groups.ts';
+import type { Machine } from './resources.ts';
+
+const shareOfAllPods = 0.75;
+const shareOfOnePod = 0.25;
+/** By default, the kernel allows one thread for this much memory. */
+const bytesPerThread = 128 * 1024;
+
+/**
+ * @param groups from the cgroup of all pods to that of one pod
+ * @param isEarlier whether the pod's workload ran before pods had a limit of their own
+ */
+export function withProcessLimits(
+  groups: readonly PodGroup[],
+  { maxProcesses }: Machine,
+  isEarlier: boolean,
+): readonly PodGroup[] {
+  if (maxProcesses === undefined) return groups;
+  const limited = ({ path, settings }: PodGroup, share: number): PodGroup => ({
+    path,
+    settings: { ...settings, 'pids.max': String(Math.floor(maxProcesses * share)) },
+  });
+  return groups.map((group, index) => {
+    if (index === 0) return limited(group, shareOfAllPods);
+    return index === groups.length - 1 && !isEarlier ? limited(group, shareOfOnePod) : group;
+  });
+}
+
+/** Returns `Machine.maxProcesses`. */
+export function readMaxProcesses(memoryBytes: number, read = textOf): number | undefined {
+  if (!/\bpids\b/.test(read('/sys/fs/cgroup/cgroup.controllers'))) return undefined;
+  const limitOf = (name: string) => Number(read(`/proc/sys/kernel/${name}`)) || memoryBytes / bytesPerThread;
+  return Math.min(limitOf('threads-max'), limitOf('pid_max'));
+}
+
+function textOf(file: string): string {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch {
+    return '';
+  }
+}
