@@ -44,6 +44,7 @@ import { ShimGroups } from './pods/shim-groups.ts';
 import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import { Turns } from './pods/turns.ts';
+import { removeFinishedContainers } from './pressure/finished-containers.ts';
 import { type MachineState, readMachineState } from './pressure/machine-state.ts';
 import { PodEnds } from './pressure/pod-ends.ts';
 import { relieveNode } from './pressure/relieve-node.ts';
@@ -57,6 +58,8 @@ import { PodVolumes } from './volumes/pod-volumes.ts';
 export interface RunPodsOptions {
   readonly nodeName: string;
   readonly api: ApiClient;
+  /** A client that may read all PersistentVolumes. Default: `api`. */
+  readonly volumeReader?: ApiClient;
   readonly informers: Informers;
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer;
@@ -238,11 +241,24 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const { readState = () => readMachineState(directories.logs) } = options;
   const collector = new ImageCollector({ ...duties, readState });
   void collector.run();
-  const tidyDisk = () => collector.collect();
-  void relieveNode({ ...duties, pods: activePods, directories, ask, readState, tidyDisk, podEnds, earlier });
+  let diskWarnings: readonly string[] = [];
+  void relieveNode({
+    ...duties,
+    pods: activePods,
+    volumeReader: options.volumeReader ?? api,
+    directories,
+    ask,
+    readState,
+    podEnds,
+    earlier,
+    tidyDisk: () => removeFinishedContainers(engine, allPods()).finally(() => collector.collect()),
+    onWarnings: (warnings) => {
+      diskWarnings = warnings;
+    },
+  });
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
-    warnings: () => stuck.warnings(),
+    warnings: () => [...diskWarnings, ...stuck.warnings()],
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,

@@ -267,6 +267,7 @@ async function start(
     nodeName: own.name,
     api,
     informers,
+    volumeReader: volumes,
     endpointSlices: readerInformers.of(resources.endpointSlices),
     engine,
     ask,

@@ -8,16 +8,29 @@ export interface PodUse {
   readonly requestedBytes: number;
 }
 
+export interface Usefulness {
+  /** A pod that uses less is not worth evicting. */
+  readonly leastBytes: number;
+  /** If the larger pods together use less, something else causes the shortage. */
+  readonly leastTotalBytes: number;
+}
+
 /** Pods with at least this priority (`system-cluster-critical`) are never evicted. The cluster needs them. */
 const criticalPriority = 2_000_000_000;
 
 /**
  * Prefers pods that use more than they have requested. Among these, prefers the lowest priority, and then the
  * pod that exceeds its request the most. Returns null if no pod may be evicted, or if eviction would free
- * nothing.
+ * too little.
  */
-export function chooseVictim(pods: readonly PodUse[]): PodUse | null {
-  const candidates = pods.filter(({ priority, usedBytes }) => priority < criticalPriority && usedBytes > 0);
+export function chooseVictim(
+  pods: readonly PodUse[],
+  { leastBytes, leastTotalBytes }: Usefulness,
+): PodUse | null {
+  const candidates = pods.filter(
+    ({ priority, usedBytes }) => priority < criticalPriority && usedBytes >= leastBytes,
+  );
+  if (candidates.reduce((sum, { usedBytes }) => sum + usedBytes, 0) < leastTotalBytes) return null;
   const excess = ({ usedBytes, requestedBytes }: PodUse): number => usedBytes - requestedBytes;
   const [first = null] = candidates.toSorted(
     (a, b) =>

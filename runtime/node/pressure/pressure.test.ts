@@ -22,7 +22,7 @@ t.test('chooseVictim first chooses pods that exceed their requests, and never cr
   ];
   const order: string[] = [];
   for (let left = pods; ; ) {
-    const victim = chooseVictim(left);
+    const victim = chooseVictim(left, { leastBytes: 1, leastTotalBytes: 0 });
     if (victim === null) break;
     order.push(victim.uid);
     left = left.filter((one) => one !== victim);

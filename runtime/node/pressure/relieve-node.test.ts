@@ -7,6 +7,7 @@ import { type Clock, realClock } from '../../controllers/machinery/clock.ts';
 import { until } from '../../testing/until.ts';
 import { serveLog } from '../connections/local-pods.ts';
 import { whyNoContainers } from '../engine/testing/engine.ts';
+import { createClaim } from '../testing/create-claim.ts';
 import { openNode } from '../testing/open-node.ts';
 import type { MachineState } from './machine-state.ts';
 
@@ -76,3 +77,44 @@ t.test('a pod is evicted if its volume is too large', { skip: whyNoContainers() 
   const request = { query: new URLSearchParams() } as unknown as HttpRequest;
   t.equal((await serveLog(local, pod, request)).code, 200, 'the log stays');
 });
+
+t.test(
+  'a full disk costs finished containers, but no pod that frees nothing',
+  { skip: whyNoContainers() },
+  async (t) => {
+    const state = {
+      availableMemoryBytes: 1e9,
+      leastMemoryBytes: 1e8,
+      usedDisk: 0.5,
+      freeInodes: 1,
+      diskBytes: 1e9,
+    };
+    const clock: Clock = { ...realClock, after: (ms, run) => realClock.after(Math.min(ms, 500), run) };
+    const node = await openNode(t, { readState: () => state, clock });
+    await createClaim(node);
+    const command = ['sh', '-c', 'head -c 41943040 /dev/zero >/data/file; echo full; sleep 1000'];
+    const main = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
+    const volumes = [
+      { name: 'data', persistentVolumeClaim: { claimName: 'data' } },
+      { name: 'unused', emptyDir: {} },
+    ];
+    await node.create('db', command, { main, volumes });
+    await node.output('job', 'echo done');
+    await until(
+      'the claim is full',
+      async () => (await node.logOf('db').catch(() => '')).includes('full'),
+      30,
+    );
+    state.usedDisk = 0.93;
+    await node.untilEvent(/ClaimFillsDisk: .*claim d\/data uses 40Mi/);
+    t.equal((await node.engine.client.listContainers({})).containers.length, 1);
+    await node.create('filler', command, { main, volumes: [{ name: 'data', emptyDir: {} }] });
+    await node.untilPhase('filler', 'Failed');
+    t.equal((await node.statusOf('db')).phase, 'Running');
+    t.match(await node.statusOf('job'), {
+      phase: 'Succeeded',
+      containerStatuses: [{ state: { terminated: { exitCode: 0 } } }],
+    });
+    t.match(await node.logOf('job'), 'done');
+  },
+);

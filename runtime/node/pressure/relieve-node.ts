@@ -4,42 +4,28 @@
  * (pkg/kubelet/eviction)
  */
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { type Clock, pause } from '../../controllers/machinery/clock.ts';
+import { pause } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import { podUsage } from '../../resources/quota/pod-usage.ts';
-import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import { bytesOf } from '../container/resources.ts';
-import type { CriClient } from '../engine/cri-client.ts';
-import type { CriMessage } from '../engine/cri-messages.ts';
-import type { TellEvent } from '../events.ts';
-import type { AskHelper } from '../helper.ts';
-import { plentifulDiskBytes } from '../images/plentiful-disk.ts';
-import { allContainersOf } from '../plan/observed.ts';
-import { podUidLabel } from '../pods/labels.ts';
-import { type PodDirectories, placesOf } from '../pods/places.ts';
 import { chooseVictim } from './choose-victim.ts';
-import { diskUse } from './disk-use.ts';
+import { type LargeClaimsOptions, reportLargeClaims } from './large-claims.ts';
 import type { MachineState } from './machine-state.ts';
-import { exceededDiskLimit, hasDiskLimit, type PodDiskUse } from './pod-disk-limits.ts';
+import { diskOfPods, freeableDisk, memoryOfPods } from './measure-pods.ts';
+import { exceededDiskLimit, hasDiskLimit } from './pod-disk-limits.ts';
 import type { PodEnds } from './pod-ends.ts';
+import { diskShortage, lacksInodes, mebibytes, memoryShortage, type Shortage } from './shortage.ts';
 
-export interface RelieveNodeOptions {
-  readonly engine: CriClient;
-  /** The pods of this node that have not ended. */
-  readonly pods: () => readonly Pod[];
-  readonly directories: PodDirectories;
-  readonly ask: AskHelper;
+export interface RelieveNodeOptions extends LargeClaimsOptions {
   readonly readState: () => MachineState;
-  /** Removes unused images from the disk. Pods are evicted only if that does not free enough space. */
+  /** Removes finished containers and unused images. Pods are evicted only if that is not enough. */
   readonly tidyDisk: () => Promise<void>;
-  /** The init containers of these workloads are not measured, because earlier versions did not limit them. */
-  readonly earlier?: Pick<EarlierWorkloads, 'has'>;
   readonly podEnds: PodEnds;
-  readonly tell: TellEvent;
+  /** Called with a description of the full disk, and with no text while the disk has room. */
+  readonly onWarnings: (warnings: readonly string[]) => void;
   /** Called with the UID of a pod that must end. */
   readonly onChange: (uid: string) => void;
-  readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
@@ -48,16 +34,28 @@ const usualMilliseconds = 10_000;
 /** Measuring directories keeps the disk busy, so it may take at most this fraction of the time. */
 const measuringShare = 0.02;
 const leastMeasuringMilliseconds = 30_000;
-const leastFreeDisk = 0.1;
-const leastFreeInodes = 0.05;
+/** containerd deletes files in the background, so their space is not free at once. */
+const tidyMilliseconds = 3_000;
+/** The time that the files of an evicted pod get to disappear. */
+const settleMilliseconds = 30_000;
+const explainMilliseconds = 300_000;
+/** When inodes are short, each file counts as this large. */
+const inodeBytes = 4096;
+
+/** The earliest times for the next steps against a full disk. */
+interface DiskSchedule {
+  evictAtMs: number;
+  explainAtMs: number;
+}
 
 /** Resolves when `signal` is aborted. */
 export async function relieveNode(options: RelieveNodeOptions): Promise<void> {
   const { clock, log, signal } = options;
   let measureAtMs = clock.now();
+  const schedule = { evictAtMs: 0, explainAtMs: 0 };
   while (!signal.aborted) {
     try {
-      await relievePressure(options);
+      await relievePressure(options, schedule);
       if (clock.now() >= measureAtMs) {
         const beganMs = clock.now();
         await enforceDiskLimits(options);
@@ -71,58 +69,64 @@ export async function relieveNode(options: RelieveNodeOptions): Promise<void> {
   }
 }
 
-async function relievePressure(options: RelieveNodeOptions): Promise<void> {
-  const { readState, tidyDisk, pods, podEnds } = options;
+async function relievePressure(options: RelieveNodeOptions, schedule: DiskSchedule): Promise<void> {
+  const { readState, pods, podEnds, clock } = options;
   // If a pod is already ending, wait for the memory and the disk space that it will free.
-  if (pods().some((pod) => podEnds.of(pod) !== null)) return;
-  const { availableMemoryBytes, leastMemoryBytes } = readState();
-  if (availableMemoryBytes < leastMemoryBytes) {
-    const why = `The node was low on resource: memory. Threshold quantity: ${mebibytes(leastMemoryBytes)}, available: ${mebibytes(availableMemoryBytes)}.`;
-    return await endOne(options, 'memory', why, await memoryOfPods(options));
+  let isFreeing = pods().some((pod) => podEnds.of(pod) !== null);
+  if (!isFreeing && memoryShortage(readState()) !== null)
+    isFreeing = endOne(options, memoryShortage, await memoryOfPods(options));
+  if (isFreeing) schedule.evictAtMs = clock.now() + settleMilliseconds;
+  if (diskShortage(readState()) !== null) return await relieveDisk(options, schedule);
+  schedule.explainAtMs = 0;
+  options.onWarnings([]);
+}
+
+async function relieveDisk(options: RelieveNodeOptions, schedule: DiskSchedule): Promise<void> {
+  const { readState, tidyDisk, pods, clock, log, signal } = options;
+  await tidyDisk().catch((error: unknown) =>
+    log.debug({ error: messageOf(error) }, 'the disk could not be tidied'),
+  );
+  await pause(clock, tidyMilliseconds, signal);
+  const shortage = diskShortage(readState());
+  if (shortage === null || signal.aborted) return;
+  if (clock.now() >= schedule.evictAtMs) {
+    const used = await freeableDisk(options, pods(), lacksInodes(readState()) ? inodeBytes : 0);
+    if (endOne(options, diskShortage, used)) schedule.evictAtMs = clock.now() + settleMilliseconds;
   }
-  if (!isDiskFull(readState())) return;
-  await tidyDisk();
-  const state = readState();
-  if (!isDiskFull(state)) return;
-  const { usedDisk, freeInodes } = state;
-  const free = `${Math.round((1 - usedDisk) * 100)} % of the disk and ${Math.round(freeInodes * 100)} % of its inodes are free.`;
-  const uses = await diskOfPods(options, pods());
-  const totals = new Map([...uses].map(([uid, use]) => [uid, sumOf(use.containers) + sumOf(use.volumes)]));
-  await endOne(
-    options,
-    'ephemeral-storage',
-    `The node was low on resource: ephemeral-storage. ${free}`,
-    totals,
-  );
+  if (clock.now() < schedule.explainAtMs) return;
+  schedule.explainAtMs = clock.now() + explainMilliseconds;
+  const warning = [shortage.message, ...(await reportLargeClaims(options, shortage.leastBytes))].join(' ');
+  log.warn(warning);
+  options.onWarnings([warning]);
 }
 
-function isDiskFull({ usedDisk, freeInodes, diskBytes }: MachineState): boolean {
-  const leastBytes = Math.min(leastFreeDisk * diskBytes, plentifulDiskBytes);
-  return (1 - usedDisk) * diskBytes < leastBytes || freeInodes < leastFreeInodes;
-}
-
-async function endOne(
+/** Returns whether a pod was evicted. */
+function endOne(
   options: RelieveNodeOptions,
-  resource: 'memory' | 'ephemeral-storage',
-  why: string,
+  shortageOf: (state: MachineState) => Shortage | null,
   used: ReadonlyMap<string, number>,
-): Promise<void> {
+): boolean {
+  // Look again, because measuring the pods takes long on a strained machine, and the cause may be gone.
+  const shortage = shortageOf(options.readState());
+  if (shortage === null) return false;
   const pods = options.pods();
-  const victim = chooseVictim(
-    pods.map(({ metadata, spec }) => ({
-      uid: metadata?.uid ?? '',
-      priority: spec?.priority ?? 0,
-      usedBytes: used.get(metadata?.uid ?? '') ?? 0,
-      requestedBytes: bytesOf(podUsage({ spec }, 0)[`requests.${resource}`]),
-    })),
-  );
+  const uses = pods.map(({ metadata, spec }) => ({
+    uid: metadata?.uid ?? '',
+    priority: spec?.priority ?? 0,
+    usedBytes: used.get(metadata?.uid ?? '') ?? 0,
+    requestedBytes: bytesOf(podUsage({ spec }, 0)[`requests.${shortage.resource}`]),
+  }));
+  const victim = chooseVictim(uses, shortage);
   const pod = pods.find(({ metadata }) => metadata?.uid === victim?.uid);
   if (pod === undefined || victim === null) {
-    options.log.warn(`${why} There is no pod whose eviction would help.`);
-    return;
+    // A full disk can last for weeks, and has its own, rarer warning.
+    if (shortage.resource === 'memory')
+      options.log.warn(`${shortage.message} There is no pod whose eviction would help.`);
+    return false;
   }
   const use = `The pod was using ${mebibytes(victim.usedBytes)}, and requests ${mebibytes(victim.requestedBytes)}.`;
-  evict(options, pod, `${why} ${use}`);
+  evict(options, pod, `${shortage.message} ${use}`);
+  return true;
 }
 
 async function enforceDiskLimits(options: RelieveNodeOptions): Promise<void> {
@@ -142,51 +146,4 @@ function evict({ podEnds, tell, onChange, log }: RelieveNodeOptions, pod: Pod, m
   tell(pod, { type: 'Warning', reason: 'Evicted', message });
   log.warn({ pod: `${namespace}/${name}` }, `this node ends a pod: ${message}`);
   onChange(uid);
-}
-
-async function memoryOfPods({ engine }: RelieveNodeOptions): Promise<ReadonlyMap<string, number>> {
-  const used = new Map<string, number>();
-  for (const { uid, memory } of await statsOf(engine))
-    used.set(uid, (used.get(uid) ?? 0) + (memory?.workingSetBytes?.value ?? 0));
-  return used;
-}
-
-async function diskOfPods(
-  { engine, directories, ask, earlier }: RelieveNodeOptions,
-  pods: readonly Pod[],
-): Promise<ReadonlyMap<string, PodDiskUse>> {
-  const stats = await statsOf(engine);
-  const uses = new Map<string, PodDiskUse>();
-  for (const pod of pods) {
-    const places = placesOf(directories, pod);
-    const uid = pod.metadata?.uid ?? '';
-    const containers = new Map<string, number>();
-    for (const { name } of earlier?.has(pod) ? (pod.spec?.containers ?? []) : allContainersOf(pod)) {
-      const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
-      const layer = own?.writableLayer?.usedBytes?.value ?? 0;
-      containers.set(name, layer + (await diskUse(`${places.logs}/${name}`)));
-    }
-    const volumes = new Map<string, number>();
-    for (const { name, emptyDir } of pod.spec?.volumes ?? [])
-      if (emptyDir !== undefined && !emptyDir.medium)
-        volumes.set(name, (await ask({ operation: 'measure', path: places.volume(name) })).bytes ?? 0);
-    uses.set(uid, { containers, volumes });
-  }
-  return uses;
-}
-
-/** Returns the statistics of all running containers, each with the UID of its pod. */
-async function statsOf(
-  engine: CriClient,
-): Promise<readonly (CriMessage<'ContainerStats'> & { readonly uid: string })[]> {
-  const { stats } = await engine.listContainerStats({});
-  return stats.map((one) => ({ ...one, uid: one.attributes?.labels[podUidLabel] ?? '' }));
-}
-
-function sumOf(amounts: ReadonlyMap<string, number>): number {
-  return [...amounts.values()].reduce((sum, bytes) => sum + bytes, 0);
-}
-
-function mebibytes(bytes: number): string {
-  return `${Math.round(bytes / 1024 ** 2)}Mi`;
 }

@@ -1,0 +1,89 @@
+/** Measures the memory and the disk space that pods use. All results are by the pod's UID. */
+import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import type { CriMessage } from '../engine/cri-messages.ts';
+import type { AskHelper } from '../helper.ts';
+import { allContainersOf } from '../plan/observed.ts';
+import { podUidLabel } from '../pods/labels.ts';
+import { type PodDirectories, placesOf } from '../pods/places.ts';
+import { diskUse } from './disk-use.ts';
+import type { PodDiskUse } from './pod-disk-limits.ts';
+
+export interface MeasureOptions {
+  readonly engine: CriClient;
+  readonly directories: PodDirectories;
+  readonly ask: AskHelper;
+  /** The init containers of these workloads are not measured, because earlier versions did not limit them. */
+  readonly earlier?: Pick<EarlierWorkloads, 'has'>;
+}
+
+export async function memoryOfPods({ engine }: MeasureOptions): Promise<ReadonlyMap<string, number>> {
+  const used = new Map<string, number>();
+  for (const { uid, memory } of await statsOf(engine))
+    used.set(uid, (used.get(uid) ?? 0) + (memory?.workingSetBytes?.value ?? 0));
+  return used;
+}
+
+export async function diskOfPods(
+  options: MeasureOptions,
+  pods: readonly Pod[],
+): Promise<ReadonlyMap<string, PodDiskUse>> {
+  const { engine, directories, earlier } = options;
+  const stats = await statsOf(engine);
+  const uses = new Map<string, PodDiskUse>();
+  for (const pod of pods) {
+    const places = placesOf(directories, pod);
+    const uid = pod.metadata?.uid ?? '';
+    const containers = new Map<string, number>();
+    for (const { name } of earlier?.has(pod) ? (pod.spec?.containers ?? []) : allContainersOf(pod)) {
+      const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
+      const layer = own?.writableLayer?.usedBytes?.value ?? 0;
+      containers.set(name, layer + (await diskUse(`${places.logs}/${name}`)));
+    }
+    uses.set(uid, { containers, volumes: await volumesOf(options, pod) });
+  }
+  return uses;
+}
+
+/**
+ * Returns the disk space that evictions would free. Logs and claims do not count, because they stay.
+ * @param inodeBytes the size that is added for each file of a container
+ */
+export async function freeableDisk(
+  options: MeasureOptions,
+  pods: readonly Pod[],
+  inodeBytes: number,
+): Promise<ReadonlyMap<string, number>> {
+  const used = new Map<string, number>();
+  for (const pod of pods) used.set(pod.metadata?.uid ?? '', sumOf(await volumesOf(options, pod)));
+  for (const { uid, writableLayer: layer } of await statsOf(options.engine)) {
+    const bytes = (layer?.usedBytes?.value ?? 0) + (layer?.inodesUsed?.value ?? 0) * inodeBytes;
+    used.set(uid, (used.get(uid) ?? 0) + bytes);
+  }
+  return used;
+}
+
+async function volumesOf(
+  { directories, ask }: MeasureOptions,
+  pod: Pod,
+): Promise<ReadonlyMap<string, number>> {
+  const places = placesOf(directories, pod);
+  const volumes = new Map<string, number>();
+  for (const { name, emptyDir } of pod.spec?.volumes ?? [])
+    if (emptyDir !== undefined && !emptyDir.medium)
+      volumes.set(name, (await ask({ operation: 'measure', path: places.volume(name) })).bytes ?? 0);
+  return volumes;
+}
+
+/** Returns the statistics of all containers, each with the UID of its pod. */
+async function statsOf(
+  engine: CriClient,
+): Promise<readonly (CriMessage<'ContainerStats'> & { readonly uid: string })[]> {
+  const { stats } = await engine.listContainerStats({});
+  return stats.map((one) => ({ ...one, uid: one.attributes?.labels[podUidLabel] ?? '' }));
+}
+
+function sumOf(amounts: ReadonlyMap<string, number>): number {
+  return [...amounts.values()].reduce((sum, bytes) => sum + bytes, 0);
+}

@@ -1,0 +1,63 @@
+import t from 'tap';
+import { fakeClock } from '../../controllers/testing/fake-clock.ts';
+import { createLog } from '../../logging/log.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import { podUidLabel } from '../pods/labels.ts';
+import type { MachineState } from './machine-state.ts';
+import { PodEnds } from './pod-ends.ts';
+import { relieveNode } from './relieve-node.ts';
+
+const roomy = {
+  availableMemoryBytes: 1e9,
+  leastMemoryBytes: 1e8,
+  usedDisk: 0.5,
+  freeInodes: 1,
+  diskBytes: 1e9,
+};
+const directory = t.testdir();
+
+/** Returns the sizes of the pods that are evicted in 25 seconds, in megabytes. */
+async function evictions(short: Partial<MachineState>, sizes: readonly number[], endsWhileMeasuring = false) {
+  const clock = fakeClock();
+  const evicted: number[] = [];
+  let state = { ...roomy, ...short };
+  const stats = sizes.map((size) => ({
+    attributes: { labels: { [podUidLabel]: String(size) } },
+    memory: { workingSetBytes: { value: size * 1e6 } },
+    writableLayer: { usedBytes: { value: size * 1e6 } },
+  }));
+  const listContainerStats = async () => {
+    if (endsWhileMeasuring) state = roomy;
+    return { stats };
+  };
+  void relieveNode({
+    engine: { listContainerStats } as unknown as CriClient,
+    pods: () =>
+      sizes
+        .filter((size) => !evicted.includes(size))
+        .map((size) => ({ metadata: { uid: String(size) }, spec: { containers: [] } })),
+    directories: { pods: directory, logs: directory, kubelet: directory },
+    ask: () => Promise.reject(new Error('there are no volumes')),
+    volumeReader: { find: async () => null },
+    readState: () => state,
+    tidyDisk: async () => {},
+    podEnds: new PodEnds(clock),
+    tell: () => {},
+    onWarnings: () => {},
+    onChange: (uid) => evicted.push(Number(uid)),
+    clock,
+    log: createLog(() => {}, 'info'),
+    signal: new AbortController().signal,
+  });
+  await clock.advance(25_000);
+  return evicted;
+}
+
+t.test('relieveNode evicts only pods whose end still helps', async (t) => {
+  t.same(await evictions({ availableMemoryBytes: 0 }, [2, 300]), [300]);
+  t.same(await evictions({ availableMemoryBytes: 0 }, [50], true), [], 'the culprit is gone');
+  t.same(await evictions({ usedDisk: 0.93 }, [50], true), []);
+  t.same(await evictions({ usedDisk: 0.93 }, [50, 500]), [500], 'the space needs time to become free');
+  t.same(await evictions({ usedDisk: 1 }, [1, 20, 30]), [], 'something else fills the disk');
+  t.same(await evictions({ freeInodes: 0 }, [0.1, 5]), [5]);
+});
