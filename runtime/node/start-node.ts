@@ -28,7 +28,7 @@ import type { Machine } from './container/resources.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
-import { followEngineHealth } from './engine/engine-health.ts';
+import { followEngineHealth } from './engine-health.ts';
 import { registerImages } from './engine/register-images.ts';
 import { readRootImages } from './engine/root-images.ts';
 import { askHelper } from './helper.ts';

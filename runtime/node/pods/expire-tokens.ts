@@ -1,4 +1,7 @@
-/** Renews the tokens of pods early: when the clock is set, and when the cluster drops the key that signed them. */
+/**
+ * Renews the tokens of pods early: when the clock is set, and when the cluster drops the key that signed
+ * them.
+ */
 import { readToken } from '../../apiserver/authentication/jwt.ts';
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
 import { followClockSteps } from '../../controllers/machinery/clock-steps.ts';

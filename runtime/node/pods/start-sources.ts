@@ -1,4 +1,7 @@
-/** Keeps each pod's ConfigMaps, Secrets and tokens in memory, so that its containers restart without the API. */
+/**
+ * Keeps each pod's ConfigMaps, Secrets and tokens in memory, so that its containers restart without the
+ * API.
+ */
 import type { Pod, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';

@@ -1,4 +1,6 @@
-/** Decides whether a node lacks memory or disk space, and how much an eviction must free to be useful. Pure. */
+/**
+ * Decides whether a node lacks memory or disk space, and how much an eviction must free to be useful. Pure.
+ */
 import { plentifulDiskBytes } from '../images/plentiful-disk.ts';
 import type { Usefulness } from './choose-victim.ts';
 import type { MachineState } from './machine-state.ts';

@@ -1,8 +1,10 @@
-/** Notices a dead container engine. It is patient, because the pods of a Node that is not ready are evicted. */
-import { type Clock, pause } from '../../controllers/machinery/clock.ts';
-import { messageOf } from '../../message-of.ts';
-import type { CriClient } from './cri-client.ts';
-import { CriError } from './cri-error.ts';
+/**
+ * Notices a dead container engine. It is patient, because the pods of a Node that is not ready are evicted.
+ */
+import { type Clock, pause } from '../controllers/machinery/clock.ts';
+import { messageOf } from '../message-of.ts';
+import type { CriClient } from './engine/cri-client.ts';
+import { CriError } from './engine/cri-error.ts';
 
 export interface EngineHealthOptions {
   readonly engine: Pick<CriClient, 'version'>;

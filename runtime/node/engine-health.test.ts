@@ -1,7 +1,7 @@
 import t from 'tap';
-import { fakeClock } from '../../controllers/testing/fake-clock.ts';
-import type { CriClient } from './cri-client.ts';
-import { CriError, type CriErrorCode } from './cri-error.ts';
+import { fakeClock } from '../controllers/testing/fake-clock.ts';
+import type { CriClient } from './engine/cri-client.ts';
+import { CriError, type CriErrorCode } from './engine/cri-error.ts';
 import { followEngineHealth } from './engine-health.ts';
 
 async function reportsOf(code: CriErrorCode, seconds: number): Promise<readonly string[]> {
