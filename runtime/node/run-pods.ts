@@ -91,6 +91,8 @@ const workers = 200;
  * The number of containers that start at the same time. A higher number would only make each start slower.
  */
 const startsAtOnce = 8;
+/** With many more sandboxes, containerd exceeds its own time limits, and repeats the work. */
+const stopsAtOnce = 12;
 
 export interface RunningPods {
   /** Returns full sentences for `trivet status`. */
@@ -178,6 +180,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     images,
     grantDevices: options.grantDevices,
     shims: new ShimGroups(engine, allPods),
+    stopTurns: new Turns(stopsAtOnce),
     turns: new Turns(startsAtOnce),
   };
 

@@ -37,6 +37,8 @@ export interface PodActorParts {
   readonly grantDevices: GrantDevices | undefined;
   /** Limits how many sandboxes and containers start at the same time. */
   readonly turns: Turns;
+  /** Limits how many sandboxes stop at the same time. */
+  readonly stopTurns: Turns;
   readonly node: () => {
     readonly hostAddresses: readonly string[];
     readonly allocatable: Readonly<Record<string, string>>;

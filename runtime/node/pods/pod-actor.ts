@@ -34,7 +34,7 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
     case 'refreshVolumes':
       return refresh(parts, seen);
     case 'stopSandbox':
-      await engine.stopPodSandbox({ podSandboxId: action.sandboxId });
+      await parts.stopTurns.take(() => engine.stopPodSandbox({ podSandboxId: action.sandboxId }));
       return;
     case 'removeSandbox':
       await engine.removePodSandbox({ podSandboxId: action.sandboxId });
