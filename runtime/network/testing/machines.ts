@@ -10,8 +10,13 @@ import { once } from 'node:events';
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { type NetworkInterfaceInfo, tmpdir } from 'node:os';
 import path from 'node:path';
-import { type PrivateHost, runScript, startPrivateHost } from '../../node/engine/testing/private-host.ts';
 import { type AskHelper, askHelper } from '../../node/helper.ts';
+import {
+  canStartPrivateHosts,
+  type PrivateHost,
+  runScript,
+  startPrivateHost,
+} from '../../private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
 import { dnsPort } from '../node-network.ts';
 
@@ -24,8 +29,7 @@ const helperProgram = '/usr/lib/trivet/helper';
 export function whyNoMachines(): string | false {
   if (!existsSync(path.join(root, 'usr/bin/wg')))
     return `${root} is incomplete. Run this first: node image/host/reference-tools.ts`;
-  const { status } = spawnSync('unshare', ['--mount', '--pid', '--net', '--cgroup', '--fork', 'true']);
-  return status === 0 ? false : 'simulated machines need root, and the right to create namespaces';
+  return canStartPrivateHosts() ? false : 'simulated machines need root, and the right to create namespaces';
 }
 
 /** The part of `relayDns` that runs in the machine's network. */

@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Duplex } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
+import { killInside, type PrivateHost, startPrivateHost } from '../../../private-host/private-host.ts';
 import { openCriClient } from '../cri-client.ts';
 import { nodeAddress, writeConfiguration } from './containerd-configuration.ts';
-import { killInside, type PrivateHost, startPrivateHost } from './private-host.ts';
 
 export interface Containerd {
   /** containerd's unix socket. */

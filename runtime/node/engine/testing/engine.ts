@@ -1,7 +1,7 @@
 /** Runs containerd for tests, with images of Busybox. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
+import { canStartPrivateHosts } from '../../../private-host/private-host.ts';
 import { type CriClient, openCriClient } from '../cri-client.ts';
 import { cri } from '../cri-messages.ts';
 import { registerImages } from '../register-images.ts';
@@ -39,8 +39,7 @@ const root = path.resolve(import.meta.dirname, '../../../../out/reference-tools/
 
 /** The value of a test's option `skip`: the reason why containers cannot run here, or false if they can. */
 export function whyNoContainers(): string | false {
-  const { status } = spawnSync('unshare', ['--mount', '--pid', '--net', '--cgroup', '--fork', 'true']);
-  return status === 0 ? false : 'containers need root, and the right to create namespaces';
+  return canStartPrivateHosts() ? false : 'containers need root, and the right to create namespaces';
 }
 
 export async function startEngine(): Promise<Engine> {

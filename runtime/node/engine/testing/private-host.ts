@@ -1,1 +1,0 @@
-export * from '../../../private-host/private-host.ts';
