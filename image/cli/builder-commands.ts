@@ -1,13 +1,7 @@
-/** The builder's commands, in the order of the help. */
+/** The builder's commands, in the order of the help. Each loads its code only when it runs. */
 import type { Command } from '../../runtime/cli/words/command.ts';
-import { binaryCommand } from './binary.ts';
-import { buildCommand } from './build.ts';
-import { factoryCommand } from './factory.ts';
 import type { GivenSettings } from './given-settings.ts';
-import { inspectCommand } from './inspect.ts';
-import { recipeCommand } from './recipe.ts';
 import { sourceCommands } from './source-commands.ts';
-import { verifyCommand } from './verify.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 /** The options of `trivet flash` with settings for the machine. */
@@ -41,10 +35,10 @@ export const builderCommands: readonly Command[] = [
     options: [['--extends <recipe>', 'The published recipe that a new one extends', 'cloud-x86_64'], json],
     examples: ['trivet recipe new kitchen --extends raspberry-pi-4', 'trivet recipe check kitchen.yaml'],
     place: 'workstation',
-    run: (input) => {
+    run: async (input) => {
       const [action = '', ...recipes] = input.args;
       const base = input.text('extends') ?? '';
-      return recipeCommand({ action, recipes, base, json: input.flag('json') });
+      return (await import('./recipe.ts')).recipeCommand({ action, recipes, base, json: input.flag('json') });
     },
   },
   {
@@ -65,8 +59,8 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet build kitchen.yaml', 'trivet build cloud-x86_64 --format qcow2,vmdk --keys keys'],
     place: 'workstation',
-    run: (input) =>
-      buildCommand({
+    run: async (input) =>
+      (await import('./build.ts')).buildCommand({
         recipe: input.args[0] ?? '',
         out: input.text('out'),
         arch: input.text('arch'),
@@ -91,7 +85,6 @@ export const builderCommands: readonly Command[] = [
     examples: ['trivet boot out/kitchen/trivet-kitchen-0.3.0.raw.zst --nodes 1'],
     place: 'workstation',
     run: async (input) => {
-      // Load this module only when it is needed, because it also loads the code for virtual machines.
       const { bootCommand } = await import('./boot.ts');
       return bootCommand({
         image: input.args[0] ?? '',
@@ -209,9 +202,9 @@ export const builderCommands: readonly Command[] = [
       'trivet factory batch site.yaml --machines shops.csv --out batch-2',
     ],
     place: 'workstation',
-    run: (input) => {
+    run: async (input) => {
       const [action = '', target] = input.args;
-      return factoryCommand({
+      return (await import('./factory.ts')).factoryCommand({
         action,
         target,
         json: input.flag('json'),
@@ -233,8 +226,11 @@ export const builderCommands: readonly Command[] = [
     options: [['--files', 'Show every file of the root file system with its origin'], json],
     examples: ['trivet inspect image.raw.zst --files'],
     place: 'workstation',
-    run: (input) =>
-      inspectCommand(input.args[0] ?? '', { files: input.flag('files'), json: input.flag('json') }),
+    run: async (input) =>
+      (await import('./inspect.ts')).inspectCommand(input.args[0] ?? '', {
+        files: input.flag('files'),
+        json: input.flag('json'),
+      }),
   },
   {
     name: 'verify',
@@ -251,8 +247,8 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet verify image.raw.zst --keys keys'],
     place: 'workstation',
-    run: (input) =>
-      verifyCommand(input.args[0] ?? '', {
+    run: async (input) =>
+      (await import('./verify.ts')).verifyCommand(input.args[0] ?? '', {
         rebuild: input.flag('rebuild'),
         keys: input.text('keys'),
         publicKey: input.text('publicKey'),
@@ -271,8 +267,8 @@ export const builderCommands: readonly Command[] = [
     ],
     examples: ['trivet binary --arch arm64'],
     place: 'workstation',
-    run: (input) =>
-      binaryCommand({
+    run: async (input) =>
+      (await import('./binary.ts')).binaryCommand({
         arch: input.text('arch'),
         out: input.text('out') ?? '',
         relinkKit: input.flag('relinkKit'),

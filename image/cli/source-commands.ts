@@ -1,7 +1,6 @@
 /** The commands for keys, and for an update source that is signed with them. */
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { keptVersions } from '../fleet/change-index.ts';
-import { keysCommand } from './keys.ts';
 
 export const sourceCommands: readonly Command[] = [
   {
@@ -21,8 +20,8 @@ export const sourceCommands: readonly Command[] = [
     ],
     examples: ['trivet keys create', 'trivet keys replace index --dir keys'],
     place: 'workstation',
-    run: (input) =>
-      keysCommand({
+    run: async (input) =>
+      (await import('./keys.ts')).keysCommand({
         action: input.args[0] ?? '',
         key: input.args[1],
         directory: input.text('dir'),

@@ -320,9 +320,11 @@ export class Core implements AdminTarget {
 
   #startForming(clusterId: string | null): Forming {
     const token = parseToken(this.#config.cluster.token ?? '');
+    const { mdns, addresses, domain } = this.#config.discovery;
     const options = {
       clusterName: this.#config.cluster.name,
       expect: this.#config.cluster.expect,
+      discovers: mdns || addresses.length > 0 || domain !== undefined,
       objection: objectToFounding(token !== null, this.#config.dataDirectory),
       guard: this.#guard,
       pinnedCa: token?.caHash ?? null,

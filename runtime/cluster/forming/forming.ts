@@ -39,6 +39,8 @@ import { enrolledMembership, foundCluster } from './founding.ts';
 export interface FormingOptions {
   readonly clusterName: string;
   readonly expect: number;
+  /** False if all discovery is switched off. Then it is useless to listen for an existing cluster. */
+  readonly discovers: boolean;
   /** Why this machine must not start a cluster, as full sentences; null if it is allowed to. */
   readonly objection: string | null;
   /** Checks vouchers. null if this machine has a token, because the token already names the cluster's CA. */
@@ -307,7 +309,7 @@ export class Forming {
       self: this.#options.identity.id,
       expect: this.#options.expect,
       objection: this.#options.guard?.objection ?? this.#options.objection,
-      listenedEnough: now - this.#startedAt >= listenMilliseconds,
+      listenedEnough: !this.#options.discovers || now - this.#startedAt >= listenMilliseconds,
       peers,
     });
     switch (decision.kind) {
