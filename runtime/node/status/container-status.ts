@@ -77,6 +77,10 @@ function statesOf(
       lastState: { terminated: terminated(run) },
     };
   }
+  // If the policy alone would not restart the container, the API takes its end for final, and would refuse
+  // every later status. So never report that end as the current state.
+  if (willRestart && !mayRestart(seen.pod, { ...run, mustRestart: false }))
+    return { state: waiting(seen, container), lastState: { terminated: terminated(run) } };
   return { state: { terminated: terminated(run) }, lastState };
 }
 

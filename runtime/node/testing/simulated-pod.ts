@@ -3,6 +3,7 @@
  * would, so that tests can follow a pod through its life within milliseconds.
  */
 import type { PodSpec, PodStatus } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { checkStates } from '../../resources/core/pods/check-pod-status.ts';
 import type {
   ObservedContainer,
   ObservedPod,
@@ -69,10 +70,17 @@ export class SimulatedPod {
    */
   settle(): number | null {
     for (let round = 0; round < maxRounds; round += 1) {
+      const before = this.status;
       this.status = podStatus(this.seen, {
         hostAddresses: ['192.0.2.1'],
         now: new Date(this.#nowMs).toISOString(),
       });
+      const [refusal] = checkStates(this.status, before, {
+        restartPolicy: 'Always',
+        containers: [],
+        ...this.seen.pod.spec,
+      });
+      if (refusal !== undefined) throw new Error(`the API refuses the status: ${JSON.stringify(refusal)}`);
       const { actions, againInMs } = planPod(this.seen);
       if (actions.length === 0 || this.isGone) return againInMs;
       for (const action of actions) this.#act(action);

@@ -36,7 +36,8 @@ export function checkPodStatus(next: Pod, old: Pod): readonly FieldError[] {
   ];
 }
 
-function checkStates(after: PodStatus, before: PodStatus, spec: PodSpec): readonly FieldError[] {
+/** Refuses a status in which an ended container runs again, although its restart policy forbids that. */
+export function checkStates(after: PodStatus, before: PodStatus, spec: PodSpec): readonly FieldError[] {
   const { restartPolicy = '', initContainers = [] } = spec;
   const restarting = initContainers.filter((one) => one.restartPolicy === 'Always').map(({ name }) => name);
   const check = (
