@@ -352,6 +352,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   // The seeded random numbers come from runtime/raft.
   'qemu-tests/scenarios/testing/power-losses.ts': ['qemu-tests', 'runtime/raft'],
   'qemu-tests/scenarios/self-update.long.test.ts': ['qemu-tests', 'runtime/raft', 'runtime/admin'],
+  'qemu-tests/scenarios/one-machine/local-cluster.long.test.ts': ['qemu-tests', 'image'],
   'qemu-tests/scenarios/installed.long.test.ts': ['qemu-tests'],
   // This test reads the datastore of a stopped machine from its disk.
   'qemu-tests/scenarios/zero-touch.long.test.ts': [

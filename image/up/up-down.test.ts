@@ -127,6 +127,12 @@ t.test('wrong input is refused, and leaves no cluster', async (t) => {
   t.same(readdirSync(clusters), []);
 });
 
+t.test('a disk without room is named before anything starts', withNodes, async (t) => {
+  const onSmallDisk = 'mount -t tmpfs -o size=50M small "$XDG_STATE_HOME" && exec "$0" "$@"';
+  const { trivet } = openWorkstation(t, { prefix: ['unshare', '--mount', 'sh', '-c', onSmallDisk] });
+  t.match(await trivet('up', '--offline'), { code: 1, err: /has 52 MB free.*set XDG_STATE_HOME/ });
+});
+
 t.test('the installed package starts a cluster', { skip: withNodes.skip || longOnly.skip }, async (t) => {
   const { up } = openWorkstation(t, { installed: installPackage(t).package });
   const { ports } = await up(shop, '--offline', '--nodes', '2', '-p', '0:80');
