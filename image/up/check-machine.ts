@@ -1,10 +1,8 @@
 /** Checks that this machine can run local nodes, because their own errors would come late and be unclear. */
-import { existsSync, readFileSync, statfsSync } from 'node:fs';
-import { canStartPrivateHosts } from '../../runtime/private-host/private-host.ts';
+import { statfsSync } from 'node:fs';
+import { canStartPrivateHosts, enableControllers } from '../../runtime/private-host/private-host.ts';
 import { BuildError } from '../build-error.ts';
 
-const controlFile = '/sys/fs/cgroup/cgroup.subtree_control';
-const neededControllers = ['cpu', 'memory', 'pids'];
 const minFreeMegabytes = 1_000;
 /** File systems on which overlayfs cannot keep the changes of containers, by their numbers in statfs(2). */
 const unfitFileSystems = new Map([
@@ -29,10 +27,9 @@ export function checkMachine(directory: string): void {
 function findProblem(directory: string): string | null {
   if (!canStartPrivateHosts())
     return 'root may not create namespaces. If this is a container, start it with --privileged.';
-  const enabled = existsSync(controlFile) ? readFileSync(controlFile, 'utf8').split(/\s/) : neededControllers;
-  const missing = neededControllers.filter((name) => !enabled.includes(name)).map((name) => `+${name}`);
+  const missing = enableControllers();
   if (missing.length > 0)
-    return `controllers of cgroups are switched off. If this is a container, start it with --cgroupns=host. Otherwise run: echo ${missing.join(' ')} >${controlFile}`;
+    return `these controllers of cgroups are not available: ${missing.join(', ')}. If this is a container, start it with --cgroupns=host. Otherwise, enable them in the kernel (cgroup_enable=${missing[0]}).`;
   const { type, bavail, bsize } = statfsSync(directory);
   const freeMegabytes = Math.floor((bavail * bsize) / 1e6);
   if (freeMegabytes < minFreeMegabytes)

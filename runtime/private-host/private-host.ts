@@ -5,7 +5,7 @@
  */
 import { type ChildProcess, execFile, type StdioOptions, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
@@ -42,6 +42,7 @@ const script = path.join(import.meta.dirname, 'private-host.sh');
  * `directory` under the same path.
  */
 export async function startPrivateHost(root: string, directory: string, disk = ''): Promise<PrivateHost> {
+  enableControllers();
   // The script gets a process group of its own. Otherwise, Ctrl+C in a terminal would end it before it has
   // cleaned up.
   const guard = spawn('sh', [script, 'start', root, directory, disk], {
@@ -81,6 +82,24 @@ export async function removePrivateHost(directory: string): Promise<void> {
 /** Whether this process has the rights that a private host needs. */
 export function canStartPrivateHosts(): boolean {
   return spawnSync('unshare', ['--mount', '--pid', '--net', '--cgroup', '--fork', 'true']).status === 0;
+}
+
+/**
+ * Makes the controllers that pods need available below the root of cgroups v2, as container engines do.
+ * systemd enables only those that its own units use.
+ * @returns the controllers that the kernel refuses
+ */
+export function enableControllers(): readonly string[] {
+  const file = '/sys/fs/cgroup/cgroup.subtree_control';
+  if (!existsSync(file)) return [];
+  return ['memory', 'pids', 'cpu'].filter((name) => {
+    try {
+      writeFileSync(file, `+${name}`);
+      return false;
+    } catch {
+      return true;
+    }
+  });
 }
 
 /** Runs a script with Busybox, `ip`, `nft` and `wg`. Returns its output. Rejects if it fails. */

@@ -60,7 +60,7 @@ execFileSync('tar', [
 const debian = await addStockDebian(lab, [archive]);
 await debian.powerOn();
 await waitForShell(debian);
-await runIn(debian, 'mount -t tmpfs -o size=4G up /mnt && tar -xf ~root/files/up.tar.gz -C /mnt');
+await runIn(debian, 'mount --mkdir -t tmpfs -o size=4G up /mnt && tar -xf ~root/files/up.tar.gz -C /mnt');
 
 await t.test('a pod serves its page, and the nodes end with their process', async (t) => {
   await runIn(
