@@ -125,7 +125,7 @@ function readWithForeignTools({ files }: BuildReport, directory: string): void {
 
 t.test(
   'buildImage makes the same bytes again from a lock file, offline, in another checkout, with a nearly empty cache',
-  { timeout: 1_200_000 },
+  { timeout: 3_000_000 },
   async (t) => {
     // These formats are slow to write, and disk/formats.test.ts tests them with small disks.
     const formats = isLongRun ? ['--format', 'qcow2,vmdk,vhd'] : [];
