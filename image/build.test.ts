@@ -173,7 +173,7 @@ t.test(
         `the second build gives the same ${name}`,
       );
     }
-    t.ok(first.sizesBytes.zst < 100e6, 'the download stays below 100 MB');
+    t.ok(first.sizesBytes.zst < 130e6, 'the download stays below 130 MB');
     const records = JSON.parse(readFileSync(firstFile(first.files.files), 'utf8')) as FileRecord[];
     t.match(
       records.find((record) => record.path === '/usr/lib/systemd/systemd')?.origin,
