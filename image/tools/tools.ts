@@ -69,8 +69,8 @@ export function runTool(tools: Tools, name: ToolName, toolArguments: readonly st
     {
       shownAs: name,
       env: buildEnvironment({
-        // mkfs.erofs gets the date as an option. With this variable, it would change later dates of files.
-        ...(name !== 'mkfs.erofs' && { SOURCE_DATE_EPOCH: String(tools.sourceDateEpoch) }),
+        // With this variable, mkfs.erofs would change the dates of files that `--mkfs-time` is meant to keep.
+        ...(!toolArguments.includes('--mkfs-time') && { SOURCE_DATE_EPOCH: String(tools.sourceDateEpoch) }),
         // Without these, mtools would refuse small FAT file systems and read the user's configuration.
         MTOOLS_SKIP_CHECK: '1',
         MTOOLSRC: '/dev/null',
