@@ -234,3 +234,19 @@ t.test(
     t.same(await host.add('a'), ['10.42.1.2/32', 'fd42::2/128'], 'failed calls keep no address');
   },
 );
+
+t.test('only its own pod gets a reserved address', { skip: cannotCreate }, async (t) => {
+  await using host = await Node.create();
+  await host.machine.run([
+    'sh',
+    '-c',
+    'mkdir -p /run/trivet/addresses; ln -s =u1 /run/trivet/addresses/10.42.1.2',
+  ]);
+  const add = async (pod: string, uid: string) => {
+    await host.addPod(pod);
+    const environment = { CNI_ARGS: `IgnoreUnknown=1;K8S_POD_UID=${uid};K8S_POD_NAME=${pod}` };
+    return JSON.parse((await host.call('ADD', pod, { environment })).stdout).ips[0].address;
+  };
+  t.equal(await add('a', 'u12'), '10.42.1.3/32');
+  t.equal(await add('b', 'u1'), '10.42.1.2/32');
+});

@@ -94,13 +94,10 @@ export async function startNode(
   };
 }
 
-/**
- * Adds the API's warnings to the status. Skips them if there is no leader, because the API cannot answer
- * then.
- */
+/** Adds the warnings of the API and the node agent to a member's status. */
 async function withWarnings(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
-  if (status.leader === null) return status;
-  return { ...status, warnings: [...status.warnings, ...(await api.warnings())] };
+  if (status.self.state !== 'member') return status;
+  return { ...status, warnings: [...status.warnings, ...(await api.warnings(status.leader !== null))] };
 }
 
 /** Asks the leader to sign a certificate. This works on every node. */

@@ -25,9 +25,12 @@ import { ContainerEnds } from './hooks/end-containers.ts';
 import { StartHooks } from './hooks/start-hooks.ts';
 import { ImageCollector } from './images/collect-images.ts';
 import { Images, type PullSupport } from './images/provide-image.ts';
+import { HeldPods } from './local-copy/held-pods.ts';
+import type { LocalCopy } from './local-copy/local-copy.ts';
 import { linkLogs } from './logs/log-links.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
+import type { ObservedPod } from './plan/observed.ts';
 import { isFinal } from './plan/phase.ts';
 import { planPod } from './plan/plan-pod.ts';
 import { actOnPlan } from './pods/act-on-plan.ts';
@@ -60,7 +63,12 @@ export interface RunPodsOptions {
   readonly api: ApiClient;
   /** A client that may read all PersistentVolumes. Default: `api`. */
   readonly volumeReader?: ApiClient;
-  readonly informers: Informers;
+  /** The pods that are assigned to this node, as `copy` follows them. */
+  readonly pods: Informer;
+  readonly services: Informer;
+  readonly copy: LocalCopy;
+  /** Called with each observation of a pod. */
+  readonly onObserved?: (seen: ObservedPod) => void;
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer;
   readonly engine: CriClient;
@@ -107,9 +115,8 @@ export function podsOfNode(informers: Informers, nodeName: string): Informer {
 }
 
 export function runPods(options: RunPodsOptions): RunningPods {
-  const { nodeName, api, informers, engine, directories, clock, log, signal } = options;
-  const pods = podsOfNode(informers, nodeName);
-  const services = informers.of(resources.services);
+  const { nodeName, api, pods, services, copy, engine, directories, clock, log, signal } = options;
+  const apiOrCopy = copy.withFallback(copy.recording(api));
   const allPods = () => pods.lister.all() as unknown as readonly Pod[];
   const findPod = (uid: string): Pod | null =>
     (pods.lister.all().find(({ metadata }) => metadata.uid === uid) as unknown as Pod | undefined) ?? null;
@@ -125,15 +132,18 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const podEngine = openPodEngine(engine, clock.now);
   const sources = new VolumeSources({ ...duties, api });
   const tokens = new PodTokens(api, clock.now);
-  const startSources = new StartSources({ api, tokens, sources, clock, log });
+  const startSources = new StartSources({ api, copy, tokens, sources, clock, log });
   const podEnds = new PodEnds(clock);
   const hostAddresses = () => options.node().hostAddresses;
-  const statuses = new StatusWriter({ api, findPod, hostAddresses, clock, log, signal });
+  const held = new HeldPods(copy, log, onChange);
+  // A pod of the copy has no resource version, so its status could overwrite a newer one.
+  const findConfirmed = (uid: string) => (copy.state === 'confirmed' ? findPod(uid) : null);
+  const statuses = new StatusWriter({ api, findPod: findConfirmed, hostAddresses, clock, log, signal });
   const { ask, allowedSysctls = [] } = options;
   const earlier = new EarlierWorkloads(directories, tell);
   const admission = new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell });
   const allocatable = () => options.node().allocatable;
-  const volumes = new PodVolumes({ api, ask, tell, directories, earlier, allocatable });
+  const volumes = new PodVolumes({ api: apiOrCopy, ask, tell, directories, earlier, allocatable });
   const notices = new PodNotices(tell);
   const stuck = new StuckPods(tell, clock.now);
   const ready = Promise.all([pods.synced, services.synced]).then(() => {
@@ -161,10 +171,10 @@ export function runPods(options: RunPodsOptions): RunningPods {
     allPods().filter(
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
-  const images = new Images({ engine, api, tell, clock, pulls: options.pulls });
+  const images = new Images({ engine, api: apiOrCopy, tell, clock, pulls: options.pulls });
   const actor: PodActorParts = {
     engine,
-    api,
+    api: apiOrCopy,
     startSources,
     sources,
     tell,
@@ -187,6 +197,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const work = async (uid: string): Promise<void> => {
     await ready;
     while (!signal.aborted) {
+      if (findPod(uid) === null && held.holdsUnknown(uid)) return;
+      const { state } = copy;
       const seen = await observePod(observer, uid);
       if (seen === null) {
         const memories = [
@@ -204,6 +216,10 @@ export function runPods(options: RunPodsOptions): RunningPods {
         for (const memory of memories) memory.forget(uid);
         return await removeLeftovers(directories, uid, ask);
       }
+      options.onObserved?.(seen);
+      // The API may have answered during the observation, and may no longer have this pod.
+      if (copy.state !== state) continue;
+      if (held.holds(seen)) return;
       notices.tellNew(seen);
       linkLogs(directories, seen, log);
       statuses.put(uid, seen);
@@ -261,7 +277,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   });
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
-    warnings: () => [...diskWarnings, ...stuck.warnings()],
+    warnings: () => [...diskWarnings, ...stuck.warnings(), ...held.warnings()],
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,

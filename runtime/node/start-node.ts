@@ -5,19 +5,14 @@
 
 import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { UserInfo } from '../apiserver/authentication/user.ts';
-import { groups } from '../apiserver/authentication/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { Pod } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import { addressIn, serviceNumbers } from '../cluster-network.ts';
 import type { Registry } from '../config/registries-schema.ts';
-import { apiClient } from '../controllers/client/api-client.ts';
-import { resources } from '../controllers/client/places.ts';
 import type { Clock } from '../controllers/machinery/clock.ts';
 import { pause } from '../controllers/machinery/clock.ts';
-import { openInformers } from '../controllers/machinery/informers.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
-import { masterUser } from '../controllers/open-context.ts';
+import { readTextIfPresent } from '../files/durable.ts';
 import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
@@ -32,9 +27,14 @@ import { registerImages } from './engine/register-images.ts';
 import { readRootImages } from './engine/root-images.ts';
 import { followEngineHealth } from './engine-health.ts';
 import { askHelper } from './helper.ts';
+import { followObjects } from './local-copy/follow-objects.ts';
+import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
+import type { LocalCopy } from './local-copy/local-copy.ts';
+import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
 import { preparePodNetwork } from './network/pod-network.ts';
+import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
-import { podsOfNode, type RunningPods, runPods } from './run-pods.ts';
+import { type RunningPods, runPods } from './run-pods.ts';
 import { removeDeletedClaims } from './volumes/remove-claims.ts';
 
 export interface NodePlaces {
@@ -57,6 +57,8 @@ export interface NodePlaces {
 
 export interface NodeOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
+  readonly serving: QuorumSource;
+  readonly localCopy: Pick<KeepCopyOptions, 'files' | 'isWanted'>;
   readonly places: NodePlaces;
   /** Facts about this machine; null until it is a member of a cluster. */
   readonly observe: () => ObservedNode | null;
@@ -111,6 +113,8 @@ export interface RunningNode {
 }
 
 interface NodeState {
+  readonly copy: LocalCopy;
+  readonly quorum: Quorum;
   version: string;
   problem: string;
   /** The run of containerd that has got the images of the root file system. */
@@ -123,32 +127,19 @@ const retryStepMilliseconds = 25;
 const maxRetryMilliseconds = 1_000;
 /** systemd gives the agent 30 seconds to stop. The other parts of the agent need the remaining 10. */
 const shutdownMilliseconds = 20_000;
+const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
-/** The user that reads Services and EndpointSlices. The node's own user is not allowed to read them. */
-const networkUser: UserInfo = {
-  name: 'system:kube-proxy',
-  uid: '',
-  groups: [groups.authenticated],
-  extra: {},
-};
-
-/**
- * The user that updates deleted PersistentVolumes. A node's own user may only read the PersistentVolumes of
- * its pods.
- */
-const volumeUser: UserInfo = {
-  name: 'system:serviceaccount:kube-system:persistent-volume-binder',
-  uid: '',
-  groups: [groups.serviceAccounts, `${groups.serviceAccounts}:kube-system`, groups.authenticated],
-  extra: {},
-};
 
 export function startNode(options: NodeOptions): RunningNode {
   const { places, clock, log } = options;
   const ending = new AbortController();
   const { signal } = ending;
   const engine = openCriClient(places.engine);
+  const quorum = new Quorum(options.serving, clock, signal);
+  const kept = keepCopy({ ...options.localCopy, quorum, clock, log, signal });
   const state: NodeState = {
+    copy: kept.copy,
+    quorum,
     version: '',
     problem: 'the container engine is starting',
     registered: '',
@@ -182,8 +173,8 @@ export function startNode(options: NodeOptions): RunningNode {
     engineVersion: () => state.version,
     problem: () => state.problem,
     warnings: () => {
-      if (pods === null) return [];
-      return state.problem === '' ? pods.warnings() : [`This node is not ready: ${state.problem}`];
+      if (pods === null || state.problem === '') return [...kept.warnings(), ...(pods?.warnings() ?? [])];
+      return [`This node is not ready: ${state.problem}`];
     },
     devices: () => state.devices?.counts() ?? {},
     localPods: () => ({
@@ -199,6 +190,7 @@ export function startNode(options: NodeOptions): RunningNode {
         log.warn({ error: messageOf(error) }, 'the pods could not be ended before the machine shuts down');
       }
       engine.close();
+      await kept.closed;
     },
   };
 }
@@ -211,8 +203,9 @@ async function start(
 ): Promise<RunningPods> {
   const { server, places, observe, members = allOnline, ranges, registries, machine, clock, log } = options;
   const { runtimeName, runtimeVersion } = await engine.version({});
-  const own = observe();
+  const own = observe() ?? savedNode(state.copy);
   if (own === null) throw new Error('this machine is not a member of a cluster yet');
+  state.copy.put(selfKey, { ...own, bootId: '' });
   // While the API is unavailable, the steps below fail, and this function is retried every second. To avoid
   // needless disk writes, register the images only once for each run of containerd.
   const run = runOf(places.engine);
@@ -226,20 +219,28 @@ async function start(
   if (podRange === null || services === null)
     throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
   makeKubeletDirectories(places.kubelet);
-  const api = apiClient({ server, user: userOf(own.name), userAgent: 'kubelet/v1.32' });
+  const { copy, quorum } = state;
+  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
   const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, places.helper);
-  const podRanges = await preparePodNetwork(api, own.name, places.network, ask);
-  const reader = apiClient({ server, user: networkUser, userAgent: 'kube-proxy/v1.32' });
-  const informers = openInformers({ client: api, clock, random: Math.random, log, signal });
-  const readerInformers = openInformers({ client: reader, clock, random: Math.random, log, signal });
+  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, places.network, ask);
+  const objects = followObjects({
+    nodeName: own.name,
+    clients: { api, reader, master },
+    copy,
+    quorum,
+    addressDirectory: path.join(path.dirname(places.network), 'addresses'),
+    hostAddresses: () => (observe() ?? own).addresses,
+    clock,
+    log,
+    signal,
+  });
   runNetwork({
     nodeName: own.name,
     podRanges,
     serviceRanges: [services],
     sharesServiceRange: () => ranges().isShared,
-    pods: podsOfNode(informers, own.name),
+    ...objects.forNetwork,
     api,
-    informers: readerInformers,
     members,
     ask,
     keyFile: path.join(path.dirname(places.pods), 'wireguard.key'),
@@ -248,34 +249,30 @@ async function start(
     log,
     signal,
   });
-  const volumes = apiClient({ server, user: volumeUser, userAgent: 'kubelet/v1.32' });
   void removeDeletedClaims({ volumes, podsDirectory: places.pods, ask, clock, log, signal });
   const dnsAddress = addressIn(services, serviceNumbers.dns);
   state.devices = new NodeDevices({
     kubeletDirectory: places.kubelet,
     checkpointFile: path.join(path.dirname(places.pods), 'devices.json'),
     bootId: own.bootId,
-    pods: () => podsOfNode(informers, own.name).lister.all() as unknown as readonly Pod[],
+    pods: () => objects.forPods.pods.lister.all() as unknown as readonly Pod[],
     onChange: options.onChange,
     log,
     signal,
   });
   state.devices.listen();
-  // A node's own user may read only the Secrets that its pods name.
-  const logins = apiClient({ server, user: masterUser, userAgent: 'kubelet/v1.32' });
   const pods = runPods({
     nodeName: own.name,
     api,
-    informers,
+    ...objects.forPods,
     volumeReader: volumes,
-    endpointSlices: readerInformers.of(resources.endpointSlices),
     engine,
     ask,
     directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
     grantDevices: state.devices.grant,
     allowedSysctls: options.allowedSysctls,
     tokenKeyIds: options.tokenKeyIds,
-    pulls: { socket: places.engine, directory: places.registries, registries, logins },
+    pulls: { socket: places.engine, directory: places.registries, registries, logins: master },
     node: () => {
       const { addresses, allocatable } = observe() ?? own;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress };
@@ -290,12 +287,15 @@ async function start(
   return pods;
 }
 
+/** A node without a replica learns its own name and addresses only from the leader. */
+function savedNode({ state, records }: LocalCopy): ObservedNode | null {
+  const saved = records.get(selfKey) as ObservedNode | undefined;
+  if (state !== 'inUse' || saved === undefined) return null;
+  return { ...saved, bootId: readTextIfPresent('/proc/sys/kernel/random/boot_id')?.trim() ?? '' };
+}
+
 /** Identifies a run of containerd by its socket, because containerd creates a new socket at each start. */
 function runOf(socket: string): string {
   const { ino, ctimeMs } = statSync(socket);
   return `${ino} ${ctimeMs}`;
-}
-
-function userOf(name: string): UserInfo {
-  return { name: `system:node:${name}`, uid: '', groups: [groups.nodes, groups.authenticated], extra: {} };
 }

@@ -5,11 +5,18 @@ import path from 'node:path';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { Config } from '../../config/schema.ts';
-import type { Clock } from '../../controllers/machinery/clock.ts';
+import { realClock } from '../../controllers/machinery/clock.ts';
+import { type NodeObservation, quantitiesOf } from '../../controllers/nodes/node-object.ts';
 import type { Log } from '../../logging/log.ts';
-import type { Members } from '../../network/members.ts';
+import { messageOf } from '../../message-of.ts';
 import { readMaxProcesses } from '../../node/container/process-limits.ts';
+import { CopyFiles } from '../../node/local-copy/copy-files.ts';
+import type { QuorumSource } from '../../node/local-copy/quorum.ts';
 import { type ObservedNode, type RunningNode, startNode } from '../../node/start-node.ts';
+import type { Credentials } from '../../peers/trust.ts';
+import type { ApiSettings } from '../core/core-protocol.ts';
+import type { FollowedMembers } from './members.ts';
+import { observeMachine } from './node-observation.ts';
 
 const megabyte = 1_000_000;
 /** With less memory or disk, there would not be enough for the datastore, the API and the pods together. */
@@ -17,18 +24,21 @@ const leastMemoryMegabytes = 400;
 const leastDiskMegabytes = 1_000;
 
 export interface ContainersOptions {
-  readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory'>;
+  readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory' | 'api'>;
+  readonly serving: QuorumSource;
+  readonly members: FollowedMembers;
+  readonly credentials: () => Credentials;
+  readonly settings: () => ApiSettings;
+  readonly ranges: () => ClusterRanges;
+  readonly log: Log;
+}
+
+export interface ContainersApi {
   readonly server: Pick<ApiServer, 'handleAs'>;
-  readonly observe: () => ObservedNode | null;
   /** Called when the status of the Node should be reported again. */
   readonly onChange: () => void;
-  readonly members: Members;
-  readonly ranges: () => ClusterRanges;
-  readonly registries: () => Config['registries'];
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds: () => readonly string[];
-  readonly clock: Clock;
-  readonly log: Log;
 }
 
 export interface Containers {
@@ -36,17 +46,62 @@ export interface Containers {
   readonly node: RunningNode | null;
   /** Why no containers run now; '' if they do. */
   readonly problem: () => string;
+  /** Describes this machine for its Node. Null until the list of members has it. */
+  readonly observe: () => NodeObservation | null;
+  /** Gives the node agent its API. Without a quorum, a node may have none for a long time. */
+  readonly connect: (api: ContainersApi) => void;
 }
 
-export function openContainers({ config, ...options }: ContainersOptions): Containers {
+export function openContainers(options: ContainersOptions): Containers {
+  const { config, members, credentials, log } = options;
+  const connection = Promise.withResolvers<ContainersApi>();
+  let api: ContainersApi | null = null;
   const why = whyNot(config);
+  const problem = (): string => why ?? node?.problem() ?? '';
+  const observe = (): NodeObservation | null => {
+    const own = members.member(credentials().nodeId);
+    if (own === null) return null;
+    const services = {
+      port: config.api.port,
+      engineVersion: node?.engineVersion() ?? '',
+      problem: problem(),
+      devices: node?.devices() ?? {},
+    };
+    return observeMachine(own, config.dataDirectory, services, config.node);
+  };
   if (why !== null) {
-    options.log.info(`this node runs no containers: ${why}`);
-    return { node: null, problem: () => why };
+    log.info(`this node runs no containers: ${why}`);
+    copyFilesOf(options)
+      .erase()
+      .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'the local copy could not be erased'));
   }
+  const later: ContainersApi = {
+    server: { handleAs: async (...words) => (await connection.promise).server.handleAs(...words) },
+    onChange: () => api?.onChange(),
+    tokenKeyIds: () => api?.tokenKeyIds() ?? [],
+  };
+  const node: RunningNode | null = why === null ? start(options, later, observe) : null;
+  const connect = (running: ContainersApi): void => {
+    api = running;
+    connection.resolve(running);
+  };
+  return { node, problem, observe, connect };
+}
+
+function start(options: ContainersOptions, api: ContainersApi, observe: Containers['observe']): RunningNode {
+  const { config, serving, members, settings, ranges, log } = options;
   const { containers, dataDirectory } = config;
-  const node = startNode({
-    ...options,
+  return startNode({
+    ...api,
+    serving,
+    members,
+    ranges,
+    observe: () => nodeOf(observe()),
+    registries: () => settings().registries,
+    localCopy: {
+      files: copyFilesOf(options),
+      isWanted: () => isCopyWanted('all', members.ownRole()),
+    },
     allowedSysctls: config.node.allowedSysctls ?? [],
     places: {
       ...containers,
@@ -58,8 +113,30 @@ export function openContainers({ config, ...options }: ContainersOptions): Conta
       maxProcesses: readMaxProcesses(os.totalmem()),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     },
+    clock: { ...realClock, wallNow: members.nowMs },
+    log,
   });
-  return { node, problem: node.problem };
+}
+
+function copyFilesOf({ config, credentials }: ContainersOptions): CopyFiles {
+  const { clusterId, privateKey } = credentials();
+  return new CopyFiles(path.join(config.dataDirectory, 'local-copy'), `${clusterId} ${privateKey}`);
+}
+
+/** Returns null if the answer depends on a role that is unknown now. */
+export function isCopyWanted(
+  setting: 'all' | 'voters' | 'off',
+  role: ReturnType<FollowedMembers['ownRole']>,
+): boolean | null {
+  if (setting === 'off' || role === 'refused') return false;
+  if (setting === 'all') return true;
+  return role === null ? null : role === 'voter';
+}
+
+function nodeOf(observation: NodeObservation | null): ObservedNode | null {
+  if (observation === null) return null;
+  const { name, addresses, bootId, capacity, allocatable = capacity } = observation;
+  return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
 }
 
 /** Returns the reason why this machine cannot run containers; null if it can. */

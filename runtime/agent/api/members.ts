@@ -3,7 +3,7 @@
  * the `kubernetes` service, and for the time that most members' clocks show.
  */
 import { isIP } from 'node:net';
-import type { NodeStatus } from '../../admin/protocol.ts';
+import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { correctionOf } from '../../cluster/agreed-time.ts';
 import { addressIn, serviceNumbers } from '../../cluster-network.ts';
 import type { KubernetesService } from '../../controllers/bootstrap/kubernetes-service.ts';
@@ -28,6 +28,7 @@ export interface ClusterView {
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
   readonly leader: string | null;
+  readonly self?: Pick<ClusterStatus['self'], 'id' | 'state'>;
   readonly time?: number | null;
   readonly features?: readonly string[];
 }
@@ -46,6 +47,8 @@ export interface FollowedMembers {
   /** The cluster as the leader sees it. Null while no leader answers. */
   readonly cluster: () => RolloutCluster | null;
   readonly member: (id: string) => ObservedMember | null;
+  /** This node's role. `refused`: it was removed, or is a clone. Null while no leader answers. */
+  readonly ownRole: () => NodeStatus['role'] | 'refused' | null;
   /** Whether the member with this name is online. True for unknown names. */
   readonly isOnline: (name: string) => boolean;
   /** Calls the listener after each change of `isOnline`. */
@@ -130,6 +133,11 @@ export function followMembers(
     member: (id: string): ObservedMember | null => {
       const found = nodes?.find((node) => node.id === id);
       return found === undefined ? null : { ...found, addresses: addressesOf(found) };
+    },
+    ownRole: () => {
+      const { id, state } = latest?.self ?? {};
+      if (state === 'removed' || state === 'copy') return 'refused';
+      return isFromLeader ? (nodes?.find((node) => node.id === id)?.role ?? null) : null;
     },
     isOnline: (name) => nodes?.find((node) => node.name === name)?.online ?? true,
     listen: (listener) => void listeners.push(listener),

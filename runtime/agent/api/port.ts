@@ -22,7 +22,9 @@ import type { Credentials } from '../../peers/trust.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
+import type { Containers } from './containers.ts';
 import { LatestWarnings } from './latest-warnings.ts';
+import { type FollowedMembers, followMembers } from './members.ts';
 import type { ApiCluster, ApiService } from './service.ts';
 import { within } from './within.ts';
 
@@ -66,6 +68,8 @@ export class ApiPort {
   #opening: Promise<Listener | null> | null = null;
   #service: Promise<ApiService> | null = null;
   #running: ApiService | null = null;
+  #members: FollowedMembers | null = null;
+  #containers: Containers | null = null;
   readonly #cluster: ApiCluster;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
   readonly #certificate: ApiCertificate;
@@ -130,7 +134,6 @@ export class ApiPort {
   takeKeys(keys: ApiKeys): void {
     this.#latestKeys = keys;
     this.#keys.resolve(keys);
-    this.#beginWhenReady();
   }
 
   takeRanges(ranges: ClusterRanges): void {
@@ -144,14 +147,14 @@ export class ApiPort {
   }
 
   /**
-   * Starts the service when the credentials, the keys and the ranges of addresses are known. Does not wait
+   * Starts the service when the credentials and the ranges of addresses are known. Does not wait
    * for the first request, because this node's controllers must take part in their leader election.
    */
   #beginWhenReady(): void {
-    const isReady = this.#credentials !== null && this.#latestKeys !== null && this.#latestRanges !== null;
+    const isReady = this.#credentials !== null && this.#latestRanges !== null;
     if (!isReady || this.#isClosed || !this.#config.api.enabled) return;
     this.#load().catch((error: unknown) => {
-      this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);
+      if (!this.#isClosed) this.#log.error(`The Kubernetes API cannot be served: ${String(error)}`);
     });
   }
 
@@ -170,9 +173,10 @@ export class ApiPort {
     });
   }
 
-  /** Returns the warnings for `trivet status`. */
-  warnings(): Promise<readonly string[]> {
-    return this.#warnings.get();
+  /** Returns the warnings for `trivet status`. Without a leader, only the node agent can answer. */
+  async warnings(hasLeader: boolean): Promise<readonly string[]> {
+    const ofApi = hasLeader ? await this.#warnings.get() : [];
+    return [...ofApi, ...(this.#containers?.node?.warnings() ?? [])];
   }
 
   close(): Promise<void> {
@@ -188,14 +192,11 @@ export class ApiPort {
     await this.#certificates.close();
     const listener = await this.#opening;
     await listener?.close();
-    // Without keys or ranges, `#service` would never resolve.
-    const isComplete = this.#latestKeys !== null && this.#latestRanges !== null;
-    const service = !isComplete ? null : await this.#service?.catch(() => null);
-    if (service)
-      await Promise.all([
-        within(podsMilliseconds, service.stopContainers()),
-        within(closingMilliseconds, service.close()),
-      ]);
+    await Promise.all([
+      within(podsMilliseconds, Promise.resolve(this.#containers?.node?.stop())),
+      within(closingMilliseconds, Promise.resolve(this.#running?.close())),
+    ]);
+    this.#members?.close();
   }
 
   async #open(certificate: ServerCertificate): Promise<Listener | null> {
@@ -253,16 +254,31 @@ export class ApiPort {
   }
 
   async #begin(): Promise<ApiService> {
-    const { openApiService } = await import('./service.ts');
-    const [first, firstRanges] = await Promise.all([this.#keys.promise, this.#ranges.promise]);
-    this.#running = openApiService({
-      keys: () => this.#latestKeys ?? first,
+    const [{ openApiService }, { openContainers }] = await Promise.all([
+      import('./service.ts'),
+      import('./containers.ts'),
+    ]);
+    const firstRanges = await this.#ranges.promise;
+    const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
+    if (this.#isClosed) throw new Error('the agent is stopping');
+    this.#members = followMembers(this.#cluster.view, () => ranges().services);
+    const context = {
       settings: () => this.#settings,
-      ranges: () => this.#latestRanges ?? firstRanges,
+      ranges,
+      members: this.#members,
       config: this.#config,
-      store: this.#store,
       log: this.#log,
       credentials: () => this.#credentials as Credentials,
+    };
+    // Containers do not wait for the keys, because only voters know them without a leader.
+    this.#containers = openContainers({ ...context, serving: this.#cluster.serving });
+    const first = await this.#keys.promise;
+    if (this.#isClosed) throw new Error('the agent is stopping');
+    this.#running = openApiService({
+      ...context,
+      keys: () => this.#latestKeys ?? first,
+      containers: this.#containers,
+      store: this.#store,
       cluster: this.#cluster,
       loadMilliseconds,
     });

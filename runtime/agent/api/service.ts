@@ -28,7 +28,6 @@ import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { reportUnreachable } from '../../controllers/api-services/report-unreachable.ts';
 import type { CertificateSigner } from '../../controllers/certificates/signer.ts';
 import { realClock, timeOf } from '../../controllers/machinery/clock.ts';
-import { type NodeObservation, quantitiesOf } from '../../controllers/nodes/node-object.ts';
 import { startNodeAgentApi } from '../../controllers/nodes/own-node.ts';
 import { startControllers } from '../../controllers/start-controllers.ts';
 import { startWorkloads } from '../../controllers/start-workloads.ts';
@@ -43,7 +42,6 @@ import { openManifests } from '../../manifests/open-manifests.ts';
 import { type AgentPagesOptions, answerAgentPage } from '../../node/connections/agent-pages.ts';
 import { type PodConnectionsOptions, podConnections } from '../../node/connections/pod-connections.ts';
 import { proxies } from '../../node/connections/proxies.ts';
-import type { ObservedNode } from '../../node/start-node.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { convertStored } from '../../resources/convert.ts';
 import { strategiesIn } from '../../resources/strategies.ts';
@@ -57,23 +55,19 @@ import { openApiAggregation } from './aggregation.ts';
 import { openApiMiddleware } from './around.ts';
 import { candidateIdentity, isLostHolder } from './candidate-identity.ts';
 import { componentStatuses } from './components.ts';
-import { openContainers } from './containers.ts';
+import type { Containers } from './containers.ts';
 import { openForwarding, portOfNode } from './forwarding.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 import { fetchOnThread } from './manifests-thread.ts';
-import { type ClusterView, followMembers } from './members.ts';
+import type { ClusterView, FollowedMembers } from './members.ts';
 import { openApiMetrics } from './metrics.ts';
-import { observeMachine, settingsWarnings } from './node-observation.ts';
+import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
 import { identityHeadersOf } from './providers.ts';
 import { resolveServices } from './service-addresses.ts';
 import { openUpdates, readImage } from './updates.ts';
 
 export interface ApiService extends ApiServer {
-  /**
-   * If the machine is shutting down, resolves when the pods have stopped. Otherwise, leaves the pods running.
-   */
-  stopContainers(): Promise<void>;
   /** Answers an operator's request about the updates of the cluster. */
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
   /** Returns full sentences about failed updates, and about manifests and settings that are not applied. */
@@ -93,6 +87,8 @@ export interface ApiServiceOptions {
   /** The cluster's ranges of addresses. */
   readonly ranges: () => ClusterRanges;
   readonly cluster: ApiCluster;
+  readonly members: FollowedMembers;
+  readonly containers: Containers;
   /** How long this machine took to load the agent's code, as a measure of its speed. */
   readonly loadMilliseconds: number;
 }
@@ -105,13 +101,12 @@ export interface ApiCluster {
 }
 
 export function openApiService(options: ApiServiceOptions): ApiService {
-  const { config, log, credentials, keys, cluster, ranges } = options;
+  const { config, log, credentials, keys, cluster, ranges, members, containers } = options;
   const encryption = { store: options.store, prefixes: encryptedPrefixes, keys: () => keys().secrets };
   const store = encryptingStore({
     ...encryption,
     onUnreadable: (sentence) => log.error(`${sentence} (to delete it: trivet kv del)`),
   });
-  const members = followMembers(cluster.view, () => ranges().services);
   const { nowMs } = members;
   const surroundings: Surroundings = { ...realSurroundings, now: () => timeOf(nowMs()) };
   const registry = new Registry(readGenerated(typesFile).toString('utf8'));
@@ -276,45 +271,15 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     isOurTurn: controllers.isLeading,
     onDone: (done, key) => log.info({ ...done, key }, 'secrets were encrypted again with the key in force'),
   });
-  const observe = (): NodeObservation | null => {
-    const own = members.member(credentials().nodeId);
-    const { node, problem } = containers;
-    if (own === null) return null;
-    const services = {
-      port: config.api.port,
-      engineVersion: node?.engineVersion() ?? '',
-      problem: problem(),
-      devices: node?.devices() ?? {},
-    };
-    return observeMachine(own, config.dataDirectory, services, config.node);
-  };
-  const containers = openContainers({
-    config,
-    server,
-    members,
-    ranges,
-    clock,
-    log,
-    observe: () => nodeOf(observe()),
-    registries: () => options.settings().registries,
-    tokenKeyIds: access.tokenKeyIds,
-    onChange: () => ownNode.reportNow(),
-  });
-  const ownNode = startNodeAgentApi({
-    server,
-    log,
-    clock,
-    observe,
-  });
+  const ownNode = startNodeAgentApi({ server, log, clock, observe: containers.observe });
+  containers.connect({ server, tokenKeyIds: access.tokenKeyIds, onChange: () => ownNode.reportNow() });
   // Only an external etcd needs this: the embedded datastore compacts its history by itself.
   const stopCompacting = config.datastore.etcd ? compactHistory(options.store, storeClock) : () => {};
   return {
     ...server,
-    stopContainers: async () => await containers.node?.stop(),
     serveRollout: updates.serve,
     warnings: async () => [
       ...(await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
-      ...(containers.node?.warnings() ?? []),
       ...settingsWarnings(config.dataDirectory, config.node),
     ],
     close: async () => {
@@ -326,17 +291,10 @@ export function openApiService(options: ApiServiceOptions): ApiService {
       aggregation.close();
       await settling.close();
       kinds.close();
-      members.close();
       access.close();
       await middleware.close();
     },
   };
-}
-
-function nodeOf(observation: NodeObservation | null): ObservedNode | null {
-  if (observation === null) return null;
-  const { name, addresses, bootId, capacity, allocatable = capacity } = observation;
-  return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
 }
 
 /** Throws `ApiError` while the cluster has no addresses for Services. */

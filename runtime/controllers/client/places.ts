@@ -82,6 +82,7 @@ export const resources = {
   pods: named('', 'v1', 'pods'),
   replicationControllers: named('', 'v1', 'replicationcontrollers'),
   resourceQuotas: named('', 'v1', 'resourcequotas'),
+  runtimeClasses: named('node.k8s.io', 'v1', 'runtimeclasses'),
   secrets: named('', 'v1', 'secrets'),
   serviceAccounts: named('', 'v1', 'serviceaccounts'),
   services: named('', 'v1', 'services'),

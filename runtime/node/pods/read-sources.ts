@@ -102,8 +102,8 @@ export class PodTokens {
 }
 
 export async function readSources(
-  client: ApiClient,
-  tokens: PodTokens,
+  client: Pick<ApiClient, 'find'>,
+  tokens: Pick<PodTokens, 'get'>,
   pod: Pod,
   services: readonly Service[],
 ): Promise<FileSources> {

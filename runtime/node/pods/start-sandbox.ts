@@ -2,6 +2,7 @@
 import { chmodSync, mkdirSync } from 'node:fs';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
+import { resources } from '../../controllers/client/places.ts';
 import { messageOf } from '../../message-of.ts';
 import { readMachineDns } from '../../network/dns/machine-dns.ts';
 import { podDns } from '../../network/dns/pod-dns.ts';
@@ -13,8 +14,6 @@ import { longestHostname, wantedHostname } from './hosts-file.ts';
 import { placesOf } from './places.ts';
 import { type SandboxIdentity, sandboxConfig } from './sandbox-config.ts';
 import { StartError } from './start-error.ts';
-
-const runtimeClasses = { group: 'node.k8s.io', version: 'v1', resource: 'runtimeclasses' };
 
 /** @throws StartError */
 export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: number): Promise<void> {
@@ -61,5 +60,5 @@ export function sandboxOnThisMachine(
 async function handlerOf(api: ApiClient, { spec }: Pod): Promise<string> {
   const name = spec?.runtimeClassName ?? '';
   if (name === '') return '';
-  return String((await api.get({ ...runtimeClasses, namespace: '', name })).handler);
+  return String((await api.get({ ...resources.runtimeClasses, namespace: '', name })).handler);
 }

@@ -1,13 +1,12 @@
-/**
- * Keeps each pod's ConfigMaps, Secrets and tokens in memory, so that its containers restart without the
- * API.
- */
+/** Reads a pod's ConfigMaps, Secrets and tokens from the API, or from the local copy during an outage. */
+import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Pod, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
 import { withApiLimit } from '../api-limit.ts';
-import { allContainersOf } from '../plan/observed.ts';
+import type { LocalCopy } from '../local-copy/local-copy.ts';
+import { recordKey, tokenKey } from '../local-copy/records.ts';
 import { isOutage } from '../status/status-writer.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { FileSources } from '../volumes/plan-files.ts';
@@ -15,18 +14,11 @@ import { type PodTokens, readSources } from './read-sources.ts';
 
 export interface StartSourcesOptions {
   readonly api: ApiClient;
+  readonly copy: LocalCopy;
   readonly tokens: PodTokens;
   readonly sources: Pick<VolumeSources, 'expire'>;
   readonly clock: Clock;
   readonly log: Log;
-}
-
-interface Copy {
-  readonly sources: FileSources;
-  /** A later ephemeral container may need objects that the copy lacks. */
-  readonly containerCount: number;
-  /** Until this time, starts use the copy without asking the API. */
-  outageUntilMs: number;
 }
 
 /** One restart reads several times, but should wait for a silent API only once. */
@@ -34,7 +26,11 @@ const outageMilliseconds = 15_000;
 
 export class StartSources {
   readonly #options: StartSourcesOptions;
-  readonly #copies = new Map<string, Copy>();
+  /**
+   * For each pod whose objects were read before: until this time, its starts use the copy without asking the
+   * API.
+   */
+  readonly #outageUntilMs = new Map<string, number>();
 
   constructor(options: StartSourcesOptions) {
     this.#options = options;
@@ -42,41 +38,47 @@ export class StartSources {
 
   /** Reads the objects for a start. Returns the copy if the API does not answer. */
   async read(pod: Pod, services: readonly Service[]): Promise<FileSources> {
-    const { clock, sources, log } = this.#options;
+    const { copy, clock, sources, log } = this.#options;
     const { uid = '', namespace, name } = pod.metadata ?? {};
-    const copy = this.#copies.get(uid);
-    if (copy?.containerCount !== allContainersOf(pod).length) return await this.renew(pod, services);
     try {
-      if (clock.now() >= copy.outageUntilMs) return await this.renew(pod, services);
+      if (clock.now() >= (this.#outageUntilMs.get(uid) ?? 0)) return await this.renew(pod, services);
     } catch (error) {
       if (!isOutage(error)) throw error;
     }
-    log.info(
-      { pod: `${namespace}/${name}` },
-      'the API does not answer, so a pod uses its last known configuration',
-    );
     sources.expire(uid);
-    return { ...copy.sources, services };
+    const saved = await readSources(
+      { find: async (place) => copy.read(recordKey(place.resource, place)) as ApiObject | null },
+      { get: async (_, projection) => copy.read(tokenKey(pod, projection)) as string | null },
+      pod,
+      services,
+    );
+    log.debug({ pod: `${namespace}/${name}` }, 'the API does not answer, so a pod uses the local copy');
+    return saved;
   }
 
-  /** Reads the objects from the API, and replaces the copy. */
+  /** Reads the objects from the API, and records them in the copy. */
   async renew(pod: Pod, services: readonly Service[]): Promise<FileSources> {
-    const { api, tokens, clock } = this.#options;
+    const { api, copy, tokens, clock } = this.#options;
     const uid = pod.metadata?.uid ?? '';
-    const copy = this.#copies.get(uid);
-    const reading = readSources(api, tokens, pod, services);
+    const get: PodTokens['get'] = async (_, projection) => {
+      const text = await tokens.get(pod, projection);
+      copy.put(tokenKey(pod, projection), text);
+      return text;
+    };
+    const reading = readSources(copy.recording(api), { get }, pod, services);
+    // A new pod gains nothing by giving up early.
+    const hasCopy = this.#outageUntilMs.has(uid) || copy.state === 'inUse';
     try {
-      // Without a copy, the pod gains nothing by giving up early.
-      const sources = await (copy === undefined ? reading : withApiLimit(clock, reading));
-      this.#copies.set(uid, { sources, containerCount: allContainersOf(pod).length, outageUntilMs: 0 });
+      const sources = await (hasCopy ? withApiLimit(clock, reading) : reading);
+      this.#outageUntilMs.set(uid, 0);
       return sources;
     } catch (error) {
-      if (copy !== undefined && isOutage(error)) copy.outageUntilMs = clock.now() + outageMilliseconds;
+      if (hasCopy && isOutage(error)) this.#outageUntilMs.set(uid, clock.now() + outageMilliseconds);
       throw error;
     }
   }
 
   forget(uid: string): void {
-    this.#copies.delete(uid);
+    this.#outageUntilMs.delete(uid);
   }
 }

@@ -1,5 +1,6 @@
 /** Writes the events that follow from the state of a pod, and not from an action of the node. */
 import type { PodEvent, TellEvent } from '../events.ts';
+import { annotationProblem } from '../local-copy/start-rule.ts';
 import { allContainersOf, newestSandbox, type ObservedPod } from '../plan/observed.ts';
 import { isOver } from '../plan/phase.ts';
 import { containerStatus } from './container-status.ts';
@@ -34,6 +35,8 @@ function* noticesOf(seen: ObservedPod): Generator<PodEvent> {
       reason: 'SandboxChanged',
       message: "The pod's sandbox has stopped, and is replaced",
     };
+  const problem = annotationProblem(seen.pod);
+  if (problem !== null) yield { type: 'Warning', reason: 'InvalidAnnotation', message: problem };
   for (const one of allContainersOf(seen.pod)) {
     const container = one.name;
     const reason = containerStatus(seen, one).state?.waiting?.reason;

@@ -20,9 +20,10 @@ import { createLog } from '../../logging/log.ts';
 import { until } from '../../testing/until.ts';
 import { busyboxImage, type Engine, startEngine } from '../engine/testing/engine.ts';
 import { startHelper } from '../engine/testing/start-helper.ts';
+import { LocalCopy } from '../local-copy/local-copy.ts';
 import { textOfLog } from '../logs/log-line.ts';
 import type { PodDirectories } from '../pods/places.ts';
-import { type RunningPods, type RunPodsOptions, runPods } from '../run-pods.ts';
+import { podsOfNode, type RunningPods, type RunPodsOptions, runPods } from '../run-pods.ts';
 
 export interface TestPodSpec extends Omit<Partial<PodSpec>, 'containers'> {
   /** Changes to the only container, `main`. */
@@ -89,11 +90,14 @@ export async function openNode(
   const run = (): RunningPods => {
     const { signal } = ending;
     const informers = openInformers({ client: api, clock: realClock, random: Math.random, log, signal });
+    const copy = new LocalCopy();
     return runPods({
       nodeName: 'n1',
       api: around(api),
       engine: engine.client,
-      informers,
+      copy,
+      pods: copy.follow('pods', podsOfNode(informers, 'n1')),
+      services: informers.of(resources.services),
       endpointSlices: informers.of(resources.endpointSlices),
       directories,
       ask,

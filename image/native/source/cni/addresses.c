@@ -106,6 +106,18 @@ unsigned take_number(int directory, const struct network *network, const char *o
   return write_entry(directory, entry_name(network, number), owner, problem) ? number : 0;
 }
 
+bool take_reserved(int directory, const struct network *network, const char *owner, const char *arguments,
+                   struct problem *problem) {
+  const char *found = arguments == NULL ? NULL : strstr(arguments, "K8S_POD_UID=");
+  if (found == NULL) return true;
+  const char *uid = strchr(found, '=') + 1;
+  char reservation[256];
+  snprintf(reservation, sizeof reservation, "=%.*s", (int)strcspn(uid, ";"), uid);
+  unsigned number = find_number(directory, network, reservation);
+  if (number == 0 || is_node_number(network, number)) return true;
+  return write_entry(directory, entry_name(network, number), owner, problem);
+}
+
 bool release_addresses(int directory, const char *owner, struct problem *problem) {
   /* Use the time since boot: it never goes back, and /run is empty after a boot. */
   struct timespec now;

@@ -2,7 +2,8 @@
  * Assigns numbers (see network.h) to pods. /run/trivet/addresses has a symbolic link for each address that
  * was ever used. The link points to the owner of the address, CONTAINER/INTERFACE. After the address was
  * released, the link points to `-TIME`. A symbolic link and its target are created atomically, so a process
- * that is killed leaves no incomplete entry.
+ * that is killed leaves no incomplete entry. After a start of the machine, the agent reserves the earlier
+ * address of each pod by a link to `=UID`.
  */
 #pragma once
 #include "network.h"
@@ -22,6 +23,10 @@ int lock_addresses(struct problem *problem);
 unsigned take_number(int directory, const struct network *network, const char *owner,
                      bool (*is_alive)(const char *owner, void *context), void *context,
                      struct problem *problem);
+
+/* Assigns to `owner` the number that is reserved for the pod which `arguments` (CNI_ARGS) names, if any. */
+bool take_reserved(int directory, const struct network *network, const char *owner, const char *arguments,
+                   struct problem *problem);
 
 /* Returns the number assigned to `owner`; 0 if there is none. */
 unsigned find_number(int directory, const struct network *network, const char *owner);

@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -88,6 +89,7 @@ static bool add(const struct call *call, struct problem *problem) {
    */
   int addresses = lock_addresses(problem);
   if (addresses < 0) return false;
+  if (!take_reserved(addresses, &network, call->owner, getenv("CNI_ARGS"), problem)) return false;
   unsigned number = take_number(addresses, &network, call->owner, is_connected, &node, problem);
   if (number == 0) return false;
   if (!connect_pod(node, pod, call, &network, number, problem)) {
