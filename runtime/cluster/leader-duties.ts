@@ -16,6 +16,7 @@ import {
   rotateIfDue,
 } from './certificates/authority-rotation.ts';
 import { type Duty, DutyRound } from './duty-round.ts';
+import { foundingEdition, readEdition } from './edition-record.ts';
 import { closeInTime } from './enrolment/desk.ts';
 import {
   type ApiKeysParams,
@@ -148,6 +149,7 @@ export class LeaderDuties {
       features: [...readFeatures(this.#context.replica.machine.view)],
       settings: leading ? readSettings(this.#context.replica.machine.view).text : null,
       registries: leading ? registriesFor(this.#context.replica.machine.view, report.registries) : undefined,
+      edition: leading ? readEdition(this.#context.replica.machine.view) : undefined,
       ranges: this.#ranges.ranges,
       ...(leading ? this.#context.enrolmentKey.answer() : { enrolmentKey: null, enrolmentOpen: true }),
     };
@@ -220,6 +222,7 @@ export class LeaderDuties {
     removed.learn(readRemoved(replica.machine.view).map(({ id }) => id));
     const leading = status.role === 'leader';
     if (leading) hearOwnSettings(this.#context);
+    if (leading) this.#context.settings.hearEdition(readEdition(replica.machine.view));
     if (leading) this.#context.ranges.hear(this.#ranges.ranges);
     const ids = leading ? this.#roster.members().map((member) => member.id) : [];
     this.#liveness.update(ids, leading ? status : null, performance.now());
@@ -302,6 +305,9 @@ export class LeaderDuties {
           key: authoritySealedKey,
           value: sealText(privateKey, sealingKey),
         },
+        ...foundingEdition(this.#context.replica.machine.view).map(
+          (record) => ({ operation: 'put', ...record }) as const,
+        ),
         ...foundingRecords(this.#options.charter, this.#context.identity.id, sealingKey),
       ],
     });

@@ -160,3 +160,20 @@ t.test('registries have their own key and file, and are sent only to members tha
   t.equal(readFileSync(file, 'utf8'), '{"roles.standbys":1}');
   t.same(lookAtSettings(path.dirname(file)), { 'roles.standbys': 1, registries: value });
 });
+
+t.test(
+  'openSettingsKeeper uses the defaults of the edition, also after a start without a leader',
+  async (t) => {
+    const directory = t.testdir({});
+    const { keeper } = keep(t, directory);
+    t.same([keeper.now.localCopy, keeper.now.blockedForPods], ['voters', null]);
+    keeper.hearEdition(1);
+    await keeper.saved;
+    const { keeper: again, evictAfterSeconds: changes } = keep(t, directory);
+    t.same([again.now.localCopy, again.now.blockedForPods], ['all', ['metadata', 'peers']]);
+    t.equal(changes.length, 1, 'the main thread is told at once');
+    again.hear('{"cluster.blockedForPods":[],"cluster.localCopy":"off"}');
+    t.same([again.now.localCopy, again.now.blockedForPods], ['off', []]);
+    await again.saved;
+  },
+);

@@ -27,7 +27,7 @@ import { ownPrefix } from './members/roster.ts';
 import { settingsDigest } from './settings-keeper.ts';
 
 const text = new TextEncoder();
-const keyOf = (part: SettingsPart): Uint8Array => text.encode(`${ownPrefix}${part}`);
+export const settingsKeyOf = (part: SettingsPart): Uint8Array => text.encode(`${ownPrefix}${part}`);
 const maxAttempts = 5;
 
 const key = z.string().min(1).max(100);
@@ -46,7 +46,7 @@ export function readSettings(
   view: StateView,
   part: SettingsPart = 'settings',
 ): { readonly text: string; readonly revision: number } {
-  const stored = view.get(keyOf(part));
+  const stored = view.get(settingsKeyOf(part));
   const read = stored === null ? '{}' : Buffer.from(stored.value).toString('utf8');
   return { text: read, revision: stored?.modifyRevision ?? 0 };
 }
@@ -83,7 +83,7 @@ async function change(
   params: Exclude<SettingsParams, { action: 'list' }>,
 ): Promise<void> {
   const part = partOf(params.key);
-  const settingsKey = keyOf(part);
+  const settingsKey = settingsKeyOf(part);
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
     const { text: before, revision } = readSettings(context.replica.machine.view, part);
     const after = encodeSettings(changed(parseSettings(before, part) ?? {}, params));

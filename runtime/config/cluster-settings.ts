@@ -24,6 +24,8 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'roles.standbys': 'now',
   'cluster.certificateHours': 'now',
   'cluster.evictAfterSeconds': 'now',
+  'cluster.localCopy': 'now',
+  'cluster.blockedForPods': 'now',
   'cluster.enrolment.nodes': 'now',
   'cluster.enrolment.hours': 'now',
   'cluster.enrolment.serials': 'now',

@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import * as z from 'zod';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
+import { blockedSchema } from './blocked-destinations.ts';
 import { enrolmentSchema } from './enrolment-schema.ts';
 import { etcdApiSchema, etcdSchema } from './etcd-schema.ts';
 import { manifestSettingsSchema } from './manifests-schema.ts';
@@ -116,6 +117,17 @@ export const clusterFields = z.strictObject({
     .default(30)
     .describe(
       'How long a pod stays on a node that is lost or not ready, before it is replaced on another node. It applies to new pods without a toleration of their own.',
+    ),
+  localCopy: z
+    .enum(['all', 'voters', 'off'])
+    .optional()
+    .describe(
+      'Which nodes keep a copy on disk of what their pods need, so that they can start the pods without a quorum. Default: `all`, but `voters` in clusters created by version 0.2.0 or earlier.',
+    ),
+  blockedForPods: blockedSchema
+    .optional()
+    .describe(
+      'The addresses and ports that pods may not reach. Default: `[metadata, peers]`, but none in clusters created by version 0.2.0 or earlier.',
     ),
   network: rangesSchema
     .prefault({})

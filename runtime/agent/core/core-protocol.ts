@@ -1,12 +1,14 @@
 /** The messages between the main thread and the core thread. */
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
+import type { EditionSettings } from '../../config/editions.ts';
 import type { ManifestSource } from '../../config/manifests-schema.ts';
 import type { Config } from '../../config/schema.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
 /** The cluster's settings for the Kubernetes API, which can change while the node runs. */
 export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
+  EditionSettings &
   Pick<Config, 'updates' | 'scheduler' | 'registries'> & {
     /**
      * Null if the cluster's settings have no sources of manifests. The machines' own sources are then used.

@@ -388,11 +388,13 @@ export class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster: { evictAfterSeconds }, updates, scheduler, registries }, settings) =>
+      onSettings: ({ cluster, localCopy, blockedForPods, updates, scheduler, registries }, settings) =>
         this.#send({
           type: 'settings',
           settings: {
-            evictAfterSeconds,
+            evictAfterSeconds: cluster.evictAfterSeconds,
+            localCopy,
+            blockedForPods,
             updates,
             scheduler,
             registries,

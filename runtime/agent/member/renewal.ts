@@ -8,6 +8,7 @@ import path from 'node:path';
 import { encryptedMarker } from '../../apiserver/storage/encryption/value-cipher.ts';
 import { sealText } from '../../cluster/certificates/authority.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
+import { editionToKeep } from '../../cluster/edition-record.ts';
 import { foundCluster } from '../../cluster/forming/founding.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import { type ApiKeys, apiKeysKey } from '../../cluster/keys/api-keys.ts';
@@ -73,6 +74,7 @@ export function prepareRenewal(
       ...sealed,
       ...vouchersToKeep(old),
       ...rangesToKeep(old),
+      ...editionToKeep(old),
     ],
     configuration: { voters: [self], outgoing: [], learners: [] },
     worthless: apiKeys === null ? encryptedMarker : null,

@@ -245,6 +245,7 @@ export class Reporter {
     this.#context.clock.hear(answer.clock);
     if (answer.settings !== null) this.#context.settings.hear(answer.settings);
     if (answer.registries !== undefined) this.#context.settings.hear(answer.registries, 'registries');
+    if (answer.edition !== undefined) this.#context.settings.hearEdition(answer.edition);
     this.#context.ranges.hear(answer.ranges);
     this.#context.enrolmentKey.hear(answer.enrolmentKey, answer.enrolmentOpen);
     for (const { id, address } of answer.members) {

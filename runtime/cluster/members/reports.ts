@@ -98,6 +98,8 @@ export const reportAnswerSchema = z.object({
   settings: z.string().max(longestPartCharacters.settings).nullable().default(null),
   /** The part `registries` of the settings, if it differs from the digest in the report. */
   registries: z.string().max(longestPartCharacters.registries).optional(),
+  /** The edition of the cluster's defaults. Leaders of earlier versions do not send it. */
+  edition: z.int().min(0).optional(),
   /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */
   ranges: clusterRangesSchema.optional(),
 });

@@ -1,0 +1,46 @@
+/**
+ * The edition of the cluster's defaults (`config/editions.ts`) in the datastore. It has a key of its own,
+ * because members of earlier versions warn about settings that they do not know.
+ */
+import { encodeSettings, parseSettings } from '../config/cluster-settings.ts';
+import { editionSettings, newestEdition, parseEdition } from '../config/editions.ts';
+import type { StateView } from '../datastore/state-machine/reading.ts';
+import { ownPrefix, predecessorsKey } from './members/roster.ts';
+import { readSettings, settingsKeyOf } from './settings.ts';
+
+const text = new TextEncoder();
+const editionKey = text.encode(`${ownPrefix}edition`);
+
+interface StoredRecord {
+  readonly key: Uint8Array;
+  readonly value: Uint8Array;
+}
+
+export function readEdition(view: StateView): number {
+  const stored = view.get(editionKey);
+  return parseEdition(stored === null ? null : Buffer.from(stored.value).toString('utf8'));
+}
+
+/** Returns the founder's record. A cluster that continues with earlier data is not new, and gets none. */
+export function foundingEdition(view: StateView): readonly StoredRecord[] {
+  if (view.get(predecessorsKey) !== null) return [];
+  return [{ key: editionKey, value: text.encode(String(newestEdition)) }];
+}
+
+/**
+ * Returns the records to carry over when a new cluster continues with the data of an earlier cluster. They
+ * include the settings that override the edition, so that a recovery neither unblocks an address nor puts
+ * Secrets on further disks.
+ */
+export function editionToKeep(view: StateView): readonly StoredRecord[] {
+  const stored = view.get(editionKey);
+  const names = Object.keys(editionSettings({}, 0)).map((name) => `cluster.${name}`);
+  const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(([name]) =>
+    names.includes(name),
+  );
+  const value = text.encode(encodeSettings(Object.fromEntries(kept)));
+  return [
+    ...(stored === null ? [] : [{ key: editionKey, value: stored.value }]),
+    ...(kept.length === 0 ? [] : [{ key: settingsKeyOf('settings'), value }]),
+  ];
+}
