@@ -9,7 +9,7 @@ import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../ad
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
 import { followRoots } from '../fleet/root-document.ts';
 import { type SignedDocument, toPem } from '../fleet/signed-document.ts';
-import { askAgent } from '../updates/ask-agent.ts';
+import { askAgent, askContainers } from '../updates/ask-agent.ts';
 import { updateBootLoader } from '../updates/boot-loader/update-loader.ts';
 import { confirmUpdate } from '../updates/confirm.ts';
 import {
@@ -149,6 +149,7 @@ async function noteCondition(paths: DevicePaths, socket: string): Promise<void> 
     noteBefore(paths, {
       wasMember: agent?.state === 'member',
       networkDevices: countNetworkDevices(paths),
+      ranContainers: agent?.state === 'member' && (await askContainers(socket)).kind === 'started',
     });
   } catch (error) {
     tell(`The machine's present condition could not be saved: ${(error as Error).message}`);
@@ -205,6 +206,7 @@ async function confirm(socket: string): Promise<void> {
   const device = readDevice();
   await confirmUpdate(device, {
     look: async () => ({ agent: await askAgent(socket), networkDevices: countNetworkDevices(device.paths) }),
+    checkContainers: () => askContainers(socket),
     now: () => performance.now() / 1000,
     pause: (seconds) => pause(seconds * 1000),
     tell,

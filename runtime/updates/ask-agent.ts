@@ -2,9 +2,10 @@
  * Asks the agent once, through its socket, for the facts that decide whether this version of the system is
  * healthy.
  */
-import { connectAdmin } from '../admin/client.ts';
+import { askAgent as askOnce, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, NodeInfo } from '../admin/protocol.ts';
-import type { HealthLook } from './health.ts';
+import { messageOf } from '../message-of.ts';
+import type { ContainerCheck, HealthLook } from './health.ts';
 
 /** The time limit is long, so that a good version does not fail its trial on a slow machine. */
 const patience = { timeoutMilliseconds: 30_000 };
@@ -28,5 +29,19 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
     return null;
   } finally {
     client.close();
+  }
+}
+
+/** Lets the agent start a container. Never rejects. */
+export async function askContainers(socket: string): Promise<ContainerCheck> {
+  try {
+    return (await askOnce(
+      socket,
+      'containers.check',
+      {},
+      { timeoutMilliseconds: 120_000 },
+    )) as ContainerCheck;
+  } catch (error) {
+    return { kind: 'failed', problem: messageOf(error) };
   }
 }

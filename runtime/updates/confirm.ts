@@ -8,12 +8,13 @@ import { readdirSync } from 'node:fs';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
 import { type BootState, readBootState } from './boot-state.ts';
 import type { Device } from './device.ts';
-import { type HealthLook, judgeHealth } from './health.ts';
+import { type ContainerCheck, type HealthLook, judgeHealth } from './health.ts';
 import { readBefore } from './notes.ts';
 import { UpdateError } from './update-error.ts';
 
 export interface ConfirmOptions {
   readonly look: () => Promise<HealthLook>;
+  readonly checkContainers: () => Promise<ContainerCheck>;
   /** Seconds on a monotonic clock. */
   readonly now: () => number;
   readonly pause: (seconds: number) => Promise<void>;
@@ -21,6 +22,8 @@ export interface ConfirmOptions {
 }
 
 const pauseSeconds = 1;
+/** The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent. */
+const containersSeconds = 180;
 
 /**
  * @returns true if the version was on trial and is good now; false if it was not on trial.
@@ -41,6 +44,13 @@ export async function confirmUpdate(device: Device, options: ConfirmOptions): Pr
     throw new UpdateError(
       'unhealthy',
       `Version ${version} did not become healthy within ${limit} s: ${verdict.why}. The machine restarts; after three failed tries the previous version runs again.`,
+    );
+  }
+  const problem = readBefore(device.paths)?.ranContainers ? await waitForContainers(options) : null;
+  if (problem !== null) {
+    throw new UpdateError(
+      'unhealthy',
+      `Version ${version} cannot start a container, but the previous version could: ${problem}. The machine restarts; after three failed tries the previous version runs again.`,
     );
   }
   await markGood(device, slot);
@@ -83,5 +93,22 @@ async function waitForHealth(device: Device, { look, now, pause }: ConfirmOption
     const verdict = judgeHealth(await look(), before);
     if (verdict.kind === 'healthy' || now() >= deadline) return verdict;
     await pause(pauseSeconds);
+  }
+}
+
+/** Returns why no container has started in time; null if one did, or if containers are switched off now. */
+async function waitForContainers({
+  checkContainers,
+  now,
+  pause,
+  tell,
+}: ConfirmOptions): Promise<string | null> {
+  const deadline = now() + containersSeconds;
+  for (;;) {
+    const check = await checkContainers();
+    if (check.kind === 'started') tell('This version has started a container.');
+    if (check.kind !== 'failed') return null;
+    if (now() >= deadline) return check.problem;
+    await pause(5 * pauseSeconds);
   }
 }

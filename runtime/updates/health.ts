@@ -26,8 +26,14 @@ export interface HealthLook {
 /** The machine's state under the previous version; null if it was not recorded. */
 export interface HealthBefore {
   readonly wasMember: boolean;
+  readonly ranContainers?: boolean | undefined;
   readonly networkDevices: number;
 }
+
+/** The agent's answer to `containers.check`. `off`: the configuration has switched containers off. */
+export type ContainerCheck =
+  | { readonly kind: 'started' | 'off' }
+  | { readonly kind: 'failed'; readonly problem: string };
 
 /** An agent that has run this long without a restart has opened its data and its ports. */
 export const stableSeconds = 15;

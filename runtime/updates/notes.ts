@@ -2,14 +2,18 @@
  * Stores notes for the next version on the data partition. Stores the results of the last installation and
  * of the boot loader's update in /run, where `status.ts` reads them.
  */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { readTextIfPresent, writeFileDurably } from '../files/durable.ts';
 import type { DevicePaths } from './device.ts';
 import type { HealthBefore } from './health.ts';
 
-const beforeSchema = z.object({ wasMember: z.boolean(), networkDevices: z.int() });
+const beforeSchema = z.object({
+  wasMember: z.boolean(),
+  networkDevices: z.int(),
+  ranContainers: z.boolean().optional(),
+});
 const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
 
 /** The result of the last attempt to install. */
@@ -29,7 +33,13 @@ export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
  * then skips its comparisons with the previous state.
  */
 export function readBefore(paths: DevicePaths): HealthBefore | null {
-  return readJson(path.join(paths.notes, 'before.json'), beforeSchema);
+  const file = path.join(paths.notes, 'before.json');
+  const before = readJson(file, beforeSchema);
+  if (before === null || before.ranContainers !== undefined) return before;
+  // Version 0.2.0 does not note this. But it creates the tunnel's key when it first runs containers.
+  const key = statSync(path.join(paths.notes, '../trivet/wireguard.key'), { throwIfNoEntry: false });
+  const ranContainers = before.wasMember && key !== undefined && key.mtimeMs <= statSync(file).mtimeMs;
+  return { ...before, ranContainers };
 }
 
 export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {

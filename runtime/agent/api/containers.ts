@@ -100,7 +100,7 @@ function start(options: ContainersOptions, api: ContainersApi, observe: Containe
     registries: () => settings().registries,
     localCopy: {
       files: copyFilesOf(options),
-      isWanted: () => isCopyWanted('all', members.ownRole()),
+      isWanted: () => isCopyWanted(settings().localCopy, members.ownRole()),
     },
     allowedSysctls: config.node.allowedSysctls ?? [],
     places: {
@@ -125,7 +125,7 @@ function copyFilesOf({ config, credentials }: ContainersOptions): CopyFiles {
 
 /** Returns null if the answer depends on a role that is unknown now. */
 export function isCopyWanted(
-  setting: 'all' | 'voters' | 'off',
+  setting: ApiSettings['localCopy'],
   role: ReturnType<FollowedMembers['ownRole']>,
 ): boolean | null {
   if (setting === 'off' || role === 'refused') return false;

@@ -13,12 +13,14 @@ import { certificateThread } from '../../cluster/certificates/thread.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import { editionSettings } from '../../config/editions.ts';
 import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { Credentials } from '../../peers/trust.ts';
+import type { ContainerCheck } from '../../updates/health.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
@@ -70,6 +72,7 @@ export class ApiPort {
   #running: ApiService | null = null;
   #members: FollowedMembers | null = null;
   #containers: Containers | null = null;
+  #checking: Promise<string> | null = null;
   readonly #cluster: ApiCluster;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
   readonly #certificate: ApiCertificate;
@@ -87,6 +90,7 @@ export class ApiPort {
     this.#config = config;
     this.#settings = {
       evictAfterSeconds: config.cluster.evictAfterSeconds,
+      ...editionSettings(config.cluster, 0),
       updates: config.updates,
       scheduler: config.scheduler,
       registries: config.registries,
@@ -171,6 +175,21 @@ export class ApiPort {
     return await this.#running.serveRollout(checked.data).catch((error: unknown) => {
       throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
     });
+  }
+
+  /** Starts and removes a container. Concurrent calls share one check. */
+  async checkContainers(): Promise<ContainerCheck> {
+    if (this.#config.node.containers === 'off' || !this.#config.api.enabled) return { kind: 'off' };
+    const { checkContainers } = await import('./container-check.ts');
+    this.#checking ??= checkContainers(this.#config, {
+      node: this.#containers?.node ?? null,
+      problem: this.#containers?.problem() ?? 'the node agent has not started',
+      hasQuorum: this.#cluster.serving.obstacle === null,
+    }).finally(() => {
+      this.#checking = null;
+    });
+    const problem = await this.#checking;
+    return problem === '' ? { kind: 'started' } : { kind: 'failed', problem };
   }
 
   /** Returns the warnings for `trivet status`. Without a leader, only the node agent can answer. */

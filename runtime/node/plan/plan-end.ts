@@ -33,7 +33,9 @@ export function planEnd(seen: ObservedPod): readonly EndAction[] {
   const ready = seen.sandboxes.filter(({ isReady }) => isReady);
   if (ready.length > 0) return ready.map(({ id }) => ({ kind: 'stopSandbox', sandboxId: id }));
   // Remove nothing until the API has the final status, because controllers need the result of the pod.
-  if (!isFinal(seen.pod.status?.phase)) return [];
+  // But an eviction must free the volumes without a quorum too.
+  if (!isFinal(seen.pod.status?.phase))
+    return seen.end?.reason === 'Evicted' && seen.hasVolumes ? [{ kind: 'removeVolumes' }] : [];
   if (seen.pod.metadata?.deletionTimestamp === undefined) return planRelief(seen);
   if (seen.sandboxes.length === 0 && !seen.hasFiles) return [{ kind: 'removeObject' }];
   // Remove the sandbox last. If the agent restarts halfway, it finds the sandbox and so knows that this pod
