@@ -38,6 +38,12 @@ export function limitsFor(diskBytes: number): LogLimits {
   return { fileBytes, files: 5, totalBytes: diskBytes / 20 };
 }
 
+/** Returns how often to measure the disk, so that a log of 100 MB/s is noticed before it does harm. */
+export function watchMilliseconds({ totalBytes }: LogLimits, freeBytes: number): number {
+  const bytesPerMillisecond = 100_000;
+  return Math.max(250, Math.min(totalBytes, freeBytes / 4) / bytesPerMillisecond);
+}
+
 export function planRotation(files: readonly LogFile[], limits: LogLimits): Rotation {
   const current = files.filter(({ number }) => number === null);
   const tooLarge = current.filter(({ bytes }) => bytes > limits.fileBytes);
@@ -50,7 +56,9 @@ export function planRotation(files: readonly LogFile[], limits: LogLimits): Rota
     const kept = limits.files - (isGrowing ? 2 : 1);
     return old.toSorted((a, b) => (b.number ?? 0) - (a.number ?? 0)).slice(kept);
   });
-  let excess = sizeOf(files) - sizeOf(tooMany) - limits.totalBytes;
+  // A flood must not push out the logs of other pods. Its file counts once it is rotated, and then goes first.
+  const isFlood = ({ bytes }: LogFile): boolean => bytes > 2 * limits.fileBytes;
+  let excess = sizeOf(files) - sizeOf(current.filter(isFlood)) - sizeOf(tooMany) - limits.totalBytes;
   const takeUntilEnough = (candidates: readonly LogFile[]): readonly LogFile[] =>
     candidates.filter(({ bytes }) => {
       if (excess <= 0) return false;
@@ -58,7 +66,9 @@ export function planRotation(files: readonly LogFile[], limits: LogLimits): Rota
       return true;
     });
   const left = files.filter((one) => one.number !== null && !tooMany.includes(one));
-  const oldest = takeUntilEnough(left.toSorted((a, b) => a.modifiedMs - b.modifiedMs));
+  const oldest = takeUntilEnough(
+    left.toSorted((a, b) => Number(isFlood(b)) - Number(isFlood(a)) || a.modifiedMs - b.modifiedMs),
+  );
   // If removing the oldest files is not enough, rotate the largest logs. The next plan can then remove the
   // rotated files.
   const largest = takeUntilEnough(current.toSorted((a, b) => b.bytes - a.bytes));

@@ -5,9 +5,11 @@
  * Full files are not compressed. Compression would take a small processor several seconds for each file. And
  * `kubectl logs --tail` could not read a compressed file from its end.
  */
-import { existsSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
+
+import { existsSync, renameSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
+import { type DiskSpace, readDiskSpace } from '../../files/disk-space.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import type { CriClient } from '../engine/cri-client.ts';
@@ -16,7 +18,7 @@ import { podUidLabel } from '../pods/labels.ts';
 import { logPath } from '../pods/places.ts';
 import { fullFiles, namesIn } from './log-files.ts';
 import { removeDeadLinks } from './log-links.ts';
-import { type LogFile, type LogLimits, limitsFor, planRotation } from './plan-rotation.ts';
+import { type LogFile, type LogLimits, limitsFor, planRotation, watchMilliseconds } from './plan-rotation.ts';
 
 export interface RotateLogsOptions {
   readonly engine: CriClient;
@@ -24,34 +26,62 @@ export interface RotateLogsOptions {
   readonly directory: string;
   /** Default: depends on the size of the disk. */
   readonly limits?: LogLimits | undefined;
+  /** Default: measures the disk of `directory`. */
+  readonly readSpace?: () => DiskSpace;
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
 
 const usualMilliseconds = 10_000;
+const retryMilliseconds = 1_000;
 /** A shorter pause, used after a file was much too large. The container may keep writing at the same rate. */
-const hurriedMilliseconds = 1_000;
+const hurriedMilliseconds = 250;
 
 /** Resolves when `signal` is aborted. */
 export async function rotateLogs(options: RotateLogsOptions): Promise<void> {
-  const { clock, log, signal } = options;
+  const { directory, readSpace = () => readDiskSpace(directory), clock, log, signal } = options;
   while (!signal.aborted) {
-    const isHurried = await rotateOnce(options).catch((error: unknown) => {
+    try {
+      const limits = options.limits ?? limitsOn(readSpace());
+      if (await rotateOnce(options, limits)) await pause(clock, hurriedMilliseconds, signal);
+      else await pauseWhileQuiet(options, readSpace, limits);
+    } catch (error) {
       log.debug({ error: messageOf(error) }, 'the logs of containers could not be rotated');
-      return false;
-    });
-    await pause(clock, isHurried ? hurriedMilliseconds : usualMilliseconds, signal);
+      await pause(clock, retryMilliseconds, signal);
+    }
+  }
+}
+
+/** containerd may write into the system's reserve. So logs get much less space when nothing else is left. */
+function limitsOn({ sizeBytes, freeBytes, reservedBytes }: DiskSpace): LogLimits {
+  const limits = limitsFor(sizeBytes);
+  if (freeBytes - reservedBytes > limits.fileBytes) return limits;
+  return { ...limits, totalBytes: Math.min(limits.totalBytes, 10 * limits.fileBytes) };
+}
+
+/** Ends early if the disk fills. Measuring the disk is one system call, however many logs there are. */
+async function pauseWhileQuiet(
+  { clock, signal }: RotateLogsOptions,
+  readSpace: () => DiskSpace,
+  limits: LogLimits,
+): Promise<void> {
+  const before = readSpace().freeBytes;
+  const stepMs = Math.min(watchMilliseconds(limits, before), usualMilliseconds);
+  for (let waitedMs = 0; waitedMs < usualMilliseconds && !signal.aborted; waitedMs += stepMs) {
+    await pause(clock, stepMs, signal);
+    if (before - readSpace().freeBytes > limits.fileBytes) return;
   }
 }
 
 /** Returns whether a file was much too large. */
-async function rotateOnce({ engine, directory, limits: given, log }: RotateLogsOptions): Promise<boolean> {
+async function rotateOnce(
+  { engine, directory, log }: RotateLogsOptions,
+  limits: LogLimits,
+): Promise<boolean> {
   removeDeadLinks(directory);
   const files = filesBelow(directory);
   if (files.length === 0) return false;
-  const { blocks, bsize } = statfsSync(directory);
-  const limits = given ?? limitsFor(blocks * bsize);
   const { full, removed } = planRotation(files, limits);
   for (const { log: file, number } of removed) rmSync(`${file}.${number}`, { force: true });
   if (full.length === 0) return false;
