@@ -19,7 +19,7 @@ t.test('takeBallast creates a file of 1 MiB, and dropBallast returns whether it 
 /** Mounts a small file system. Returns null if this process lacks the permission to mount. */
 function mountSmall(): string | null {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-full-'));
-  const { status } = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64m', 'tmpfs', directory]);
+  const { status } = spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=64m,nr_inodes=200', 'tmpfs', directory]);
   if (status === 0) return directory;
   rmdirSync(directory);
   return null;
@@ -61,3 +61,21 @@ function fill(file: string): void {
     // The file system is full.
   }
 }
+
+t.test('a store keeps writing on a disk without free inodes', async (t) => {
+  const directory = mountSmall();
+  if (directory === null) return void t.pass('not run: no file system can be mounted here');
+  t.teardown(() => {
+    execFileSync('umount', ['-l', directory]);
+    rmdirSync(directory);
+  });
+  const { store } = await openSoloStore(t as Test, path.join(directory, 'data'));
+  let files = 0;
+  const put = { operation: 'put', key: Buffer.from('k'), value: Buffer.alloc(900_000) } as const;
+  for (let round = 0; round < 8; round += 1) {
+    t.throws(() => {
+      for (; ; files += 1) writeFileSync(path.join(directory, String(files)), '');
+    }, /ENOSPC/);
+    await t.resolves(store.transact({ success: [put] }));
+  }
+});

@@ -1,6 +1,8 @@
 /** The size and the free space of the disk that holds a directory. */
+
 import { existsSync, statfsSync } from 'node:fs';
 import path from 'node:path';
+import { readDiskSpace } from '../files/disk-space.ts';
 import { type DiskBudget, planDiskBudget } from './disk-budget.ts';
 
 /** The budget for the directory's disk. The directory need not exist yet, but its parent must. */
@@ -15,6 +17,5 @@ export function readDiskBudget(directory: string): DiskBudget {
  * fill up at any time, and statfs(2) takes only microseconds.
  */
 export function freeBytes(directory: string): number {
-  const { bavail, bsize } = statfsSync(directory);
-  return bavail * bsize;
+  return readDiskSpace(directory).freeBytes;
 }

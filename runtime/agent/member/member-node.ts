@@ -2,6 +2,7 @@
  * Assembles a node that is a member of a cluster: the replica and the datastore, connections to the other
  * members, reports to the leader, and the leader's duties.
  */
+
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { openAddressKeeper } from '../../cluster/address-keeper.ts';
 import { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
@@ -18,6 +19,7 @@ import { roleIn } from '../../cluster/members/reports.ts';
 import { readMember, readRoster } from '../../cluster/members/roster.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import { readCharter } from '../../cluster/vouchers/records.ts';
+import { filesWithBallast } from '../../datastore/ballast.ts';
 import { realSurroundings } from '../../datastore/clock.ts';
 import { readDiskBudget } from '../../datastore/free-space.ts';
 import { Replica } from '../../datastore/replica.ts';
@@ -86,7 +88,11 @@ export class MemberNode {
       ...config.datastore,
       id: identity.id,
       surroundings: realSurroundings,
-      logStorage: { directory: paths.log, segmentBytes: budget.segmentBytes },
+      logStorage: {
+        directory: paths.log,
+        segmentBytes: budget.segmentBytes,
+        files: filesWithBallast(paths.snapshots),
+      },
       keepBytes: budget.logBytes,
       state: new StateFiles(paths, storage, budget),
       founder: membership.authority !== null,

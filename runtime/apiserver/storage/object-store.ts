@@ -408,7 +408,11 @@ function toApiError(error: unknown): unknown {
     case 'tooLarge':
       return new ApiError('RequestEntityTooLarge', error.message);
     case 'noSpace':
-      return new ApiError('InternalError', `the datastore is full: ${error.message}`);
+      // The store's own text blames its space limit even if the disk is full. That text is replicated state.
+      return new ApiError(
+        'InternalError',
+        'the datastore is full: its disk is nearly full, or it has reached its space limit. "trivet status" names what fills a disk. Deleting still works',
+      );
     case 'unavailable':
     case 'notLeader':
       return new ApiError('ServiceUnavailable', `the datastore does not answer: ${error.message}`, {

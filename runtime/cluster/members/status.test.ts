@@ -49,7 +49,7 @@ t.test('composeStatus does not count a voter that is online but cannot store', a
   t.match(composeStatus(observe([node('a', 'voter'), node('b', 'voter'), full])), {
     highAvailability: false,
     survives: 0,
-    reason: /^c cannot store: The disk is full\. No standby can take the seat.*repair the disk\.$/,
+    reason: /^c cannot store: The disk is full\. No standby can take the seat.*what fills its disk\.$/,
   });
 });
 

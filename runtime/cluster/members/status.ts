@@ -89,7 +89,11 @@ function explain(
   }
   if (unfit.length > 0) {
     const problems = unfit.map(({ name, problem }) => `${name} cannot store: ${problem ?? ''}`);
-    return `${problems.join(' ')} No standby can take the seat: the cluster does not survive the loss of another node. Add a node, or repair the disk.`;
+    // Members report their problem only as a text.
+    const advice = unfit.every(({ problem }) => /disk is (nearly )?full/.test(problem ?? ''))
+      ? 'Free space there: the warnings in the status of that node say what fills its disk.'
+      : 'Add a node, or repair the disk.';
+    return `${problems.join(' ')} No standby can take the seat: the cluster does not survive the loss of another node. ${advice}`;
   }
   if (roles.voters === 1)
     return 'The cluster is set to have one voter (roles.voters), so it does not survive the loss of that node. For three: trivet config set roles.voters 3.';

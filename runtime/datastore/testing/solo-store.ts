@@ -1,9 +1,11 @@
 /** Opens the embedded store of a cluster with one node, for tests. It uses real files, but no network. */
+
 import { mkdirSync } from 'node:fs';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { Test } from 'tap';
 import { createLog } from '../../logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { filesWithBallast } from '../ballast.ts';
 import { type Clock, realSurroundings } from '../clock.ts';
 import { RemoteCore, serveCore } from '../core-port.ts';
 import type { DiskBudget } from '../disk-budget.ts';
@@ -57,7 +59,11 @@ export async function openSoloStore(
   const replica = await Replica.open({
     id,
     surroundings,
-    logStorage: { directory: paths.log, segmentBytes: budget.segmentBytes },
+    logStorage: {
+      directory: paths.log,
+      segmentBytes: budget.segmentBytes,
+      files: filesWithBallast(paths.snapshots),
+    },
     keepBytes: budget.logBytes,
     state: new StateFiles(paths, storageThreadOnThisOne(t), budget),
     founder: options.again !== true,
