@@ -3,7 +3,7 @@
  * (pkg/kubelet/nodestatus/setters.go)
  */
 
-import { readFileSync, type StatsFs, statfsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { sysctlWarnings } from '../../config/machine/sysctls.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
@@ -12,7 +12,8 @@ import type {
   NodeObservation,
   ObservedCondition,
 } from '../../controllers/nodes/node-object.ts';
-import { plentifulDiskBytes } from '../../node/images/plentiful-disk.ts';
+import { type MachineState, readMachineState } from '../../node/pressure/machine-state.ts';
+import { diskShortage, memoryShortage, processShortage } from '../../node/pressure/shortage.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 import { measureCapacity, planAllocatable } from './node-resources.ts';
 
@@ -24,12 +25,7 @@ export interface ObservedMember {
   readonly failureDomain: string | null;
 }
 
-/**
- * A node is under pressure if its free resources fall below these limits. The limits for memory and disk are
- * a kubelet's defaults for evictions.
- */
-const minFreeMemoryBytes = 100 * 1024 * 1024;
-const minFreeDiskShare = 0.1;
+/** A node is under pressure if less than this fraction of the kernel's processes is free. */
 const minFreeProcessShare = 0.1;
 
 export interface ObservedServices {
@@ -49,7 +45,6 @@ export function observeMachine(
   { port, engineVersion, problem, devices = {} }: ObservedServices,
   settings: NodeSettings = {},
 ): NodeObservation {
-  const disk = statfsSync(dataDirectory);
   const capacity = measureCapacity(dataDirectory, settings);
   return {
     name: member.name,
@@ -68,7 +63,7 @@ export function observeMachine(
     allocatable: planAllocatable(capacity, settings).allocatable,
     devices,
     marks: { labels: settings.labels ?? {}, taints: settings.taints ?? [] },
-    conditions: conditionsOf(disk, problem),
+    conditions: conditionsOf(readMachineState(dataDirectory), problem),
   };
 }
 
@@ -80,12 +75,12 @@ export function settingsWarnings(dataDirectory: string, settings: NodeSettings):
   ];
 }
 
-function conditionsOf({ bavail, blocks, bsize }: StatsFs, problem: string): readonly ObservedCondition[] {
+function conditionsOf(state: MachineState, problem: string): readonly ObservedCondition[] {
   const [processes, limit] = countProcesses();
   const low = {
-    memory: availableMemoryBytes() < minFreeMemoryBytes,
-    disk: bavail / blocks < minFreeDiskShare && bavail * bsize < plentifulDiskBytes,
-    processes: limit > 0 && 1 - processes / limit < minFreeProcessShare,
+    memory: memoryShortage(state) !== null,
+    disk: diskShortage(state) !== null,
+    processes: processShortage(state) !== null || (limit > 0 && 1 - processes / limit < minFreeProcessShare),
   };
   return [
     pressure('MemoryPressure', low.memory, 'Memory'),
@@ -111,11 +106,6 @@ function pressure(
   const name = resource === 'Memory' ? 'memory' : resource;
   const message = `kubelet has ${word} ${name} available`;
   return { type, holds, reason: `KubeletHas${amount}${resource}`, message };
-}
-
-function availableMemoryBytes(): number {
-  const kibibytes = /^MemAvailable:\s+(\d+)/m.exec(readOrEmpty('/proc/meminfo'))?.[1];
-  return kibibytes === undefined ? os.freemem() : Number(kibibytes) * 1024;
 }
 
 /**

@@ -20,7 +20,7 @@ t.test(
     );
     const other = podWith(container('c', { requests: { cpu: '1' } }));
     t.same(groupsFor(pod, [other], allocatable), [
-      { path: '/kubepods', settings: { 'cpu.weight': '79', 'memory.max': String(800 * 1024 ** 2) } },
+      { path: '/kubepods', settings: { 'cpu.weight': '200', 'memory.max': String(800 * 1024 ** 2) } },
       { path: '/kubepods/besteffort', settings: { 'cpu.weight': '1' } },
       { path: '/kubepods/burstable', settings: { 'cpu.weight': '79' } },
       {

@@ -36,7 +36,7 @@ export function groupsFor(
     {
       path: '/kubepods',
       settings: {
-        'cpu.weight': weightOf(milliOf(allocatable.cpu)),
+        'cpu.weight': weightOfAllPods(milliOf(allocatable.cpu)),
         'memory.max': String(bytesOf(allocatable.memory)),
       },
     },
@@ -74,6 +74,14 @@ function areLimited({ initContainers = [], containers }: PodSpec, resource: stri
 
 function totalsOf(spec: PodSpec): Readonly<Record<string, string>> {
   return podUsage({ spec }, 0);
+}
+
+/**
+ * The system's services have the weight 100 together. A kubelet's formula would leave the pods of one core
+ * only a quarter of it while both are busy. They get two thirds, or less if `node.reserved.cpu` is large.
+ */
+function weightOfAllPods(milliCpus: number): string {
+  return String(Math.max(Number(weightOf(milliCpus)), Math.min(200, Math.floor(milliCpus / 4.5))));
 }
 
 /** Converts the CPU shares of cgroups v1 (2 to 262,144) to the weights of v2 (1 to 10,000), like crun. */

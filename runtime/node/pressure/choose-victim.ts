@@ -16,7 +16,7 @@ export interface Usefulness {
 }
 
 /** Pods with at least this priority (`system-cluster-critical`) are never evicted. The cluster needs them. */
-const criticalPriority = 2_000_000_000;
+export const criticalPriority = 2_000_000_000;
 
 /**
  * Prefers pods that use more than they have requested. Among these, prefers the lowest priority, and then the

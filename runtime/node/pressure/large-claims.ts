@@ -1,14 +1,18 @@
 /** Names the claims that fill a node's disk. No eviction frees their space, so a person must act. */
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
-import type { PersistentVolume, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import type {
+  ObjectReference,
+  PersistentVolume,
+  Pod,
+} from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';
 import { withApiLimit } from '../api-limit.ts';
 import type { TellEvent } from '../events.ts';
 import { claimsDirectory } from '../volumes/claim-volumes.ts';
-import type { MeasureOptions } from './measure-pods.ts';
+import { type MeasureOptions, measurePath } from './measure-pods.ts';
 import { mebibytes } from './shortage.ts';
 
 export interface LargeClaimsOptions extends MeasureOptions {
@@ -27,25 +31,37 @@ export async function reportLargeClaims(
   options: LargeClaimsOptions,
   leastBytes: number,
 ): Promise<readonly string[]> {
-  const directory = claimsDirectory(options.directories.pods);
-  const large: { readonly name: string; readonly bytes: number }[] = [];
-  for (const name of await readdir(directory).catch(() => [])) {
-    const { bytes = 0 } = await options.ask({ operation: 'measure', path: path.join(directory, name) });
-    if (bytes >= leastBytes) large.push({ name, bytes });
-  }
-  const largest = large.toSorted((a, b) => b.bytes - a.bytes).slice(0, maxClaims);
-  return await Promise.all(largest.map(({ name, bytes }) => report(options, name, bytes)));
+  const large = (await measureClaims(options, leastBytes)).toSorted((a, b) => b.bytes - a.bytes);
+  return large.slice(0, maxClaims).map((claim) => report(options, claim));
 }
 
-async function report(
-  { volumeReader, clock, pods, tell }: LargeClaimsOptions,
-  name: string,
-  bytes: number,
-): Promise<string> {
-  const reading = volumeReader.find({ ...resources.persistentVolumes, namespace: '', name });
-  const volume = (await withApiLimit(clock, reading).catch(() => null)) as PersistentVolume | null;
-  const claim = volume?.spec?.claimRef;
-  if (claim === undefined) return `The volume ${name} uses ${mebibytes(bytes)}.`;
+export interface ClaimUse {
+  readonly volume: string;
+  /** Undefined if the API does not answer. */
+  readonly claim: ObjectReference | undefined;
+  readonly bytes: number;
+}
+
+export async function measureClaims(
+  { directories, ask, volumeReader, clock }: LargeClaimsOptions,
+  leastBytes = 0,
+): Promise<readonly ClaimUse[]> {
+  const directory = claimsDirectory(directories.pods);
+  const withClaim = async (name: string, bytes: number): Promise<ClaimUse> => {
+    const reading = volumeReader.find({ ...resources.persistentVolumes, namespace: '', name });
+    const found = (await withApiLimit(clock, reading).catch(() => null)) as PersistentVolume | null;
+    return { volume: name, claim: found?.spec?.claimRef, bytes };
+  };
+  const uses: Promise<ClaimUse>[] = [];
+  for (const name of await readdir(directory).catch(() => [])) {
+    const bytes = await measurePath(ask, path.join(directory, name));
+    if (bytes >= leastBytes) uses.push(withClaim(name, bytes));
+  }
+  return await Promise.all(uses);
+}
+
+function report({ pods, tell }: LargeClaimsOptions, { volume, claim, bytes }: ClaimUse): string {
+  if (claim === undefined) return `The volume ${volume} uses ${mebibytes(bytes)}.`;
   const sentence = `The claim ${claim.namespace}/${claim.name} uses ${mebibytes(bytes)}: delete files in it, or the claim.`;
   for (const pod of pods()) {
     const names = (pod.spec?.volumes ?? []).map((one) =>

@@ -1,5 +1,6 @@
 /** Reads how much memory and disk space is free on this machine. */
-import { readFileSync, statfsSync } from 'node:fs';
+import { readDiskSpace } from '../../files/disk-space.ts';
+import { type ReadText, readAvailableMemory, readGroupMemory, readGroupNumber } from './kernel-files.ts';
 
 export interface MachineState {
   /**
@@ -17,6 +18,8 @@ export interface MachineState {
    */
   readonly freeInodes: number;
   readonly diskBytes: number;
+  /** The processes and threads of all pods. `max` is 0 if they have no limit. */
+  readonly processes?: { readonly used: number; readonly max: number };
 }
 
 const mebibyte = 1024 ** 2;
@@ -26,32 +29,39 @@ const leastMemoryBytes = 100 * mebibyte;
  * machines, 100 MiB would be too much.
  */
 const leastMemoryShare = 0.05;
-const podsGroup = '/sys/fs/cgroup/kubepods';
+/**
+ * The available memory that no pod may take, because it caches the system's programs. It is less than
+ * `leastMemoryBytes`, so a pod that is never evicted never needs it.
+ */
+const systemCacheBytes = 90 * mebibyte;
+const podsGroup = '/kubepods';
 
 /** @param directory a directory on the disk that containers use */
-export function readMachineState(directory: string): MachineState {
-  const { blocks, bavail, bsize, files, ffree } = statfsSync(directory);
-  const available = numberIn('/proc/meminfo', /^MemAvailable:\s+(\d+)/m) * 1024;
-  const limit = numberIn(`${podsGroup}/memory.max`, /^(\d+)/);
-  const inPods =
-    limit -
-    numberIn(`${podsGroup}/memory.current`, /^(\d+)/) +
-    numberIn(`${podsGroup}/memory.stat`, /^inactive_file (\d+)/m);
-  const arePodsShort = limit > 0 && inPods < Math.min(leastMemoryBytes, limit * leastMemoryShare);
+export function readMachineState(directory: string, read?: ReadText): MachineState {
+  const { sizeBytes, freeBytes, freeInodes } = readDiskSpace(directory);
+  const pods = readPodsMemory(read);
+  const arePodsShort = pods.availableBytes < pods.leastBytes;
+  const maxProcesses = readGroupNumber(podsGroup, 'pids.max', read);
   return {
-    availableMemoryBytes: arePodsShort ? inPods : available,
-    leastMemoryBytes: arePodsShort ? Math.min(leastMemoryBytes, limit * leastMemoryShare) : leastMemoryBytes,
-    usedDisk: 1 - bavail / blocks,
-    freeInodes: files === 0 ? 1 : ffree / files,
-    diskBytes: blocks * bsize,
+    availableMemoryBytes: arePodsShort ? pods.availableBytes : readAvailableMemory(read),
+    leastMemoryBytes: arePodsShort ? pods.leastBytes : leastMemoryBytes,
+    usedDisk: 1 - freeBytes / sizeBytes,
+    freeInodes,
+    diskBytes: sizeBytes,
+    processes: { used: readGroupNumber(podsGroup, 'pids.current', read), max: maxProcesses },
   };
 }
 
-/** Returns 0 if the file or the number is missing. */
-function numberIn(file: string, pattern: RegExp): number {
-  try {
-    return Number(pattern.exec(readFileSync(file, 'utf8'))?.[1] ?? 0);
-  } catch {
-    return 0;
-  }
+/** Returns how many bytes the pods may still take before the system or the cgroup of all pods runs out. */
+export function readHeadroom(read?: ReadText): number {
+  const pods = readPodsMemory(read);
+  return Math.min(readAvailableMemory(read) - systemCacheBytes, pods.availableBytes - 0.9 * pods.leastBytes);
+}
+
+function readPodsMemory(read?: ReadText): { readonly availableBytes: number; readonly leastBytes: number } {
+  const { limitBytes = Number.POSITIVE_INFINITY, workingBytes = 0 } = readGroupMemory(podsGroup, read) ?? {};
+  return {
+    availableBytes: limitBytes - workingBytes,
+    leastBytes: Math.min(leastMemoryBytes, limitBytes * leastMemoryShare),
+  };
 }

@@ -1,6 +1,8 @@
 /** Measures the memory and the disk space that pods use. All results are by the pod's UID. */
+
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
+import { cgroupOf } from '../container/pod-groups.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import type { CriMessage } from '../engine/cri-messages.ts';
 import type { AskHelper } from '../helper.ts';
@@ -8,21 +10,44 @@ import { allContainersOf } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
 import { type PodDirectories, placesOf } from '../pods/places.ts';
 import { diskUse } from './disk-use.ts';
+import { type ReadText, readGroupMemory, readGroupNumber } from './kernel-files.ts';
 import type { PodDiskUse } from './pod-disk-limits.ts';
 
 export interface MeasureOptions {
   readonly engine: CriClient;
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
+  readonly read?: ReadText;
   /** The init containers of these workloads are not measured, because earlier versions did not limit them. */
   readonly earlier?: Pick<EarlierWorkloads, 'has'>;
 }
 
-export async function memoryOfPods({ engine }: MeasureOptions): Promise<ReadonlyMap<string, number>> {
-  const used = new Map<string, number>();
+/**
+ * Prefers the pods' cgroups. They also count files in memory whose writer has ended, and they answer while
+ * containerd is slow.
+ */
+export async function memoryOfPods(
+  { engine, read }: MeasureOptions,
+  pods: readonly Pod[],
+): Promise<ReadonlyMap<string, number>> {
+  const used = byCgroup(pods, (group) => readGroupMemory(group, read)?.workingBytes ?? 0);
+  if (sumOf(used) > 0) return used;
   for (const { uid, memory } of await statsOf(engine))
     used.set(uid, (used.get(uid) ?? 0) + (memory?.workingSetBytes?.value ?? 0));
   return used;
+}
+
+export function processesOfPods({ read }: MeasureOptions, pods: readonly Pod[]): ReadonlyMap<string, number> {
+  return byCgroup(pods, (group) => readGroupNumber(group, 'pids.current', read));
+}
+
+function byCgroup(pods: readonly Pod[], measure: (group: string) => number): Map<string, number> {
+  return new Map(
+    pods.map(({ metadata: { uid = '' } = {}, spec = { containers: [] } }) => [
+      uid,
+      measure(cgroupOf(spec, uid)),
+    ]),
+  );
 }
 
 export async function diskOfPods(
@@ -72,8 +97,16 @@ async function volumesOf(
   const volumes = new Map<string, number>();
   for (const { name, emptyDir } of pod.spec?.volumes ?? [])
     if (emptyDir !== undefined && !emptyDir.medium)
-      volumes.set(name, (await ask({ operation: 'measure', path: places.volume(name) })).bytes ?? 0);
+      volumes.set(name, await measurePath(ask, places.volume(name)));
   return volumes;
+}
+
+/** Returns 0 if the path cannot be measured, so that one pod's files cannot prevent all evictions. */
+export function measurePath(ask: AskHelper, path: string): Promise<number> {
+  return ask({ operation: 'measure', path }).then(
+    ({ bytes = 0 }) => bytes,
+    () => 0,
+  );
 }
 
 /** Returns the statistics of all containers, each with the UID of its pod. */

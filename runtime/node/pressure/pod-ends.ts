@@ -5,7 +5,7 @@ import type { PodEnd } from '../plan/observed.ts';
 
 export class PodEnds {
   readonly #clock: Clock;
-  readonly #evicted = new Map<string, PodEnd>();
+  readonly #evicted = new Map<string, { readonly end: PodEnd; readonly atMs: number }>();
   /** The start of each pod with a deadline, as a time of `clock.now()`. */
   readonly #beganMs = new Map<string, number>();
 
@@ -15,12 +15,17 @@ export class PodEnds {
 
   evict(uid: string, message: string): void {
     // There is no grace period, because the node needs the memory or the disk space at once.
-    this.#evicted.set(uid, { reason: 'Evicted', message, graceSeconds: 0 });
+    this.#evicted.set(uid, { end: { reason: 'Evicted', message, graceSeconds: 0 }, atMs: this.#clock.now() });
+  }
+
+  /** Returns Infinity if the pod was not evicted. */
+  sinceEvictionMs({ metadata }: Pod): number {
+    return this.#clock.now() - (this.#evicted.get(metadata?.uid ?? '')?.atMs ?? Number.NEGATIVE_INFINITY);
   }
 
   of(pod: Pod): PodEnd | null {
     const evicted = this.#evicted.get(pod.metadata?.uid ?? '');
-    if (evicted !== undefined) return evicted;
+    if (evicted !== undefined) return evicted.end;
     if (this.inMs(pod) === 0) {
       const message = 'Pod was active on the node longer than the specified deadline';
       return { reason: 'DeadlineExceeded', message, graceSeconds: null };

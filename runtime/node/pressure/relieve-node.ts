@@ -1,5 +1,5 @@
 /**
- * Evicts a pod when the node's memory or disk is nearly full. Then waits before evicting another pod, because
+ * Evicts a pod when the node lacks memory, processes or disk space. Then waits before the next one, because
  * one eviction is often enough. Also evicts all pods that exceed their limits for disk space.
  * (pkg/kubelet/eviction)
  */
@@ -10,12 +10,20 @@ import { messageOf } from '../../message-of.ts';
 import { podUsage } from '../../resources/quota/pod-usage.ts';
 import { bytesOf } from '../container/resources.ts';
 import { chooseVictim } from './choose-victim.ts';
-import { type LargeClaimsOptions, reportLargeClaims } from './large-claims.ts';
+import { explainDisk } from './explain-disk.ts';
+import type { LargeClaimsOptions } from './large-claims.ts';
 import type { MachineState } from './machine-state.ts';
-import { diskOfPods, freeableDisk, memoryOfPods } from './measure-pods.ts';
+import { diskOfPods, freeableDisk, memoryOfPods, processesOfPods } from './measure-pods.ts';
 import { exceededDiskLimit, hasDiskLimit } from './pod-disk-limits.ts';
 import type { PodEnds } from './pod-ends.ts';
-import { diskShortage, lacksInodes, mebibytes, memoryShortage, type Shortage } from './shortage.ts';
+import {
+  diskShortage,
+  lacksInodes,
+  mebibytes,
+  memoryShortage,
+  processShortage,
+  type Shortage,
+} from './shortage.ts';
 
 export interface RelieveNodeOptions extends LargeClaimsOptions {
   readonly readState: () => MachineState;
@@ -48,12 +56,19 @@ interface DiskSchedule {
   explainAtMs: number;
 }
 
-/** Resolves when `signal` is aborted. */
-export async function relieveNode(options: RelieveNodeOptions): Promise<void> {
+/**
+ * Resolves when `signal` is aborted.
+ * @param beginRound returns a signal that ends the pause after this round
+ */
+export async function relieveNode(
+  options: RelieveNodeOptions,
+  beginRound = () => options.signal,
+): Promise<void> {
   const { clock, log, signal } = options;
   let measureAtMs = clock.now();
   const schedule = { evictAtMs: 0, explainAtMs: 0 };
   while (!signal.aborted) {
+    const round = beginRound();
     try {
       await relievePressure(options, schedule);
       if (clock.now() >= measureAtMs) {
@@ -65,16 +80,19 @@ export async function relieveNode(options: RelieveNodeOptions): Promise<void> {
     } catch (error) {
       log.debug({ error: messageOf(error) }, 'the use of memory and disk could not be measured');
     }
-    await pause(clock, usualMilliseconds, signal);
+    await pause(clock, usualMilliseconds, round);
   }
 }
 
 async function relievePressure(options: RelieveNodeOptions, schedule: DiskSchedule): Promise<void> {
   const { readState, pods, podEnds, clock } = options;
-  // If a pod is already ending, wait for the memory and the disk space that it will free.
-  let isFreeing = pods().some((pod) => podEnds.of(pod) !== null);
+  // If a pod is already ending, wait for what it will free. The wait is limited, because the pod's status
+  // never changes without a quorum.
+  let isFreeing = pods().some((pod) => podEnds.sinceEvictionMs(pod) < settleMilliseconds);
   if (!isFreeing && memoryShortage(readState()) !== null)
-    isFreeing = endOne(options, memoryShortage, await memoryOfPods(options));
+    isFreeing = endOne(options, memoryShortage, await memoryOfPods(options, pods()));
+  if (!isFreeing && processShortage(readState()) !== null)
+    isFreeing = endOne(options, processShortage, processesOfPods(options, pods()));
   if (isFreeing) schedule.evictAtMs = clock.now() + settleMilliseconds;
   if (diskShortage(readState()) !== null) return await relieveDisk(options, schedule);
   schedule.explainAtMs = 0;
@@ -90,12 +108,17 @@ async function relieveDisk(options: RelieveNodeOptions, schedule: DiskSchedule):
   const shortage = diskShortage(readState());
   if (shortage === null || signal.aborted) return;
   if (clock.now() >= schedule.evictAtMs) {
-    const used = await freeableDisk(options, pods(), lacksInodes(readState()) ? inodeBytes : 0);
+    // If containerd fails on the full disk, the warning below is needed all the more.
+    const used = await freeableDisk(options, pods(), lacksInodes(readState()) ? inodeBytes : 0).catch(
+      () => new Map(),
+    );
     if (endOne(options, diskShortage, used)) schedule.evictAtMs = clock.now() + settleMilliseconds;
   }
   if (clock.now() < schedule.explainAtMs) return;
-  schedule.explainAtMs = clock.now() + explainMilliseconds;
-  const warning = [shortage.message, ...(await reportLargeClaims(options, shortage.leastBytes))].join(' ');
+  // After an eviction, the explanation is soon out of date.
+  const isEvicting = clock.now() < schedule.evictAtMs;
+  schedule.explainAtMs = clock.now() + (isEvicting ? settleMilliseconds : explainMilliseconds);
+  const warning = await explainDisk(options, shortage);
   log.warn(warning);
   options.onWarnings([warning]);
 }
@@ -109,7 +132,7 @@ function endOne(
   // Look again, because measuring the pods takes long on a strained machine, and the cause may be gone.
   const shortage = shortageOf(options.readState());
   if (shortage === null) return false;
-  const pods = options.pods();
+  const pods = evictable(options);
   const uses = pods.map(({ metadata, spec }) => ({
     uid: metadata?.uid ?? '',
     priority: spec?.priority ?? 0,
@@ -120,17 +143,20 @@ function endOne(
   const pod = pods.find(({ metadata }) => metadata?.uid === victim?.uid);
   if (pod === undefined || victim === null) {
     // A full disk can last for weeks, and has its own, rarer warning.
-    if (shortage.resource === 'memory')
+    if (shortage.resource !== 'ephemeral-storage')
       options.log.warn(`${shortage.message} There is no pod whose eviction would help.`);
     return false;
   }
-  const use = `The pod was using ${mebibytes(victim.usedBytes)}, and requests ${mebibytes(victim.requestedBytes)}.`;
+  const use =
+    shortage.resource === 'pids'
+      ? `The pod had ${victim.usedBytes}.`
+      : `The pod was using ${mebibytes(victim.usedBytes)}, and requests ${mebibytes(victim.requestedBytes)}.`;
   evict(options, pod, `${shortage.message} ${use}`);
   return true;
 }
 
 async function enforceDiskLimits(options: RelieveNodeOptions): Promise<void> {
-  const limited = options.pods().filter(hasDiskLimit);
+  const limited = evictable(options).filter(hasDiskLimit);
   if (limited.length === 0) return;
   const uses = await diskOfPods(options, limited);
   for (const pod of limited) {
@@ -138,6 +164,10 @@ async function enforceDiskLimits(options: RelieveNodeOptions): Promise<void> {
     const why = use === undefined ? null : exceededDiskLimit(pod, use);
     if (why !== null) evict(options, pod, why);
   }
+}
+
+function evictable({ pods, podEnds }: RelieveNodeOptions): readonly Pod[] {
+  return pods().filter((pod) => podEnds.of(pod) === null);
 }
 
 function evict({ podEnds, tell, onChange, log }: RelieveNodeOptions, pod: Pod, message: string): void {

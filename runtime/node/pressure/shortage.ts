@@ -6,19 +6,29 @@ import type { Usefulness } from './choose-victim.ts';
 import type { MachineState } from './machine-state.ts';
 
 export interface Shortage extends Usefulness {
-  readonly resource: 'memory' | 'ephemeral-storage';
+  readonly resource: 'memory' | 'pids' | 'ephemeral-storage';
   readonly message: string;
 }
 
 const mebibyte = 1024 ** 2;
 const usefulBytes = 16 * mebibyte;
 const leastFreeDisk = 0.1;
+const leastFreeProcesses = 0.05;
 const leastFreeInodes = 0.05;
 
 export function memoryShortage({ availableMemoryBytes, leastMemoryBytes }: MachineState): Shortage | null {
   if (availableMemoryBytes >= leastMemoryBytes) return null;
   const message = `The node was low on resource: memory. Threshold quantity: ${mebibytes(leastMemoryBytes)}, available: ${mebibytes(availableMemoryBytes)}.`;
   return { resource: 'memory', message, leastBytes: usefulBytes, leastTotalBytes: 0 };
+}
+
+/** Here, `leastBytes` counts processes. Several pods can be the cause, each within its own limit. */
+export function processShortage({
+  processes: { used, max } = { used: 0, max: 0 },
+}: MachineState): Shortage | null {
+  if (max === 0 || used < max * (1 - leastFreeProcesses)) return null;
+  const message = `The node was low on resource: pids. Pods have ${used} of ${max} processes and threads.`;
+  return { resource: 'pids', message, leastBytes: max * leastFreeProcesses, leastTotalBytes: 0 };
 }
 
 export function diskShortage(state: MachineState): Shortage | null {

@@ -16,8 +16,12 @@ const roomy = {
 };
 const directory = t.testdir();
 
-/** Returns the sizes of the pods that are evicted in 25 seconds, in megabytes. */
-async function evictions(short: Partial<MachineState>, sizes: readonly number[], endsWhileMeasuring = false) {
+/** Returns the sizes of the pods that are evicted in the given time, in megabytes. */
+async function evictions(
+  short: Partial<MachineState>,
+  sizes: readonly number[],
+  { endsWhileMeasuring = false, hasQuorum = true, seconds = 25 } = {},
+) {
   const clock = fakeClock();
   const evicted: number[] = [];
   let state = { ...roomy, ...short };
@@ -34,11 +38,12 @@ async function evictions(short: Partial<MachineState>, sizes: readonly number[],
     engine: { listContainerStats } as unknown as CriClient,
     pods: () =>
       sizes
-        .filter((size) => !evicted.includes(size))
+        .filter((size) => !hasQuorum || !evicted.includes(size))
         .map((size) => ({ metadata: { uid: String(size) }, spec: { containers: [] } })),
     directories: { pods: directory, logs: directory, kubelet: directory },
     ask: () => Promise.reject(new Error('there are no volumes')),
     volumeReader: { find: async () => null },
+    read: (file) => /pod(\d+)\/pids.current/.exec(file)?.[1] ?? '',
     readState: () => state,
     tidyDisk: async () => {},
     podEnds: new PodEnds(clock),
@@ -49,15 +54,31 @@ async function evictions(short: Partial<MachineState>, sizes: readonly number[],
     log: createLog(() => {}, 'info'),
     signal: new AbortController().signal,
   });
-  await clock.advance(25_000);
+  await clock.advance(seconds * 1000);
   return evicted;
 }
 
 t.test('relieveNode evicts only pods whose end still helps', async (t) => {
   t.same(await evictions({ availableMemoryBytes: 0 }, [2, 300]), [300]);
-  t.same(await evictions({ availableMemoryBytes: 0 }, [50], true), [], 'the culprit is gone');
-  t.same(await evictions({ usedDisk: 0.93 }, [50], true), []);
+  t.same(
+    await evictions({ availableMemoryBytes: 0 }, [50], { endsWhileMeasuring: true }),
+    [],
+    'the culprit is gone',
+  );
+  t.same(await evictions({ usedDisk: 0.93 }, [50], { endsWhileMeasuring: true }), []);
   t.same(await evictions({ usedDisk: 0.93 }, [50, 500]), [500], 'the space needs time to become free');
   t.same(await evictions({ usedDisk: 1 }, [1, 20, 30]), [], 'something else fills the disk');
   t.same(await evictions({ freeInodes: 0 }, [0.1, 5]), [5]);
+});
+
+t.test('relieveNode goes on if the status of an evicted pod cannot be written', async (t) => {
+  t.same(
+    await evictions({ availableMemoryBytes: 0 }, [2, 200, 300], { hasQuorum: false, seconds: 90 }),
+    [300, 200],
+  );
+});
+
+t.test('relieveNode evicts pods that together take all processes', async (t) => {
+  t.same(await evictions({ processes: { used: 990, max: 1000 } }, [3, 320, 330]), [330, 320]);
+  t.same(await evictions({ processes: { used: 653, max: 1000 } }, [3, 320, 330]), []);
 });

@@ -30,7 +30,7 @@ export function summarizePod(pod: unknown): PodSummary {
   const isInitialized = !init.isWaiting || hasCondition(pod, 'Initialized');
   const progress = isInitialized ? readContainers(pod, init.sidecars) : init.all;
   return {
-    reason: deletionReason(pod) ?? progress.reason,
+    reason: deletionReason(pod) ?? evictionReason(pod) ?? progress.reason,
     readyContainers: progress.ready,
     totalContainers: listAt(pod, 'spec', 'containers').length + sidecars.size,
     restarts: progress.restarts,
@@ -120,4 +120,9 @@ function deletionReason(pod: unknown): string | null {
   if (!isDeleted(pod)) return null;
   if (stringAt(pod, 'status', 'reason') === 'NodeLost') return 'Unknown';
   return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase')) ? null : 'Terminating';
+}
+
+/** Unlike upstream, do not hide an eviction behind the `Error` of the containers that it has killed. */
+function evictionReason(pod: unknown): string | null {
+  return stringAt(pod, 'status', 'reason') === 'Evicted' ? 'Evicted' : null;
 }

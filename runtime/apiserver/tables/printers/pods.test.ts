@@ -104,6 +104,8 @@ t.test('the status shows scheduling gates, evictions, deletions and lost nodes',
   const conditions = [{ type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }];
   t.same(shows({ phase: 'Pending', conditions })[1], 'SchedulingGated');
   t.same(shows({ phase: 'Failed', reason: 'Evicted' })[1], 'Evicted');
+  const containerStatuses = [{ state: { terminated: { reason: 'Error', exitCode: 137 } } }];
+  t.same(shows({ phase: 'Failed', reason: 'Evicted', containerStatuses })[1], 'Evicted');
   t.same(shows({ phase: 'Running' }, {}, { deletionTimestamp })[1], 'Terminating');
   t.same(shows({ phase: 'Succeeded' }, {}, { deletionTimestamp })[1], 'Succeeded');
   t.same(shows({ phase: 'Running', reason: 'NodeLost' }, {}, { deletionTimestamp })[1], 'Unknown');
