@@ -3,6 +3,7 @@
  * systemd. The datastore, the cluster and the peer port are in the core thread, so that no work here can
  * delay a heartbeat.
  */
+
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { ClusterStatus } from '../admin/protocol.ts';
@@ -22,6 +23,7 @@ import { forgetKeptSecrets, forgetSecrets } from './forget-secrets.ts';
 import type { Joining } from './joining.ts';
 import { settleAfterStart } from './settle.ts';
 import { connectServiceManager, type ServiceManager } from './systemd.ts';
+import { explainRestart, recordStart, recordStop } from './unplanned-restart.ts';
 import { Watchdog } from './watchdog.ts';
 import { type Logging, pause, startNode, startWaiting, type Work } from './work.ts';
 
@@ -88,6 +90,7 @@ class Running {
     ended: PromiseWithResolvers<void>,
   ): Promise<Running> {
     const running = new Running(places, systemd, logging, ended);
+    recordStart(running.#loaded.config.dataDirectory);
     await running.#begin();
     return running;
   }
@@ -104,10 +107,11 @@ class Running {
     this.#ended = ended;
     this.#loaded = loadConfig(places);
     this.#work = pause(this.#loaded);
-    this.#system = new SystemMethods(
-      async () => (await this.#ask('status')) as ClusterStatus,
-      new ConfigReporter(() => this.#loaded, places),
-    );
+    const config = new ConfigReporter(() => this.#loaded, places);
+    this.#system = new SystemMethods(async () => (await this.#ask('status')) as ClusterStatus, {
+      report: () => config.report(),
+      warnings: () => [...config.warnings(), ...explainRestart(this.#loaded.config.dataDirectory)],
+    });
   }
 
   get loaded(): LoadedConfig {
@@ -138,6 +142,7 @@ class Running {
   }
 
   stop(): Promise<void> {
+    recordStop(this.#loaded.config.dataDirectory);
     return this.#work.stop();
   }
 

@@ -37,6 +37,15 @@ const logs = {
   'before-last-start.log': { previous: true, lines: logLines },
 } as const;
 
+/** The parts of `support.report`, by the names of their files. */
+const reports = {
+  'pods.jsonl': 'pods',
+  'nodes.jsonl': 'nodes',
+  'events.jsonl': 'events',
+  'disk.txt': 'disk',
+  'memory.txt': 'memory',
+} as const;
+
 /** @param file default: `support-NAME-TIME.tar.gz` in the working directory */
 export async function supportBundleCommand(
   file: string | undefined,
@@ -52,7 +61,7 @@ export async function supportBundleCommand(
       throw usageError(`${target} exists: name another file, or replace it with --force.`);
     writeBundle(target, packBundle(name, await collect(client), Date.now() / 1_000));
     process.stdout.write(
-      `${target} has the status, configuration and logs of ${self.name}. Secrets were removed; names and addresses were not.\n`,
+      `${target} has the status, configuration, logs and resource use of ${self.name}, and the cluster's pods and events. Secrets were removed; names and addresses were not.\n`,
     );
   } finally {
     client.close();
@@ -78,6 +87,12 @@ async function collect(client: AdminClient): Promise<readonly Part[]> {
     await add(name, async () => `${JSON.stringify(await client.request(method), null, 2)}\n`);
   for (const [name, params] of Object.entries(logs))
     await add(name, async () => ((await client.request('logs', params)) as LogsAnswer).text);
+  // Ask at the same time, because each report waits for its time limit if the cluster has no quorum.
+  await Promise.all(
+    Object.entries(reports).map(([name, part]) =>
+      add(name, async () => String(await client.request('support.report', { part }))),
+    ),
+  );
   return parts;
 }
 

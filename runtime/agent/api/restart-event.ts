@@ -1,0 +1,56 @@
+/** Gives the Node an event after an unplanned restart. The API may be away for long after a power cut. */
+import { ApiError } from '../../apiserver/status.ts';
+import type { ApiClient } from '../../controllers/client/api-client.ts';
+import { resources } from '../../controllers/client/places.ts';
+import { type Clock, pause, timeOf } from '../../controllers/machinery/clock.ts';
+
+export interface RestartEventOptions {
+  readonly client: Pick<ApiClient, 'create'>;
+  readonly nodeName: () => string | null;
+  readonly bootId: string;
+  /** Returns no text if the restart was planned. */
+  readonly explain: () => readonly string[];
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+const retryMilliseconds = 5_000;
+
+/** Resolves when the event exists, or when the signal is aborted. */
+export async function tellRestart(options: RestartEventOptions): Promise<void> {
+  const { nodeName, explain, clock, signal } = options;
+  while (!signal.aborted) {
+    const [message] = explain();
+    if (message === undefined) return;
+    const name = nodeName();
+    if (name !== null && (await createEvent(options, name, message))) return;
+    await pause(clock, retryMilliseconds, signal);
+  }
+}
+
+function createEvent(
+  { client, bootId, clock }: RestartEventOptions,
+  name: string,
+  message: string,
+): Promise<boolean> {
+  const now = timeOf(clock.wallNow());
+  const event = {
+    apiVersion: 'v1',
+    kind: 'Event',
+    // The fixed name prevents a second event when the agent restarts.
+    metadata: { namespace: 'default', name: `${name}.${bootId}` },
+    // `kubectl describe node` finds events that have the node's name as their UID.
+    involvedObject: { kind: 'Node', name, uid: name },
+    type: 'Warning',
+    reason: 'Rebooted',
+    message,
+    source: { component: 'kubelet', host: name },
+    firstTimestamp: now,
+    lastTimestamp: now,
+    count: 1,
+  };
+  return client.create(resources.events, event).then(
+    () => true,
+    (error: unknown) => error instanceof ApiError && error.reason === 'AlreadyExists',
+  );
+}

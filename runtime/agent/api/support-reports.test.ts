@@ -1,0 +1,41 @@
+import t from 'tap';
+import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import { supportReport } from './support-reports.ts';
+
+function report(part: string, items: readonly object[], next = ''): Promise<string> {
+  const list = async () => ({
+    items: items as ApiObject[],
+    continue: next,
+    resourceVersion: '1',
+    remaining: 0,
+  });
+  return supportReport({ client: { list }, dataDirectory: '.', use: null }, part);
+}
+
+t.test('supportReport leaves out the fields that can contain passwords', async (t) => {
+  const secret = 'hunter2';
+  const container = { name: 'db', image: 'db:1', env: [{ name: 'P', value: secret }], args: [secret] };
+  const pod = {
+    metadata: { name: 'p', annotations: { applied: secret } },
+    spec: { containers: [container], volumes: [{ name: 'v', csi: { volumeAttributes: { secret } } }] },
+    status: { containerStatuses: [{ lastState: { terminated: { reason: 'OOMKilled', message: secret } } }] },
+  };
+  const events = [
+    { reason: 'Unhealthy', message: `Liveness probe failed: ${secret}` },
+    { reason: 'FailedPreStopHook', message: secret },
+    { reason: 'Evicted', message: 'low on memory' },
+  ];
+  const text = (await report('pods', [pod])) + (await report('events', events));
+  t.match(text, /db:1.*OOMKilled.*Liveness probe failed.*FailedPreStopHook.*low on memory/s);
+  t.notMatch(text, secret);
+});
+
+t.test('supportReport limits its size, and describes a machine without containers', async (t) => {
+  t.match(
+    (await report('events', [{ message: 'x'.repeat(300_000) }], 'more')).slice(-30),
+    '{"truncated":true}',
+  );
+  t.match(await report('disk', []), /free: \d+Mi.*runs no containers/s);
+  t.match(await report('memory', []), 'MemAvailable');
+  await t.rejects(report('secrets', []), /part: must be/);
+});

@@ -1,0 +1,108 @@
+/**
+ * Notices that the machine has started without a shutdown. The agent records the kernel's boot ID when it
+ * starts, and marks the record when it is told to stop. An unmarked record of another boot means a crash.
+ */
+import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import * as z from 'zod';
+import { writeFileDurably } from '../files/durable.ts';
+
+const recordSchema = z.object({
+  bootId: z.string(),
+  isStopped: z.boolean(),
+  /** What is known about the end of the boot before `bootId`; null after a shutdown. */
+  crash: z.object({ lastWriteMs: z.number(), byWatchdog: z.boolean() }).nullable(),
+});
+type BootRecord = z.infer<typeof recordSchema>;
+
+export interface Boot {
+  readonly id: string;
+  readonly byWatchdog: boolean;
+  readonly uptimeMs: number;
+}
+
+/** `WDIOF_CARDRESET` in linux/watchdog.h. Not every driver reports it. */
+const watchdogReset = 0x20;
+/** `trivet status` mentions the restart for this long. */
+const shownMilliseconds = 7 * 24 * 3_600_000;
+
+export function readBoot(): Boot {
+  const text = (file: string): string => attempt(() => readFileSync(file, 'utf8').trim()) ?? '';
+  return {
+    id: text('/proc/sys/kernel/random/boot_id'),
+    byWatchdog: (Number(text('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
+    uptimeMs: os.uptime() * 1000,
+  };
+}
+
+/** Call this before the datastore opens, because the times of its files tell when the machine stopped. */
+export function recordStart(dataDirectory: string, { id, byWatchdog } = readBoot()): void {
+  const before = readRecord(dataDirectory);
+  if (before?.bootId === id) writeRecord(dataDirectory, { ...before, isStopped: false });
+  else {
+    const crash = before?.isStopped === false ? { lastWriteMs: lastWrite(dataDirectory), byWatchdog } : null;
+    writeRecord(dataDirectory, { bootId: id, isStopped: false, crash });
+  }
+}
+
+export function recordStop(dataDirectory: string): void {
+  const record = readRecord(dataDirectory);
+  if (record !== null) writeRecord(dataDirectory, { ...record, isStopped: true });
+}
+
+/** Returns one text if this boot followed a crash. The start is computed now, because clocks are set late. */
+export function explainRestart(
+  dataDirectory: string,
+  boot = readBoot(),
+  nowMs = Date.now(),
+): readonly string[] {
+  const { bootId, crash = null } = readRecord(dataDirectory) ?? {};
+  if (bootId !== boot.id || crash === null || boot.uptimeMs > shownMilliseconds) return [];
+  const cause = crash.byWatchdog
+    ? 'it hung, and its watchdog reset it'
+    : 'it lost power, was reset by a person or its watchdog, or its kernel crashed';
+  return [
+    `This machine started at ${minuteOf(nowMs - boot.uptimeMs)} without a shutdown: ${cause}. It last stored data at about ${minuteOf(crash.lastWriteMs)}. For its last messages: trivet logs --previous`,
+  ];
+}
+
+function lastWrite(dataDirectory: string): number {
+  const logs = path.join(dataDirectory, 'log');
+  const files = (attempt(() => readdirSync(logs)) ?? []).map((name) => path.join(logs, name));
+  return Math.max(
+    ...[fileIn(dataDirectory), ...files].map((file) => attempt(() => statSync(file).mtimeMs) ?? 0),
+  );
+}
+
+function minuteOf(milliseconds: number): string {
+  return `${new Date(milliseconds).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+function readRecord(dataDirectory: string): BootRecord | null {
+  return attempt(() => recordSchema.parse(JSON.parse(readFileSync(fileIn(dataDirectory), 'utf8'))));
+}
+
+function writeRecord(dataDirectory: string, record: BootRecord): void {
+  attempt(() => {
+    try {
+      writeFileDurably(fileIn(dataDirectory), `${JSON.stringify(record)}\n`);
+    } catch {
+      // An outdated record would report a crash that never happened.
+      rmSync(fileIn(dataDirectory));
+    }
+  });
+}
+
+function fileIn(dataDirectory: string): string {
+  return path.join(dataDirectory, 'boot.json');
+}
+
+/** The record only informs people, so a damaged file or a full disk must not stop the agent. */
+function attempt<Result>(run: () => Result): Result | null {
+  try {
+    return run();
+  } catch {
+    return null;
+  }
+}
