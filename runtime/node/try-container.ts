@@ -15,7 +15,7 @@ const labels = { [`trivet/${name}`]: 'true' };
  * @returns why the container did not start; '' if it did
  */
 export async function tryContainer(engine: CriClient, hasPodNetwork: boolean): Promise<string> {
-  const network = hasPodNetwork ? cri.namespaceMode.pod : cri.namespaceMode.node;
+  const network = hasPodNetwork ? cri.namespace.pod : cri.namespace.node;
   const securityContext = {
     namespaceOptions: { network },
     seccomp: { profileType: cri.securityProfile.runtimeDefault },

@@ -5,12 +5,13 @@ import { decodeEnvironment, encodeEnvironment } from './boot-environment.ts';
 import { readBootState } from './boot-state.ts';
 import { confirmUpdate } from './confirm.ts';
 import type { Device, ImageFacts } from './device.ts';
-import { type HealthBefore, type HealthLook, judgeHealth } from './health.ts';
+import { type ContainerCheck, type HealthBefore, type HealthLook, judgeHealth } from './health.ts';
 import { noteBefore } from './notes.ts';
 import { makeDevice } from './testing/update.ts';
 
 const running = { uptimeSeconds: 60, state: 'member', seesLeader: true, votersOnline: 3, voters: 3 } as const;
 const before: HealthBefore = { wasMember: true, networkDevices: 1 };
+const noEngine: ContainerCheck = { kind: 'failed', problem: 'crun is missing' };
 
 function lookOf(agent: Partial<NonNullable<HealthLook['agent']>> | null, networkDevices = 1): HealthLook {
   return { agent: agent === null ? null : { ...running, ...agent }, networkDevices };
@@ -51,6 +52,8 @@ interface Scenario {
   readonly bootChain?: ImageFacts['bootChain'];
   /** File name of the kernel image in the running slot. */
   readonly entry?: string;
+  /** If set, the machine ran containers before the update. */
+  readonly containers?: (seconds: number) => ContainerCheck;
 }
 
 /**
@@ -59,19 +62,20 @@ interface Scenario {
  */
 async function confirmStory(
   t: Test,
-  { looks, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
+  { looks, containers, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
 ) {
   const { device, directory, remounts } = makeDevice({ slot: 'b', version: '2.0', bootChain });
   t.teardown(() => rmSync(directory, { recursive: true }));
   const linux = path.join(device.paths.bootPartition, 'EFI/Linux');
   if (bootChain === 'systemd-boot') renameSync(path.join(linux, 'trivet-b.efi'), path.join(linux, entry));
   else writeSlots(device, { good: 'a', trial: 'b', id: '7' });
-  noteBefore(device.paths, before);
+  noteBefore(device.paths, { ...before, ranContainers: containers !== undefined });
   let seconds = 0;
   const said: string[] = [];
   const confirm = () =>
     confirmUpdate(device, {
       look: async () => looks[Math.min(seconds, looks.length - 1)]!,
+      checkContainers: async () => containers?.(seconds) ?? noEngine,
       now: () => seconds,
       pause: async () => {
         seconds += 1;
@@ -175,4 +179,15 @@ t.test('if the boot partition is missing, confirmUpdate fails only during a tria
     code: 'device',
     message: /boot partition cannot be read/,
   });
+});
+
+t.test('a machine that ran containers passes its trial only if it starts one', async (t) => {
+  const confirmWith = async (containers: (seconds: number) => ContainerCheck) =>
+    (await confirmStory(t, { looks: [lookOf({})], containers })).confirm();
+  await t.rejects(
+    confirmWith(() => noEngine),
+    /cannot start a container.*crun is missing/,
+  );
+  t.equal(await confirmWith((seconds) => (seconds < 100 ? noEngine : { kind: 'started' })), true);
+  t.equal(await confirmWith(() => ({ kind: 'off' })), true);
 });

@@ -197,3 +197,8 @@ t.test('only the last two runs of a container are kept', async (t) => {
     [3, 4],
   );
 });
+
+t.test('an eviction frees the volumes before the API has the final status', async (t) => {
+  const end = { reason: 'Evicted', message: '', graceSeconds: 0 };
+  t.strictSame(planPod({ ...makePod({}).seen, end, hasVolumes: true }).actions, [{ kind: 'removeVolumes' }]);
+});
