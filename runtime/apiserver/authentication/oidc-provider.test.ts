@@ -115,3 +115,11 @@ t.test('fetchFrom refuses untrusted servers, redirects, large documents and inva
   await t.rejects(fetch(`${issuer}/moved`), { message: /answered 302/ });
   await t.rejects(fetchFrom({ issuer, ca: null })(`${issuer}/`), { code: /SELF_SIGNED|UNABLE_TO/ });
 });
+
+t.test('providerKeys fetches new keys after the clock was set back', async (t) => {
+  const provider = makeProvider();
+  const keys = providerKeys('https://id', provider.fetch);
+  await keys(first.signing.keyId, 1e9);
+  provider.keys = [second.verification];
+  t.equal((await keys(second.signing.keyId, 0)).length, 1);
+});

@@ -51,8 +51,9 @@ export function providerKeys(issuer: string, fetchDocument: FetchDocument): Prov
     fetchedAtMs = nowMs;
   };
   return async (keyId, nowMs) => {
-    const isWanted = find(keyId).length === 0 || nowMs - fetchedAtMs > longestAgeMs;
-    if (isWanted && running === null && nowMs - askedAtMs >= shortestPauseMs) {
+    // The clock may have been set back.
+    const isWanted = find(keyId).length === 0 || Math.abs(nowMs - fetchedAtMs) > longestAgeMs;
+    if (isWanted && running === null && Math.abs(nowMs - askedAtMs) >= shortestPauseMs) {
       running = refresh(nowMs).finally(() => {
         running = null;
       });
