@@ -1,5 +1,7 @@
+import { PassThrough } from 'node:stream';
 import t from 'tap';
 import { acceptKey, dataFrame, WebSocketReader } from './websocket.ts';
+import { readMessagesOf } from './websocket-peer.ts';
 
 /** Creates a masked frame, as clients send it. */
 function clientFrame(firstByte: number, content: Buffer): Buffer {
@@ -50,4 +52,25 @@ t.test('WebSocketReader refuses frames without a mask, and messages that are too
   const reader = new WebSocketReader();
   t.same(reader.read(large), []);
   t.throws(() => reader.read(large), /more than 4194304 bytes/);
+});
+
+t.test('WebSocketReader keeps nothing of empty frames, and refuses long pings', async (t) => {
+  const reader = new WebSocketReader();
+  reader.read(Buffer.concat(Array(10_000).fill(clientFrame(0x00, Buffer.alloc(0)))));
+  t.equal(reader.heldBytes, 0);
+  t.throws(() => reader.read(clientFrame(0x89, Buffer.alloc(126))), /control frame/);
+});
+
+t.test('readMessagesOf piles up no answers to pings, and reports what it holds', async (t) => {
+  const client = new PassThrough({ highWaterMark: 1000 });
+  let held = 0;
+  const read = readMessagesOf(client, (bytes) => (held += bytes));
+  for (let count = 1; count <= 5_000; count += 1) read(clientFrame(0x89, Buffer.from(`ping ${count}`)));
+  t.ok(client.writableLength < 2_000);
+  for await (const piece of client) if (String(piece).endsWith('ping 5000')) break;
+  read(clientFrame(0x02, Buffer.alloc(100_000)));
+  t.equal(held, 100_000);
+  read(clientFrame(0x80, Buffer.alloc(0)));
+  read(clientFrame(0x82, Buffer.alloc(1)));
+  t.equal(held, 1);
 });

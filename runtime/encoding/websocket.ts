@@ -14,6 +14,8 @@ export type WebSocketMessage =
  * pieces of 32 KiB.
  */
 const maxMessageBytes = 4 * 1024 * 1024;
+/** (RFC 6455, 5.5) */
+const maxControlBytes = 125;
 const normalClosure = 1000;
 const keySuffix = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
 
@@ -24,20 +26,29 @@ export function acceptKey(key: string): string {
 
 /** Finds the messages in the bytes that a client sends. */
 export class WebSocketReader {
-  #rest: Buffer = Buffer.alloc(0);
-  #parts: Buffer[] = [];
+  readonly #rest = new GrowingBuffer();
+  readonly #message = new GrowingBuffer();
+
+  /** The memory of the incomplete frame and the incomplete message. */
+  get heldBytes(): number {
+    return this.#rest.capacity + this.#message.capacity;
+  }
 
   /** @throws Error if the client breaks the protocol, or sends a message that is too large */
   read(chunk: Buffer): readonly WebSocketMessage[] {
-    this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
+    const bytes = this.#rest.append(chunk);
     const messages: WebSocketMessage[] = [];
-    for (;;) {
-      const frame = readFrame(this.#rest);
-      if (frame === null) return messages;
-      this.#rest = this.#rest.subarray(frame.end);
+    let at = 0;
+    for (let frame = readFrame(bytes); frame !== null; frame = readFrame(bytes.subarray(at))) {
+      at += frame.end;
       const message = this.#take(frame);
       if (message !== null) messages.push(message);
     }
+    if (at > 0) {
+      this.#rest.clear();
+      this.#rest.append(bytes.subarray(at));
+    }
+    return messages;
   }
 
   /** Returns null if the message is not complete, or needs no reaction. */
@@ -45,13 +56,37 @@ export class WebSocketReader {
     if (kind === opcode.close) return { kind: 'close' };
     if (kind === opcode.ping) return { kind: 'ping', bytes };
     if (kind === opcode.pong) return null;
-    this.#parts.push(bytes);
-    const size = this.#parts.reduce((sum, part) => sum + part.length, 0);
-    if (size > maxMessageBytes) throw new Error(`a WebSocket message has more than ${maxMessageBytes} bytes`);
+    const whole = this.#message.append(bytes);
+    if (whole.length > maxMessageBytes)
+      throw new Error(`a WebSocket message has more than ${maxMessageBytes} bytes`);
     if (!isLast) return null;
-    const whole = Buffer.concat(this.#parts);
-    this.#parts = [];
+    this.#message.clear();
     return { kind: 'data', bytes: whole };
+  }
+}
+
+/** Joins pieces in linear time and memory, however small they are. */
+class GrowingBuffer {
+  #bytes = Buffer.alloc(0);
+  #length = 0;
+
+  get capacity(): number {
+    return this.#bytes.length;
+  }
+
+  /** Returns the whole content. It stays valid after `clear`. */
+  append(piece: Buffer): Buffer {
+    const length = this.#length + piece.length;
+    if (length > this.capacity)
+      this.#bytes = Buffer.concat([this.#bytes], Math.max(length, 2 * this.capacity));
+    piece.copy(this.#bytes, this.#length);
+    this.#length = length;
+    return this.#bytes.subarray(0, length);
+  }
+
+  clear(): void {
+    this.#bytes = Buffer.alloc(0);
+    this.#length = 0;
   }
 }
 
@@ -78,6 +113,8 @@ function readFrame(buffer: Buffer): Frame | null {
         ? buffer.readUInt16BE(2)
         : Number(buffer.readBigUInt64BE(2));
   if (length > maxMessageBytes) throw new Error(`a WebSocket frame has more than ${maxMessageBytes} bytes`);
+  if ((buffer[0]! & 0x0f) >= opcode.close && length > maxControlBytes)
+    throw new Error(`a WebSocket control frame has more than ${maxControlBytes} bytes`);
   const start = maskAt + 4;
   if (buffer.length < start + length) return null;
   const bytes = Buffer.from(buffer.subarray(start, start + length));

@@ -26,3 +26,14 @@ export function mayUpgrade(handlers: ConnectionHandlers, path: string): boolean 
   const info = readRequest('GET', path, new URLSearchParams());
   return info?.kind === 'resource' && handlers[specialName(info)] !== undefined;
 }
+
+/** The buffers of one direction, when its receiver has stopped reading. */
+const directionBytes = 192 * 1024;
+
+/**
+ * Charges the buffers that a handler will need to the client's connection.
+ * @throws ApiError (429)
+ */
+export function holdBuffers({ hold, upgrade, method }: HttpRequest): void {
+  hold?.(upgrade === undefined && method === 'GET' ? directionBytes : 2 * directionBytes);
+}

@@ -15,7 +15,7 @@ import { impersonate } from '../authorization/impersonation.ts';
 import { warningsOfQuery } from '../differences/option-warnings.ts';
 import type { Admission } from '../handlers/admission.ts';
 import type { ApiRequest, Service } from '../handlers/api-request.ts';
-import { type ConnectionHandlers, mayUpgrade } from '../handlers/connections.ts';
+import { type ConnectionHandlers, holdBuffers, mayUpgrade } from '../handlers/connections.ts';
 import type { Kinds } from '../handlers/kinds.ts';
 import { scaleHandler } from '../handlers/scale.ts';
 import { type ApiAnswer, serve } from '../handlers/serve.ts';
@@ -306,6 +306,7 @@ async function answerResource(
   checkMethod(resource, request, info);
   const connect = options.connections?.[specialName(info)];
   if (connect !== undefined) {
+    holdBuffers(request);
     // Do not read the body here, because the handler forwards it as a stream.
     const unread = { ...request, readBody: async () => new Uint8Array() };
     const connecting = await toApiRequest(options, unread, info, by);

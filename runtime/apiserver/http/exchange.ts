@@ -27,6 +27,11 @@ export interface HttpRequest {
   readonly openBody?: () => Readable | null;
   /** The protocol to which the client wants to change the connection. Undefined for ordinary requests. */
   readonly upgrade?: string | undefined;
+  /**
+   * Counts memory until the request ends. A negative amount is given back. Missing within this process.
+   * @throws ApiError (429) if the connection holds too much
+   */
+  readonly hold?: ((bytes: number) => void) | undefined;
   /** Aborted when the client has disconnected. */
   readonly signal: AbortSignal;
   /** The address of the client; undefined for requests within this process. */

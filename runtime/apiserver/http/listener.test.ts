@@ -1,4 +1,5 @@
 /** Tests the listener's ciphers, and its memory budget for all connections. */
+
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import net from 'node:net';
@@ -6,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
+import { holdBuffers } from '../handlers/connections.ts';
 import type { HttpHandler } from './exchange.ts';
 import { openListener } from './listener.ts';
 import { openServer } from './testing/open-server.ts';
@@ -22,7 +24,7 @@ const measureBody: HttpHandler = async ({ readBody }) => ({
   body: [Buffer.from(`got ${(await readBody()).length}`)],
 });
 
-async function listen(t: Test, handle = measureBody) {
+async function listen(t: Test, handle = measureBody, budgetBytes = 1024 * 1024) {
   const evicted: string[] = [];
   const { port, close } = await openListener({
     address: '127.0.0.1',
@@ -30,7 +32,7 @@ async function listen(t: Test, handle = measureBody) {
     certificate,
     handle,
     upgrades: () => true,
-    budgetBytes: 1024 * 1024,
+    budgetBytes,
     onEvicted: (address) => void evicted.push(address),
   });
   const sockets: net.Socket[] = [];
@@ -111,4 +113,50 @@ t.test('the bytes of an upgraded connection all arrive, and do not count', async
   socket.on('data', (piece) => (received += piece)).write(`${long.repeat(48)}!`);
   await until('the echo is complete', () => received.endsWith('!'));
   t.same([received.split('\r\n\r\n')[1]?.length, evicted], [50 * long.length + 1, []]);
+});
+
+/** Answers like a log, which never ends at the path `/follow`. */
+const sendLog: HttpHandler = async (request) => {
+  try {
+    holdBuffers(request);
+  } catch {
+    return { code: 429, headers: {}, body: [] };
+  }
+  const follow = async (): Promise<void> => void (await once(request.signal, 'abort'));
+  return { code: 200, headers: {}, body: request.path === '/follow' ? follow : [] };
+};
+
+t.test('streams count towards the budget while they last', async (t) => {
+  const { evicted, secure, session } = await listen(t, sendLog);
+  const [first, second] = [secure(), session()];
+  for (let count = 0; count < 20; count += 1) {
+    first.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
+    await once(first, 'data');
+    const stream = second.request({ ':path': '/follow' }).on('error', ignore);
+    await once(stream, 'response');
+    stream.close(http2.constants.NGHTTP2_CANCEL);
+  }
+  t.same(evicted, []);
+  first.write('GET /follow HTTP/1.1\r\nHost: a\r\n\r\n'.repeat(6));
+  await until('HTTP/1.1 is closed', () => evicted.length === 1);
+  for (let count = 0; count < 6; count += 1) second.request({ ':path': '/follow' }).on('error', ignore);
+  await until('HTTP/2 is closed', () => evicted.length === 2);
+  const third = secure();
+  third.write(
+    'GET /follow HTTP/1.1\r\nHost: a\r\nConnection: upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: a\r\n\r\n',
+  );
+  third.write(Buffer.concat([Buffer.from('82ff0000000000300000', 'hex')], 2_000_000));
+  await until('the WebSocket with an incomplete message is closed', () => evicted.length === 3);
+});
+
+t.test('the streams of one connection have a limit, which allows a log on each', async (t) => {
+  const { session } = await listen(t, sendLog, 1e9);
+  const codesOf = async (method: string) => {
+    const client = session();
+    const ask = () =>
+      once(client.request({ ':path': '/follow', ':method': method }).on('error', ignore), 'response');
+    const answers = await Promise.all(Array.from({ length: 250 }, ask));
+    return [...new Set(answers.map(([headers]) => headers[':status']))];
+  };
+  t.same([await codesOf('GET'), await codesOf('POST')], [[200], [200, 429]]);
 });

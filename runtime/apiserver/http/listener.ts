@@ -12,7 +12,7 @@ import { budgetBytesFor, connectionBytes, http1Limits } from './connection-limit
 import type { HttpHandler } from './exchange.ts';
 import { trackHttp1 } from './http1-accounts.ts';
 import { PeerBudget } from './peer-budget.ts';
-import { type MayUpgrade, serveHttp1 } from './serve-http1.ts';
+import { chargeHeldMemory, type MayUpgrade, serveHttp1 } from './serve-http1.ts';
 import { serveHttp2 } from './serve-http2.ts';
 
 export interface ServerCertificate {
@@ -89,6 +89,7 @@ export async function openListener({
     const isHttp2 = socket.alpnProtocol === 'h2';
     connections.set(socket, isHttp2 ? serveHttp2(socket, handle, account) : null);
     if (isHttp2) return;
+    chargeHeldMemory(socket, account);
     acceptHttp1(socket);
     track(socket, account);
   });

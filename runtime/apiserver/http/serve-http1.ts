@@ -1,9 +1,12 @@
 /** Serves the requests of HTTP/1.1 connections, including those that change the connection's protocol. */
+
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import { type ClientConnection, readConnection } from './client-connection.ts';
 import type { HttpHandler, HttpRequest } from './exchange.ts';
+import { heldMemory, type RequestMemory } from './held-memory.ts';
+import type { Account } from './peer-budget.ts';
 import { readBody, sourceOf } from './read-body.ts';
 import { clientIsGone, sendAnswer } from './send-answer.ts';
 import { splitTarget } from './split-target.ts';
@@ -13,6 +16,12 @@ import { serveUpgrade } from './upgrade.ts';
 export type MayUpgrade = (path: string, query: URLSearchParams, protocol: string) => boolean;
 
 const connections = new WeakMap<Duplex, ClientConnection>();
+const memories = new WeakMap<Duplex, () => RequestMemory>();
+
+/** Charges what the requests of a connection hold to this account. */
+export function chargeHeldMemory(socket: Duplex, account: Account): void {
+  memories.set(socket, heldMemory(account));
+}
 
 export function serveHttp1(server: Server, handle: HttpHandler, upgrades: MayUpgrade): void {
   server.on('secureConnection', (socket: TLSSocket) => connections.set(socket, readConnection(socket)));
@@ -83,6 +92,7 @@ async function serve(
 function toRequest(incoming: IncomingMessage, signal: AbortSignal): HttpRequest {
   const { path, query, rawQuery } = splitTarget(incoming.url ?? '/');
   const connection = connections.get(incoming.socket);
+  const memory = memories.get(incoming.socket)?.();
   return {
     method: incoming.method ?? 'GET',
     path,
@@ -93,6 +103,12 @@ function toRequest(incoming: IncomingMessage, signal: AbortSignal): HttpRequest 
     certificates: connection?.certificates ?? (() => []),
     readBody: () => readBody(sourceOf(incoming), incoming.headers, signal),
     openBody: () => (hasBody(incoming) ? incoming : null),
+    hold: (bytes) => {
+      if (memory === undefined || signal.aborted) return;
+      // The signal is aborted at the end of every request. It keeps the same listener only once.
+      signal.addEventListener('abort', memory.release);
+      memory.hold(bytes);
+    },
     signal,
     remoteAddress: connection?.remoteAddress,
   };

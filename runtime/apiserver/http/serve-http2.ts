@@ -1,4 +1,5 @@
 /** Serves the requests of an HTTP/2 connection. `../http2/` implements the protocol. */
+
 import type { TLSSocket } from 'node:tls';
 import { Http2Connection } from '../http2/connection.ts';
 import { Http2Error } from '../http2/frames.ts';
@@ -7,6 +8,7 @@ import type { Http2Stream } from '../http2/stream.ts';
 import { type ClientConnection, readConnection } from './client-connection.ts';
 import { http2Limits } from './connection-limits.ts';
 import type { HttpAnswer, HttpHandler, HttpRequest } from './exchange.ts';
+import { heldMemory, type RequestMemory } from './held-memory.ts';
 import type { Account } from './peer-budget.ts';
 import { readBody } from './read-body.ts';
 import { clientIsGone, sendAnswer } from './send-answer.ts';
@@ -20,10 +22,11 @@ export function serveHttp2(socket: TLSSocket, handle: HttpHandler, account: Acco
   socket.disableRenegotiation();
   socket.on('error', () => socket.destroy());
   const client = readConnection(socket);
+  const openMemory = heldMemory(account);
   const connection = new Http2Connection(
     socket,
     http2Limits,
-    (stream) => serve(stream, client, handle),
+    (stream) => serve(stream, client, handle, openMemory()),
     account,
   );
   const cipher = socket.getCipher().standardName;
@@ -35,7 +38,12 @@ export function serveHttp2(socket: TLSSocket, handle: HttpHandler, account: Acco
 }
 
 /** The handler turns its own errors into answers. So this rejects only if the answer cannot be completed. */
-async function serve(stream: Http2Stream, client: ClientConnection, handle: HttpHandler): Promise<void> {
+async function serve(
+  stream: Http2Stream,
+  client: ClientConnection,
+  handle: HttpHandler,
+  memory: RequestMemory,
+): Promise<void> {
   const gone = new AbortController();
   let answer = refusalOf(stream.head);
   stream.onClose = (isAnswered) => {
@@ -46,10 +54,14 @@ async function serve(stream: Http2Stream, client: ClientConnection, handle: Http
       setImmediate(() => gone.abort(clientIsGone));
   };
   if (answer === null && stream.head.headers.expect !== undefined) stream.writeHead(100, {});
-  answer ??= await handle(toRequest(stream, client, gone.signal));
-  // The reader of a stream may pause for long, as in `kubectl logs | less`.
-  if (typeof answer.body !== 'function') stream.limitStalls();
-  await sendAnswer(stream, answer, gone.signal);
+  try {
+    answer ??= await handle(toRequest(stream, client, gone.signal, memory));
+    // The reader of a stream may pause for long, as in `kubectl logs | less`.
+    if (typeof answer.body !== 'function') stream.limitStalls();
+    await sendAnswer(stream, answer, gone.signal);
+  } finally {
+    memory.release();
+  }
 }
 
 /** (RFC 9110, 9.3.6 and 10.1.1) */
@@ -59,7 +71,12 @@ function refusalOf({ method, headers }: RequestHead): HttpAnswer | null {
   return isMet ? null : { code: 417, headers: {}, body: [] };
 }
 
-function toRequest({ head, body }: Http2Stream, client: ClientConnection, signal: AbortSignal): HttpRequest {
+function toRequest(
+  { head, body }: Http2Stream,
+  client: ClientConnection,
+  signal: AbortSignal,
+  { hold }: RequestMemory,
+): HttpRequest {
   const { method, headers, rawHeaders } = head;
   const { path, query, rawQuery } = splitTarget(head.target);
   return {
@@ -72,6 +89,7 @@ function toRequest({ head, body }: Http2Stream, client: ClientConnection, signal
     certificates: client.certificates,
     readBody: () => readBody(body, headers, signal),
     openBody: () => (body.isAbsent ? null : body.open()),
+    hold,
     signal,
     remoteAddress: client.remoteAddress,
   };

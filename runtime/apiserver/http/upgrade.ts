@@ -23,8 +23,9 @@ export async function serveUpgrade(
   socket.on('error', () => socket.destroy());
   if (head.length > 0) socket.unshift(head);
   try {
-    const handled = await handle(toRequest(gone.signal));
-    const answer = overWebSocket(handled, incoming) ?? handled;
+    const request = toRequest(gone.signal);
+    const handled = await handle(request);
+    const answer = overWebSocket(handled, request) ?? handled;
     if (answer.takeOver === undefined) await refuse(incoming, socket, answer, gone.signal);
     else {
       socket.write(headOf(answer));

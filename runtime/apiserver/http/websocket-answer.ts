@@ -3,19 +3,14 @@
  * because on some platforms they cannot read a stream with an ordinary request.
  * (k8s.io/apiserver/pkg/endpoints/handlers: HandleWS; k8s.io/apimachinery/pkg/util/httpstream/wsstream)
  */
+
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
-import {
-  acceptKey,
-  closeFrame,
-  dataFrame,
-  pongFrame,
-  textFrame,
-  WebSocketReader,
-} from '../../encoding/websocket.ts';
+import { acceptKey, closeFrame, dataFrame, textFrame } from '../../encoding/websocket.ts';
+import { readMessagesOf } from '../../encoding/websocket-peer.ts';
 import { protocolsWithoutToken } from '../authentication/bearer-token.ts';
 import { readHeaders } from '../authentication/headers.ts';
-import type { HttpAnswer, Stream } from './exchange.ts';
+import type { HttpAnswer, HttpRequest, Stream } from './exchange.ts';
 import { sendBytes } from './send-bytes.ts';
 
 /** With this protocol, the messages of a log are Base64 text. */
@@ -34,7 +29,7 @@ export function wantsWebSocket({ upgrade = '' }: IncomingHttpHeaders): boolean {
 /** Returns the same answer as WebSocket messages, or null if the answer is not a stream. */
 export function overWebSocket(
   answer: HttpAnswer,
-  { headers, rawHeaders }: { readonly headers: IncomingHttpHeaders; readonly rawHeaders: readonly string[] },
+  { headers, rawHeaders, hold }: HttpRequest,
 ): HttpAnswer | null {
   const { code, body } = answer;
   const key = headers['sec-websocket-key'];
@@ -52,7 +47,7 @@ export function overWebSocket(
       ...(protocol === undefined ? {} : { 'sec-websocket-protocol': protocol }),
     },
     body: [],
-    takeOver: (client) => void sendMessages(client, body, frameOf),
+    takeOver: (client) => void sendMessages(client, body, frameOf, hold),
   };
 }
 
@@ -68,17 +63,15 @@ async function sendMessages(
   client: Duplex,
   body: Stream,
   frameOf: (bytes: Uint8Array) => Uint8Array,
+  hold: HttpRequest['hold'],
 ): Promise<void> {
   const over = new AbortController();
   const end = (): void => over.abort();
-  const reader = new WebSocketReader();
+  const read = readMessagesOf(client, hold);
   client.once('close', end);
   client.on('data', (chunk: Buffer) => {
     try {
-      for (const message of reader.read(chunk)) {
-        if (message.kind === 'ping') client.write(pongFrame(message.bytes));
-        if (message.kind === 'close') end();
-      }
+      if (read(chunk).some(({ kind }) => kind === 'close')) end();
     } catch {
       client.destroy();
     }

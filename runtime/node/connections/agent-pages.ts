@@ -61,11 +61,15 @@ export async function answerAgentPage(
   );
 }
 
+/** The memory of a run of `journalctl` and of its answer. */
+const journalBytes = 8 * 1024 * 1024;
+
 async function answerLog(
   { readLog }: AgentPagesOptions,
   name: string,
-  { query }: HttpRequest,
+  { query, hold }: HttpRequest,
 ): Promise<HttpAnswer> {
+  hold?.(journalBytes);
   const lines = query.get('tailLines');
   try {
     return textAnswer(200, await readLog(name, lines === null ? undefined : Number(lines)));

@@ -2,6 +2,7 @@
  * Forwards a request to a server in a pod or on this machine, and returns the server's answer to the client.
  * The client's credentials are not forwarded. (k8s.io/apimachinery/pkg/util/proxy/upgradeaware.go)
  */
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import net from 'node:net';
 import { type Duplex, pipeline, type Readable, Transform } from 'node:stream';
@@ -73,9 +74,10 @@ export async function passToServer(
   try {
     if (upgrade !== undefined) return toAnswer(await sendUpgrade(outgoing, to));
     const response = await sendRequest({ ...outgoing, body: await bodyOf(request) }, to);
-    return withProxiedLinks(method, response, { prefix, hosts: [host, address, server.host] });
+    return withProxiedLinks(request, response, { prefix, hosts: [host, address, server.host] });
   } catch (error) {
     connection.destroy();
+    if (error instanceof ApiError && error.reason === 'TooManyRequests') throw error;
     const other = server.scheme === 'http' ? 'https' : 'http';
     throw unreachable(server, error, `if it speaks ${other.toUpperCase()}, ask for ${other}:NAME:PORT`);
   }
@@ -96,9 +98,12 @@ async function connect(server: Server, dial: Dial, signal: AbortSignal): Promise
   // Like upstream, do not check the certificate, because pods rarely have one for their address.
   const secured = tls.connect({ socket: plain, rejectUnauthorized: false });
   try {
-    await new Promise<void>((resolve, reject) => {
-      secured.once('secureConnect', resolve).on('error', reject);
-    });
+    // A server that never answers must not keep the connection after the client has left.
+    await once(
+      secured.on('error', () => {}),
+      'secureConnect',
+      { signal },
+    );
     return secured;
   } catch (error) {
     plain.destroy();
@@ -153,22 +158,32 @@ const crossOrigin = [
   'access-control-allow-origin',
 ];
 
-function withProxiedLinks(method: string, response: IncomingMessage, place: ProxiedPlace): HttpAnswer {
+function withProxiedLinks(
+  { method, hold }: HttpRequest,
+  response: IncomingMessage,
+  place: ProxiedPlace,
+): HttpAnswer {
   const answer = toAnswer(response);
   const headers = { ...answer.headers };
   for (const name of crossOrigin) delete headers[name];
   if (typeof headers.location === 'string') headers.location = proxiedLink(headers.location, place);
-  const decode = decoders[String(headers['content-encoding'] ?? '').toLowerCase()];
+  const encoding = String(headers['content-encoding'] ?? '').toLowerCase();
+  const decode = Object.hasOwn(decoders, encoding) ? decoders[encoding] : undefined;
   const isPage = /^text\/html\s*(;|$)/i.test(String(headers['content-type'] ?? ''));
   if (!isPage || decode === undefined) return { ...answer, headers };
   // The rewritten page has another length, and is sent uncompressed.
   delete headers['content-length'];
   delete headers['content-encoding'];
   const hasBody = method !== 'HEAD' && response.statusCode !== 204 && response.statusCode !== 304;
+  if (hasBody) hold?.(encoding === 'br' ? brotliBytes : rewritingBytes);
   return hasBody
     ? { ...answer, headers, body: streamOf(rewritten(response, decode(), place)) }
     : { ...answer, headers };
 }
+
+/** The memory for rewriting a page. With Brotli, the server chooses a window of up to 16 MiB. */
+const rewritingBytes = 256 * 1024;
+const brotliBytes = 16 * 1024 * 1024 + rewritingBytes;
 
 /** The decoders by `Content-Encoding`. Pages with other encodings are forwarded unchanged. */
 const decoders: Readonly<Record<string, (() => Transform | null) | undefined>> = {

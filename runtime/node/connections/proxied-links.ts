@@ -113,7 +113,8 @@ export class HtmlLinks {
 
 function withProxiedLinks(tag: string, place: ProxiedPlace): string {
   return tag.replace(
-    /([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,
+    // The lookbehind tries each name only once. Without it, a long name would take quadratic time.
+    /(?<![^\s"'<>/=])([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,
     (attribute, name: string, equals: string, value: string) => {
       if (!linkAttributes.has(name.toLowerCase())) return attribute;
       const quote = /^["']/.exec(value)?.[0] ?? '';

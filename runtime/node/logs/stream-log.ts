@@ -19,6 +19,8 @@ export interface LogWishes {
 export type LogSink = (bytes: Uint8Array) => void | Promise<void>;
 
 const blockBytes = 64 * 1024;
+/** The engine splits lines at 16 KiB. A much longer line is damage, such as zeros after a power cut. */
+const maxLineBytes = 256 * 1024;
 const newline = 0x0a;
 const pollMilliseconds = 200;
 
@@ -51,7 +53,8 @@ export async function streamLog(
       const length = await reader.read(block);
       const text = Buffer.concat([rest, block.subarray(0, length)]);
       const end = text.lastIndexOf(newline) + 1;
-      rest = text.subarray(end);
+      // Copy the rest, so that it does not keep the whole block in memory.
+      rest = Buffer.from(text.subarray(text.length - end > maxLineBytes ? text.length : end));
       // Latin-1 keeps every byte. A log need not be UTF-8, and the engine splits long lines within
       // characters.
       await writer.write(text.toString('latin1', 0, end));
