@@ -13,6 +13,16 @@ export class GrowingBuffer {
     return this.#length;
   }
 
+  /** The memory that the buffer takes, in bytes. */
+  get capacity(): number {
+    return this.#bytes.length;
+  }
+
+  /** Returns all bytes, and keeps them. */
+  peek(): Buffer {
+    return this.#bytes.subarray(0, this.#length);
+  }
+
   /** The first piece is not copied, so the caller must not change it. */
   append(piece: Buffer): void {
     const length = this.#length + piece.length;

@@ -1,5 +1,7 @@
 /** Reads and writes WebSocket frames on the server side (RFC 6455). Pure. */
+
 import { createHash } from 'node:crypto';
+import { GrowingBuffer } from './growing-buffer.ts';
 
 /** The kinds of frames. A message is one text or binary frame, which continuation frames may follow. */
 const opcode = { continuation: 0, text: 1, binary: 2, close: 8, ping: 9, pong: 10 } as const;
@@ -36,7 +38,8 @@ export class WebSocketReader {
 
   /** @throws Error if the client breaks the protocol, or sends a message that is too large */
   read(chunk: Buffer): readonly WebSocketMessage[] {
-    const bytes = this.#rest.append(chunk);
+    this.#rest.append(chunk);
+    const bytes = this.#rest.peek();
     const messages: WebSocketMessage[] = [];
     let at = 0;
     for (let frame = readFrame(bytes); frame !== null; frame = readFrame(bytes.subarray(at))) {
@@ -44,10 +47,8 @@ export class WebSocketReader {
       const message = this.#take(frame);
       if (message !== null) messages.push(message);
     }
-    if (at > 0) {
-      this.#rest.clear();
-      this.#rest.append(bytes.subarray(at));
-    }
+    // Copy the rest, so that it does not keep the frames before it in memory.
+    if (at > 0) this.#rest.append(Buffer.from(this.#rest.take().subarray(at)));
     return messages;
   }
 
@@ -56,37 +57,11 @@ export class WebSocketReader {
     if (kind === opcode.close) return { kind: 'close' };
     if (kind === opcode.ping) return { kind: 'ping', bytes };
     if (kind === opcode.pong) return null;
-    const whole = this.#message.append(bytes);
-    if (whole.length > maxMessageBytes)
+    this.#message.append(bytes);
+    if (this.#message.length > maxMessageBytes)
       throw new Error(`a WebSocket message has more than ${maxMessageBytes} bytes`);
     if (!isLast) return null;
-    this.#message.clear();
-    return { kind: 'data', bytes: whole };
-  }
-}
-
-/** Joins pieces in linear time and memory, however small they are. */
-class GrowingBuffer {
-  #bytes = Buffer.alloc(0);
-  #length = 0;
-
-  get capacity(): number {
-    return this.#bytes.length;
-  }
-
-  /** Returns the whole content. It stays valid after `clear`. */
-  append(piece: Buffer): Buffer {
-    const length = this.#length + piece.length;
-    if (length > this.capacity)
-      this.#bytes = Buffer.concat([this.#bytes], Math.max(length, 2 * this.capacity));
-    piece.copy(this.#bytes, this.#length);
-    this.#length = length;
-    return this.#bytes.subarray(0, length);
-  }
-
-  clear(): void {
-    this.#bytes = Buffer.alloc(0);
-    this.#length = 0;
+    return { kind: 'data', bytes: this.#message.take() };
   }
 }
 
