@@ -183,7 +183,7 @@ t.test('if the boot partition is missing, confirmUpdate fails only during a tria
 
 t.test('a machine that ran containers passes its trial only if it starts one', async (t) => {
   const confirmWith = async (containers: (seconds: number) => ContainerCheck) =>
-    (await confirmStory(t, { looks: [lookOf({})], containers })).confirm();
+    (await confirmStory(t, { looks: [lookOf({})], containers })).run;
   await t.rejects(
     confirmWith(() => noEngine),
     /cannot start a container.*crun is missing/,
