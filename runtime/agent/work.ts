@@ -77,6 +77,7 @@ export async function startNode(
   return {
     answer: async ({ method, params, emit, signal }) => {
       if (method === 'update.rollout') return await api.serveRollout(params);
+      if (method === 'support.report') return await api.supportReport(params.part);
       if (method === 'containers.check') return await api.checkContainers();
       const answer = await core.request(method, params, { emit, signal });
       return method === 'status' ? await withWarnings(answer as ClusterStatus, api) : answer;

@@ -48,9 +48,11 @@ import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import { Turns } from './pods/turns.ts';
 import { removeFinishedContainers } from './pressure/finished-containers.ts';
+import { guardNode } from './pressure/guard-node.ts';
 import { type MachineState, readMachineState } from './pressure/machine-state.ts';
+import { MemoryCeilings } from './pressure/memory-ceilings.ts';
 import { PodEnds } from './pressure/pod-ends.ts';
-import { relieveNode } from './pressure/relieve-node.ts';
+import type { UseReports } from './pressure/resource-use.ts';
 import { Probes } from './probes/run-probes.ts';
 import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, longestRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
@@ -105,6 +107,7 @@ const stopsAtOnce = 12;
 export interface RunningPods {
   /** Returns full sentences for `trivet status`. */
   readonly warnings: () => readonly string[];
+  readonly use: UseReports;
   /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
   readonly stopAll: (limitMilliseconds: number) => Promise<void>;
 }
@@ -172,7 +175,11 @@ export function runPods(options: RunPodsOptions): RunningPods {
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
   const images = new Images({ engine, api: apiOrCopy, tell, clock, pulls: options.pulls });
+  const ceilings = options.node().machine.hasUnifiedGroups
+    ? new MemoryCeilings({ ...duties, pods: activePods, earlier, ask })
+    : null;
   const actor: PodActorParts = {
+    ceilings,
     engine,
     api: apiOrCopy,
     startSources,
@@ -261,7 +268,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const collector = new ImageCollector({ ...duties, readState });
   void collector.run();
   let diskWarnings: readonly string[] = [];
-  void relieveNode({
+  const use = guardNode(ceilings, {
     ...duties,
     pods: activePods,
     volumeReader: options.volumeReader ?? api,
@@ -278,6 +285,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   void rotateLogs({ engine, directory: directories.logs, limits: options.logLimits, clock, log, signal });
   return {
     warnings: () => [...diskWarnings, ...stuck.warnings(), ...held.warnings()],
+    use,
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,

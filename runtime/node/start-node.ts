@@ -104,6 +104,8 @@ export interface RunningNode {
   /** Returns full sentences for `trivet status`. */
   readonly warnings: () => readonly string[];
   readonly devices: () => CountedResources;
+  /** Null until the pods run. */
+  readonly use: () => RunningPods['use'] | null;
   readonly localPods: () => LocalPods;
   /**
    * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
@@ -177,6 +179,7 @@ export function startNode(options: NodeOptions): RunningNode {
       return [`This node is not ready: ${state.problem}`];
     },
     devices: () => state.devices?.counts() ?? {},
+    use: () => pods?.use ?? null,
     localPods: () => ({
       engine,
       directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },

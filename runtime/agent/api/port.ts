@@ -198,6 +198,12 @@ export class ApiPort {
     return [...ofApi, ...(this.#containers?.node?.warnings() ?? [])];
   }
 
+  /** Returns a part of the support bundle. Rejects with `AdminRefusal`. */
+  async supportReport(part: unknown): Promise<string> {
+    if (this.#running !== null) return await this.#running.supportReport(part);
+    throw new AdminRefusal('unavailable', 'This machine does not serve the Kubernetes API at the moment.');
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#end();
     return this.#closing;

@@ -2,6 +2,7 @@
  * Assembles the Kubernetes API of this node: the registry, the kinds, access, controllers and the cluster's
  * data.
  */
+
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { webhookCaller } from '../../apiserver/custom-resources/conversion/call-webhook.ts';
 import { openCustomKinds } from '../../apiserver/custom-resources/custom-kinds.ts';
@@ -27,8 +28,10 @@ import { type AddressRange, readAddressRange } from '../../cluster-network.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { reportUnreachable } from '../../controllers/api-services/report-unreachable.ts';
 import type { CertificateSigner } from '../../controllers/certificates/signer.ts';
+import { apiClient } from '../../controllers/client/api-client.ts';
 import { realClock, timeOf } from '../../controllers/machinery/clock.ts';
 import { startNodeAgentApi } from '../../controllers/nodes/own-node.ts';
+import { masterUser } from '../../controllers/open-context.ts';
 import { startControllers } from '../../controllers/start-controllers.ts';
 import { startWorkloads } from '../../controllers/start-workloads.ts';
 import { realClock as storeClock } from '../../datastore/clock.ts';
@@ -50,6 +53,7 @@ import { runScheduler } from '../../scheduler/run-scheduler.ts';
 import { subresources } from '../../subresources/all.ts';
 import { answerLogs } from '../administration/device-log.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
+import { explainRestart, readBoot } from '../unplanned-restart.ts';
 import { openApiAccess } from './access.ts';
 import { openApiAggregation } from './aggregation.ts';
 import { openApiMiddleware } from './around.ts';
@@ -64,7 +68,9 @@ import { openApiMetrics } from './metrics.ts';
 import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
 import { identityHeadersOf } from './providers.ts';
+import { tellRestart } from './restart-event.ts';
 import { resolveServices } from './service-addresses.ts';
+import { supportReport } from './support-reports.ts';
 import { openUpdates, readImage } from './updates.ts';
 
 export interface ApiService extends ApiServer {
@@ -72,6 +78,8 @@ export interface ApiService extends ApiServer {
   serveRollout(params: RolloutParams): Promise<RolloutAnswer>;
   /** Returns full sentences about failed updates, and about manifests and settings that are not applied. */
   warnings(): Promise<readonly string[]>;
+  /** Returns a part of the support bundle. */
+  supportReport(part: unknown): Promise<string>;
   close(): Promise<void>;
 }
 
@@ -273,6 +281,11 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   });
   const ownNode = startNodeAgentApi({ server, log, clock, observe: containers.observe });
   containers.connect({ server, tokenKeyIds: access.tokenKeyIds, onChange: () => ownNode.reportNow() });
+  const closing = new AbortController();
+  const { dataDirectory } = config;
+  const client = apiClient({ server, user: masterUser, userAgent: 'trivet' });
+  const explain = () => explainRestart(dataDirectory, readBoot(), nowMs());
+  void tellRestart({ client, nodeName, bootId: readBoot().id, explain, clock, signal: closing.signal });
   // Only an external etcd needs this: the embedded datastore compacts its history by itself.
   const stopCompacting = config.datastore.etcd ? compactHistory(options.store, storeClock) : () => {};
   return {
@@ -282,7 +295,10 @@ export function openApiService(options: ApiServiceOptions): ApiService {
       ...(await Promise.all([updates.warnings(), manifests.warnings()])).flat(),
       ...settingsWarnings(config.dataDirectory, config.node),
     ],
+    supportReport: (part) =>
+      supportReport({ client, dataDirectory, use: containers.node?.use() ?? null }, part),
     close: async () => {
+      closing.abort();
       stopCompacting();
       updates.stop();
       manifests.stop();

@@ -36,16 +36,16 @@ t.test('passToServer ends a silent handshake when the client leaves', async (t) 
   const client = new AbortController();
   const { answer, closed } = await begin(t, 'https', { signal: client.signal });
   client.abort();
-  await t.rejects(answer, { reason: 'ServiceUnavailable' });
+  await t.rejects(answer, /aborted/);
   await closed;
 });
 
 t.test('passToServer asks for the memory of a decoder', async (t) => {
   const hold = (bytes: number): void => {
-    if (bytes > 16e6) throw new ApiError('TooManyRequests', '');
+    if (bytes > 16e6) throw new ApiError('TooManyRequests', 'too much');
   };
   const { answer, socket, closed } = await begin(t, 'http', { hold });
   socket.write('HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Encoding: br\r\n\r\n');
-  await t.rejects(answer, { reason: 'TooManyRequests' });
+  await t.rejects(answer, { message: /^too much/ });
   await closed;
 });

@@ -1,4 +1,5 @@
 /** The objects and functions that `pod-actor.ts` needs to carry out the plans of pods. */
+
 import type { Pod, Service } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { EarlierWorkloads } from '../admission/earlier-workloads.ts';
@@ -10,6 +11,7 @@ import type { AskHelper } from '../helper.ts';
 import type { ContainerEnds } from '../hooks/end-containers.ts';
 import type { StartHooks } from '../hooks/start-hooks.ts';
 import type { Images } from '../images/provide-image.ts';
+import type { MemoryCeilings } from '../pressure/memory-ceilings.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { PodDirectories } from './places.ts';
@@ -23,6 +25,8 @@ export interface PodActorParts {
   readonly startSources: StartSources;
   readonly sources: VolumeSources;
   readonly volumes: PodVolumes;
+  /** Null without cgroups v2. */
+  readonly ceilings: MemoryCeilings | null;
   readonly earlier: EarlierWorkloads;
   readonly tell: TellEvent;
   readonly directories: PodDirectories;

@@ -37,6 +37,7 @@ export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: numb
       );
     for (const group of withProcessLimits(groups, machine, parts.earlier.has(pod)))
       await ask({ operation: 'makeCgroup', ...group });
+    await parts.ceilings?.limit(pod);
     const runtimeHandler = await handlerOf(api, pod);
     await parts.turns.take(() => engine.runPodSandbox({ config, runtimeHandler }));
   } catch (error) {
