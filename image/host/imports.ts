@@ -353,6 +353,8 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'qemu-tests/scenarios/testing/power-losses.ts': ['qemu-tests', 'runtime/raft'],
   'qemu-tests/scenarios/self-update.long.test.ts': ['qemu-tests', 'runtime/raft', 'runtime/admin'],
   'qemu-tests/scenarios/one-machine/local-cluster.long.test.ts': ['qemu-tests', 'image'],
+  'qemu-tests/scenarios/one-machine/released-claim.long.test.ts': ['qemu-tests', 'runtime/version.ts'],
+  'qemu-tests/scenarios/without-quorum.long.test.ts': ['qemu-tests', 'runtime/node'],
   'qemu-tests/scenarios/installed.long.test.ts': ['qemu-tests'],
   // This test reads the datastore of a stopped machine from its disk.
   'qemu-tests/scenarios/zero-touch.long.test.ts': [

@@ -22,7 +22,9 @@ export interface ConfirmOptions {
 }
 
 const pauseSeconds = 1;
-/** The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent. */
+/**
+ * The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent.
+ */
 const containersSeconds = 180;
 
 /**

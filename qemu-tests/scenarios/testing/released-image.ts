@@ -1,8 +1,9 @@
-/** The image of the first released version, which tests update to the current one. */
-import { execFileSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+/** The images of released versions, which tests update to the current one. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type BootImage, openImage } from '../../machine/image.ts';
+import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
 
 export const release = '0.1.0';
 
@@ -23,4 +24,27 @@ export function unpackReleasedImage(directory: string): BootImage {
   const raw = path.join(directory, 'released.raw');
   execFileSync('zstd', ['-q', '-d', compressed, '-o', raw]);
   return openImage(raw);
+}
+
+const secondRelease = 'b9ca5c5';
+
+/** The options of a test that calls `buildSecondRelease`. */
+export const needsHistory = {
+  skip:
+    spawnSync('git', ['cat-file', '-e', secondRelease]).status !== 0 &&
+    `this clone lacks the commit ${secondRelease}`,
+};
+
+/** Builds a recipe of this checkout with the sources of version 0.2.0. The result is kept for later runs. */
+export async function buildSecondRelease(recipe: string): Promise<BootImage> {
+  const checkout = path.resolve('out', secondRelease);
+  const copy = path.join(checkout, recipe);
+  const out = path.join(checkout, 'out', path.basename(recipe, '.yaml'));
+  if (existsSync(path.join(out, 'build.json')) && readFileSync(copy).equals(readFileSync(recipe)))
+    return openImage(path.join(out, readBuildReport(out).files.raw));
+  mkdirSync(checkout, { recursive: true });
+  execFileSync('sh', ['-c', 'git archive "$0" | tar -x -C "$1"', secondRelease, checkout]);
+  execFileSync('sh', ['image/host/prepare.sh', 'build'], { cwd: checkout });
+  copyFileSync(recipe, copy);
+  return openImage(await buildRecipe(recipe, { checkout, quiet: true }));
 }

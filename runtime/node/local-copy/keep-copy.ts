@@ -34,7 +34,9 @@ const everyMilliseconds = 1_000;
 const quorumMilliseconds = 10_000;
 /** With a quorum, the agent waits this long for the API. */
 const apiMilliseconds = 90_000;
-/** Renewed tokens are written only at this interval. Each pod renews one every hour, which would wear a card. */
+/**
+ * Renewed tokens are written only at this interval. Each pod renews one every hour, which would wear a card.
+ */
 const tokensMilliseconds = 12 * 3_600_000;
 
 export function keepCopy(options: KeepCopyOptions): KeptCopy {

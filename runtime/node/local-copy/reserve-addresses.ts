@@ -10,8 +10,8 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { isFinal } from '../plan/phase.ts';
 
 /**
- * Call this before the first sandbox starts. An address that was used since the machine started stays as it is.
- * @throws the file system's error
+ * Call this before the first sandbox starts. An address that was used since the machine started stays as it
+ * is. @throws the file system's error
  */
 export function reserveAddresses(directory: string, pods: readonly Pod[]): void {
   mkdirSync(directory, { recursive: true });

@@ -1,0 +1,56 @@
+/** A machine with version 0.2.0 and a claim takes the current version, falls back, and takes it again. */
+import path from 'node:path';
+import t from 'tap';
+import { version } from '../../../runtime/version.ts';
+import { copyOperatorKey } from '../../kubectl-command.ts';
+import { waitUntil } from '../../lab/wait.ts';
+import { waitForSystem } from '../../rollback/cell.ts';
+import { readBuildReport, trivet } from '../../trivet-command.ts';
+import { buildSecondRelease, needsHistory } from '../testing/released-image.ts';
+import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from '../testing/stage.ts';
+
+t.setTimeout(3_600_000);
+
+const recipe = 'qemu-tests/scenarios/testing/till.yaml';
+const startLine = /node agent started/;
+
+t.test('the claim keeps its data under both versions', needsHistory, async (t) => {
+  const out = path.dirname((await stageImage(recipe)).file);
+  const update = path.join(out, readBuildReport(out).files.update);
+  const lab = stageLab(t, await buildSecondRelease(recipe), { memoryMebibytes: 768 });
+  const { peerPort, pagePort } = (await lab.addGateway(1)).forwards[0]!;
+  const machine = (await lab.startMachines(1))[0]!;
+  const server = ['--server', `127.0.0.1:${peerPort}`, '--keys', copyOperatorKey(lab.directory)];
+  const expectStart = async (count: number, system: object): Promise<void> => {
+    const what = `the pod has started ${count} times`;
+    const page = await waitUntil({ what, limitSeconds, pauseMilliseconds: 2_000 }, async () => {
+      const answer = await fetch(`http://127.0.0.1:${pagePort}`, { signal: AbortSignal.timeout(5_000) });
+      const text = await answer.text();
+      return text.length >= count ? text : null;
+    });
+    t.equal(page, 'x'.repeat(count), what);
+    t.has(await waitForSystem(machine, 'the agent answers', () => true), system);
+  };
+  const count = (pattern: RegExp): number =>
+    machine.console.lines.filter((line) => pattern.test(line)).length;
+
+  await expectStart(1, { version: '0.2.0', slot: 'a' });
+  await trivet(['update', 'install', update, ...server]);
+  await expectStart(2, { version, slot: 'b', state: 'trial' });
+
+  // Use up the trial's three tries. The boot loader has counted a try before the system starts.
+  for (let tries = 1; tries <= 3; tries += 1) {
+    const before = count(startLine);
+    await machine.reset();
+    await waitUntil(
+      { what: 'the system starts', limitSeconds },
+      async () => count(startLine) > before || null,
+    );
+  }
+  await expectStart(3, { version: '0.2.0', slot: 'a', other: { state: 'failed' } });
+
+  await trivet(['update', 'install', update, '--retry', ...server]);
+  await expectStart(4, { version, slot: 'b' });
+  await waitForSystem(machine, 'the version is good', ({ state }) => state === 'good');
+  t.equal(count(/This version has started a container/), 1);
+});
