@@ -59,6 +59,8 @@ export async function runAgent(places: ConfigPlaces): Promise<void> {
     await ended.promise;
   } catch (error) {
     log.fatal(messageOf(error));
+    // The machine may shut down before the agent runs again.
+    recordStop(running.loaded.config.dataDirectory);
     process.exitCode = 1;
   }
   for (const server of servers) server.close();
