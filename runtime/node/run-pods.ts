@@ -3,6 +3,7 @@
  * worker observes its state, plans the next steps and carries them out. The worker repeats this until nothing
  * is left to do. (pkg/kubelet: syncLoop)
  */
+import path from 'node:path';
 import type { Pod, Service } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../apiserver/schemas/generated/types/api-discovery-v1.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
@@ -24,6 +25,7 @@ import { Drains } from './hooks/drains.ts';
 import { ContainerEnds } from './hooks/end-containers.ts';
 import { StartHooks } from './hooks/start-hooks.ts';
 import { ImageCollector } from './images/collect-images.ts';
+import { LastImages } from './images/last-images.ts';
 import { Images, type PullSupport } from './images/provide-image.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
@@ -43,6 +45,7 @@ import { openPodEngine } from './pods/pod-engine.ts';
 import { StartProblems } from './pods/problems.ts';
 import { PodTokens } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
+import { RunRecords } from './pods/run-records.ts';
 import { ShimGroups } from './pods/shim-groups.ts';
 import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
@@ -124,7 +127,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const findPod = (uid: string): Pod | null =>
     (pods.lister.all().find(({ metadata }) => metadata.uid === uid) as unknown as Pod | undefined) ?? null;
 
-  const tell = eventTeller({ client: api, nodeName, clock, log });
+  const tell = eventTeller({ client: api, nodeName, clock, log, signal });
   const onChange = (uid: string): void => queue.add(uid);
   const duties = { engine, clock, tell, log, onChange, signal };
   const problems = new StartProblems(clock.now);
@@ -161,6 +164,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     admission,
     volumes,
     podEngine,
+    runs: new RunRecords(directories),
     directories,
     probes: new Probes(duties),
     startHooks,
@@ -174,7 +178,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
     allPods().filter(
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
-  const images = new Images({ engine, api: apiOrCopy, tell, clock, pulls: options.pulls });
+  const lastImages = new LastImages(path.join(path.dirname(directories.pods), 'last-images.json'));
+  const images = new Images({ engine, lastImages, api: apiOrCopy, tell, clock, pulls: options.pulls });
   const ceilings = options.node().machine.hasUnifiedGroups
     ? new MemoryCeilings({ ...duties, pods: activePods, earlier, ask })
     : null;
@@ -219,6 +224,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
           volumes,
           notices,
           actor.shims,
+          observer.runs,
         ];
         for (const memory of memories) memory.forget(uid);
         return await removeLeftovers(directories, uid, ask);

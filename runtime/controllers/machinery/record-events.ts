@@ -1,6 +1,6 @@
 /**
  * Writes the events that `kubectl describe` shows for an object. A repeated event increases the count of the
- * existing one. Events only inform people, so a failed write is logged and not repeated.
+ * existing one. Events only inform people, so a failed write is logged and usually not repeated.
  * (k8s.io/client-go/tools/record)
  */
 import { randomBytes } from 'node:crypto';
@@ -10,7 +10,7 @@ import { ApiError } from '../../apiserver/status.ts';
 import type { Log } from '../../logging/log.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import { placeIn, resources } from '../client/places.ts';
-import { type Clock, timeOf } from './clock.ts';
+import { type Clock, pause, timeOf } from './clock.ts';
 
 export interface EventText {
   readonly type: 'Normal' | 'Warning';
@@ -19,6 +19,8 @@ export interface EventText {
   readonly message: string;
   /** The part of the object that the event is about, such as `spec.containers{web}`. Default: all of it. */
   readonly fieldPath?: string;
+  /** Whether the write is repeated while the API is unavailable. Needs the option `signal`. */
+  readonly outlastsOutage?: boolean;
 }
 
 /** Resolves when the event is written, or could not be written. Never rejects. */
@@ -32,6 +34,7 @@ export interface EventsOptions {
   readonly nodeName?: string;
   readonly clock: Clock;
   readonly log: Log;
+  readonly signal?: AbortSignal;
 }
 
 /**
@@ -46,9 +49,10 @@ const refillMilliseconds = 300_000;
 const maxRemembered = 4_096;
 /** Names have at most 253 characters. The dot and the random part take 17. */
 const maxNameLength = 236;
+const retryMilliseconds = 5_000;
 
 export function eventRecorder(options: EventsOptions): RecordEvent {
-  const { client, clock, log } = options;
+  const { client, clock, log, signal } = options;
   const written = new Map<string, { readonly name: string; count: number }>();
   /** For the UID of each object: the time from which a full `burst` of events is allowed again. */
   const fullAtMs = new Map<string, number>();
@@ -59,7 +63,7 @@ export function eventRecorder(options: EventsOptions): RecordEvent {
     remember(fullAtMs, uid, next);
     return true;
   };
-  const write = async (about: ApiObject, event: EventText): Promise<void> => {
+  const write = async (about: ApiObject, { outlastsOutage, ...event }: EventText): Promise<void> => {
     const { name = '', namespace = 'default', uid = '' } = about.metadata;
     if (!isAllowed(uid)) return;
     const key = [uid, event.fieldPath, event.type, event.reason, event.message].join('\0');
@@ -70,7 +74,15 @@ export function eventRecorder(options: EventsOptions): RecordEvent {
     const eventName = `${start}.${randomBytes(8).toString('hex')}`;
     remember(written, key, { name: eventName, count: 1 });
     const object = eventObject(about, event, options, { now, name: eventName });
-    await client.create(resources.events, object as unknown as ApiObject);
+    do {
+      try {
+        return void (await client.create(resources.events, object as unknown as ApiObject));
+      } catch (error) {
+        const isOutage = error instanceof ApiError && error.code >= 500;
+        if (!isOutage || !outlastsOutage || signal === undefined) throw error;
+        await pause(clock, retryMilliseconds, signal);
+      }
+    } while (!signal.aborted);
   };
   return (about, event) =>
     write(about, event).catch((error: unknown) =>

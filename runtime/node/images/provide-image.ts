@@ -17,6 +17,7 @@ import { writeHostsFiles } from '../registries/hosts-files.ts';
 import { pullCredentials } from '../registries/pull-credentials.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { explainPull, isRefusal } from './explain-pull.ts';
+import type { LastImages } from './last-images.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
 import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
 
@@ -29,6 +30,10 @@ export interface ImagesOptions {
   readonly clock: Clock;
   /** Default: no settings for registries, and no reports of progress. */
   readonly pulls?: PullSupport | undefined;
+  /** Default: only a container's own earlier run counts. */
+  readonly lastImages?: LastImages;
+  /** Called after each pull, before the image is used. Must not reject. */
+  readonly onPulled?: (() => Promise<void>) | undefined;
 }
 
 export interface PullSupport {
@@ -51,6 +56,8 @@ interface Pull {
   readonly ending: AbortController;
   /** Whether a Secret with credentials could not be read, because the API did not answer. */
   lacksLogin?: boolean;
+  /** Set while the pull waits for its turn, and could use a last image instead. */
+  onSilentRegistry?: (() => void) | undefined;
 }
 
 /** A pull that waits longer for its turn gets an event. */
@@ -77,6 +84,21 @@ export class Images {
     beforePull: () => Promise<void>,
     lastId = '',
   ): Promise<Image> {
+    const image = await this.#provide(pod, container, beforePull, lastId);
+    // A container that has stayed on its own last image must not replace the record of a newer one.
+    const { lastImages } = this.#options;
+    const key = [pod.metadata?.namespace ?? '', container.image ?? ''] as const;
+    const isUnchanged = [image.id, ...image.repoDigests].includes(lastId) && lastImages?.idOf(...key) !== '';
+    if (!image.pinned && !isUnchanged) await lastImages?.record(...key, image.id);
+    return image;
+  }
+
+  async #provide(
+    pod: Pod,
+    container: Container,
+    beforePull: () => Promise<void>,
+    lastId: string,
+  ): Promise<Image> {
     const { name, image = '', imagePullPolicy } = container;
     const tell = (event: PodEvent): void => this.#options.tell(pod, { ...event, container: name });
     const present = await this.#findUsable(container, tell);
@@ -87,7 +109,9 @@ export class Images {
       throw new StartError('ErrImageNeverPull', message);
     }
     await beforePull();
-    const last = lastId === '' ? null : await this.#find(lastId);
+    const own = await this.#find(lastId);
+    const last =
+      own ?? (await this.#find(this.#options.lastImages?.idOf(pod.metadata?.namespace ?? '', image)));
     const pull = { pod, image, tell, ticket: this.#queue.enter(image), ending: new AbortController() };
     this.#pulls.add(pull);
     try {
@@ -95,7 +119,7 @@ export class Images {
         // Another pod may have pulled the image meanwhile.
         async () => (await this.#findUsable(container, tell)) ?? (await this.#pull(pull)),
       );
-      return await (last === null ? pulled : this.#orLast(pull, pulled, last));
+      return await (last === null ? pulled : this.#orLast(pull, pulled, last, own !== null));
     } finally {
       pull.ticket.leave();
       this.#pulls.delete(pull);
@@ -112,10 +136,10 @@ export class Images {
   }
 
   /** Returns the pulled image, or the last one if the registry is unreachable. */
-  async #orLast(pull: Pull, pulled: Promise<Image>, last: Image): Promise<Image> {
+  async #orLast(pull: Pull, pulled: Promise<Image>, last: Image, isRestart: boolean): Promise<Image> {
     const { image, ending, tell } = pull;
     const done = new AbortController();
-    const silent = isSilent({ measure: this.#meter(image), clock: this.#options.clock, signal: done.signal });
+    const silent = this.#isSilent(pull, isRestart, done.signal);
     try {
       const first = await Promise.race([pulled, silent]);
       if (typeof first !== 'boolean') return first;
@@ -126,9 +150,27 @@ export class Images {
     } finally {
       done.abort();
     }
-    const message = `Image "${image}" cannot be pulled now. The container restarts from its last image, ${last.repoDigests[0] ?? last.id}`;
-    tell({ type: 'Warning', reason: 'UsingLastImage', message });
+    const message = `Image "${image}" cannot be pulled now. The container ${isRestart ? 'restarts' : 'starts'} from its last image, ${last.repoDigests[0] ?? last.id}`;
+    tell({ type: 'Warning', reason: 'UsingLastImage', message, outlastsOutage: true });
     return last;
+  }
+
+  /** A new pod's patience begins with its turn, so that a rollout gets the new image from a busy registry. */
+  async #isSilent(pull: Pull, isRestart: boolean, signal: AbortSignal): Promise<boolean> {
+    const { promise: reported, resolve } = Promise.withResolvers<boolean>();
+    pull.onSilentRegistry = () => resolve(true);
+    const turn = pull.ticket.ready.then(() => {
+      pull.onSilentRegistry = undefined;
+    });
+    if (!isRestart && (await Promise.race([turn, reported]))) return true;
+    const silent = await isSilent({ measure: this.#meter(pull.image), clock: this.#options.clock, signal });
+    if (silent && pull.onSilentRegistry === undefined) this.#reportSilence(pull.image);
+    return silent;
+  }
+
+  #reportSilence(image: string): void {
+    for (const other of this.#pulls)
+      if (parseImageName(other.image).host === parseImageName(image).host) other.onSilentRegistry?.();
   }
 
   /** Returns a function that measures the image's download from now on. */
@@ -139,7 +181,8 @@ export class Images {
     return () => measurePull(pulls.socket, parseImageName(image).repository, sinceMs);
   }
 
-  async #find(image: string): Promise<Image | null> {
+  async #find(image = ''): Promise<Image | null> {
+    if (image === '') return null;
     return (await this.#options.engine.imageStatus({ image: { image } })).image;
   }
 
@@ -175,6 +218,7 @@ export class Images {
       const isInvalid = why.startsWith('failed to parse image reference');
       throw new StartError(isInvalid ? 'InvalidImageName' : 'ErrImagePull', why);
     }
+    await this.#options.onPulled?.();
     const pulled = await this.#find(image);
     if (pulled === null)
       throw new StartError('ErrImagePull', `the image "${image}" disappeared after it was pulled`);
@@ -221,6 +265,7 @@ export class Images {
     if (pulls === undefined) return;
     const measure = this.#meter(image);
     const onStall = ({ isDownloading }: PullProgress): void => {
+      if (isDownloading) this.#reportSilence(image);
       ticket.giveUpTurn();
       if (isDownloading && !isDeepStrictEqual(registries, pulls.registries()))
         ending.abort('the pull has stalled, and is repeated with the changed setting "registries"');

@@ -16,6 +16,7 @@ import { type PodDirectories, placesOf } from './places.ts';
 import type { PodEngine } from './pod-engine.ts';
 import type { StartProblems } from './problems.ts';
 import type { PodTokens } from './read-sources.ts';
+import type { RunRecords } from './run-records.ts';
 import { endByShutdown } from './stop-pods.ts';
 import { terminationMessage } from './termination-message.ts';
 
@@ -25,6 +26,7 @@ export interface PodObserverParts {
   readonly admission: PodAdmission;
   readonly volumes: PodVolumes;
   readonly podEngine: PodEngine;
+  readonly runs: RunRecords;
   readonly directories: PodDirectories;
   readonly probes: Probes;
   readonly startHooks: StartHooks;
@@ -43,7 +45,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   if (pod === null) return null;
   const places = placesOf(directories, pod);
   const declared = allContainersOf(pod);
-  const containers = found.containers.map((one) => {
+  const containers = (await parts.runs.complete(pod, found.containers)).map((one) => {
     const container = declared.find(({ name }) => name === one.name);
     if (one.state !== 'exited') return one;
     const mustRestart = existsSync(places.restartMark(one.name, one.restarts));
