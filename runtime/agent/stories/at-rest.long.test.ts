@@ -1,9 +1,11 @@
 /** Measures how much an idle cluster writes to its disks, because writes wear out flash cards. */
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { busyboxImage, upCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
 import { mountSmallDisk, type SmallDisk } from '../../datastore/testing/small-disk.ts';
 import { until } from '../../testing/until.ts';
-import { makeNodes, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(2_400_000);
 
@@ -14,41 +16,55 @@ const maxMegabytesPerDay = 100;
  */
 const settleSeconds = 1_080;
 const measuredSeconds = 900;
-/** A file system of this size has blocks of 4 KiB, as on a device. Smaller ones have blocks of 1 KiB. */
-const diskMebibytes = 1024;
+const diskMebibytes = 2048;
+
+/** The token is renewed every 8 minutes, as often as the tokens of six usual pods together. */
+const manifest = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: idle }
+spec:
+  replicas: 9
+  selector: { matchLabels: { app: idle } }
+  template:
+    metadata: { labels: { app: idle } }
+    spec:
+      containers:
+        - name: idle
+          image: ${busyboxImage}
+          command: [sh, -c, sleep 100000]
+          volumeMounts: [{ name: token, mountPath: /token }]
+      volumes: [{ name: token, projected: { sources: [{ serviceAccountToken: { path: t, expirationSeconds: 600 } }] } }]
+`;
 
 const sleep = (seconds: number) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 
-t.test('an idle cluster writes less than 100 MB a day to the disk of each node', async (t) => {
+t.test('an idle cluster writes less than 100 MB a day to the disk of each node', withNodes, async (t) => {
   t.setTimeout(2_400_000);
   const disks: SmallDisk[] = [];
-  for (let index = 0; index < 3; index += 1) {
+  const { nodes, kubectl } = await upCluster(t, 3);
+  await Promise.all(nodes.map((node) => node.stop()));
+  for (const node of nodes) {
     const disk = mountSmallDisk(t, diskMebibytes);
     if (!('directory' in disk)) {
       t.pass(disk.reason, { skip: disk.reason });
       return;
     }
     disks.push(disk);
+    execFileSync('cp', ['-a', `${node.disk}/.`, disk.directory]);
+    execFileSync('mount', ['--bind', disk.directory, node.disk]);
+    t.teardown(() => void execFileSync('umount', ['--lazy', node.disk]));
   }
-  const dataDirectoryOf = (index: number): string => path.join(disks[index]?.directory ?? '', 'data');
-  const nodes = await makeNodes(t, {
-    size: 3,
-    api: true,
-    moreOf: (index) => ({ dataDirectory: dataDirectoryOf(index) }),
-  });
-  for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
-  await until(
-    'the cluster has enabled its optional features',
-    async () => ((await nodes[0]?.status())?.features ?? []).length > 0,
-  );
+  await Promise.all(nodes.map((node) => node.start()));
+  await until('the pods are created', () => kubectl(['apply', '-f', '-'], manifest), 300);
+  await until('the pods run', () => kubectl(['rollout', 'status', 'deployment/idle']), 300);
+  await kubectl(['expose', 'deployment/idle', '--port=80']);
   await sleep(settleSeconds);
   const before = disks.map((disk) => disk.writtenBytes());
-  const revision = (await nodes[0]?.status())?.revision ?? 0;
   await sleep(measuredSeconds);
   const days = measuredSeconds / 86_400;
   const written = disks.map((disk, index) => (disk.writtenBytes() - (before[index] ?? 0)) / 1e6 / days);
-  t.comment(`${((await nodes[0]?.status())?.revision ?? 0) - revision} revisions in ${measuredSeconds} s`);
+  for (const { disk } of nodes) t.ok(readdirSync(path.join(disk, 'lib/trivet/local-copy')).length > 1);
   for (const megabytes of written)
     t.ok(megabytes < maxMegabytesPerDay, `a node writes ${megabytes.toFixed(1)} MB a day`);
 });
