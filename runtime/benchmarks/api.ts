@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util';
 import type { TestNode } from '../agent/stories/testing/test-cluster.ts';
 import { messageOf } from '../message-of.ts';
 import { ApiConnection, type ApiTarget } from './api/api-client.ts';
+import { type ClientKind, prepareClient } from './api/client-kinds.ts';
 import { compareWith, findPeer, type Peer } from './api/compare.ts';
 import { formatComparison } from './api/comparison-table.ts';
 import { ask, configMapOf, configMapsIn, createNamespace, watchPath } from './api/config-maps.ts';
@@ -25,19 +26,24 @@ For comparison, also measures a minimal Node.js server that stores nothing.
 
   --against FILE   compares with another executable of Trivet (may be compressed with zstd), in turns
   --upstream FILE  compares with this kube-apiserver and Debian's etcd, in turns
+  --token          authenticates with the token of a service account, not with a client certificate
+  --http1          uses HTTP/1.1, with a connection for each open request or watch
   --quick          short rounds, for a rough impression
   --size N         number of nodes (default 3)
-  --watches N      number of watches whose memory is measured (default 10000; not in a comparison)
+  --watches N      number of watches whose memory is measured (default 10000, or 500 with --http1; not in a comparison)
   --json           prints JSON
   --help           prints this text
 `;
 
+/** With HTTP/1.1, each watch needs a connection, and the server limits their number. */
+const http1Watches = 500;
 const base = configMapsIn('bench');
 /** An object of about one kilobyte, which is a usual size. */
 const configMap = (name: string, number = 0): Buffer => configMapOf({ name, number, textBytes: 700 });
 
 interface Options {
   readonly peer: Peer | null;
+  readonly client: ClientKind;
   readonly quick: boolean;
   readonly size: number;
   readonly watches: number;
@@ -56,20 +62,26 @@ function readOptions(words: readonly string[]): Options | null {
     options: {
       against: { type: 'string' },
       upstream: { type: 'string' },
+      token: { type: 'boolean' },
+      http1: { type: 'boolean' },
       quick: { type: 'boolean' },
       size: { type: 'string', default: '3' },
-      watches: { type: 'string', default: '10000' },
+      watches: { type: 'string' },
       json: { type: 'boolean' },
       help: { type: 'boolean' },
     },
   });
   if (values.help) return null;
-  const [size, watches] = [Number(values.size), Number(values.watches)];
+  const [size, watches] = [
+    Number(values.size),
+    Number(values.watches ?? (values.http1 ? http1Watches : 10_000)),
+  ];
   if (!Number.isInteger(size) || size < 1 || size > 7)
     throw new Error('--size: must be a whole number from 1 to 7');
   if (!Number.isInteger(watches) || watches < 1) throw new Error('--watches: must be a whole number from 1');
   const peer = readPeer(values.against, values.upstream);
-  return { peer, quick: values.quick === true, size, watches, json: values.json === true };
+  const client = { hasToken: values.token === true, isHttp1: values.http1 === true };
+  return { peer, client, quick: values.quick === true, size, watches, json: values.json === true };
 }
 
 function readPeer(against: string | undefined, upstream: string | undefined): Peer | null {
@@ -90,10 +102,18 @@ async function run(options: Options, directory: string): Promise<Row[]> {
       name: `resident memory of node ${i + 1}, idle`,
       value: memoryOf(node),
     }));
+    const client = await prepareClient(target, options.client);
     const floor = await startBareServer(target);
     try {
       const first = nodes[0] as TestNode;
-      rows.push(...(await measureAll({ options, target, floor: floor.target, first })));
+      rows.push(
+        ...(await measureAll({
+          options,
+          target: { ...target, ...client },
+          floor: { ...floor.target, ...client },
+          first,
+        })),
+      );
     } finally {
       floor.stop();
     }
@@ -165,7 +185,7 @@ async function measureWatching({
   api,
 }: Pick<Measuring, 'options' | 'target'> & { readonly api: ApiConnection }): Promise<Row[]> {
   const rows: Row[] = [];
-  for (const count of [50, 1_000]) {
+  for (const count of [50, target.isHttp1 ? http1Watches : 1_000]) {
     const watches = await openWatches(target, count, await watchPath(api, base));
     const write = async (round: number): Promise<void> => {
       await ask(api, { method: 'PUT', path: `${base}/c1`, body: configMap('c1', 1_000_000 + round + count) });
@@ -216,12 +236,12 @@ function formatRows(rows: readonly Row[]): string {
 }
 
 async function report(options: Options, directory: string): Promise<string> {
-  const { peer, size, quick, json } = options;
+  const { peer, client, size, quick, json } = options;
   if (peer === null) {
     const rows = await run(options, directory);
     return json ? JSON.stringify(rows, null, 2) : formatRows(rows);
   }
-  const rows = await compareWith(peer, { size, quick, directory, say });
+  const rows = await compareWith(peer, { client, size, quick, directory, say });
   return json ? JSON.stringify(rows, null, 2) : formatComparison(rows);
 }
 

@@ -7,7 +7,7 @@ import http2 from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
 const [key = '', cert = ''] = process.argv.slice(2).map((text) => Buffer.from(text, 'base64').toString());
-const server = http2.createSecureServer({ key, cert });
+const server = http2.createSecureServer({ key, cert, allowHTTP1: true });
 let last = Buffer.from('{}');
 server.on('request', (request, response) => {
   const pieces: Buffer[] = [];

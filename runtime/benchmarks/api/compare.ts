@@ -8,6 +8,7 @@ import { zstdDecompressSync } from 'node:zlib';
 import { until } from '../../testing/until.ts';
 import { median } from '../statistics.ts';
 import { ApiConnection, type ApiTarget } from './api-client.ts';
+import { type ClientKind, prepareClient } from './client-kinds.ts';
 import { asCompared, type ComparedCluster, type Role } from './compared-cluster.ts';
 import type { ComparedRow, Figures } from './comparison-table.ts';
 import { type Load, loads, prepareLoads } from './loads.ts';
@@ -23,6 +24,7 @@ export interface Peer {
 
 export interface CompareOptions {
   readonly size: number;
+  readonly client: ClientKind;
   readonly quick: boolean;
   /** An empty directory. */
   readonly directory: string;
@@ -47,7 +49,8 @@ export async function compareWith({ kind, file }: Peer, options: CompareOptions)
   const adopt = async (cluster: ComparedCluster): Promise<ComparedCluster> => {
     started.push(cluster);
     await prepare(cluster);
-    return cluster;
+    const settings = await prepareClient(cluster.targets[0] as ApiTarget, options.client);
+    return { ...cluster, targetWith: async (role) => ({ ...(await cluster.targetWith(role)), ...settings }) };
   };
   const agents = async (name: string, program: string | undefined): Promise<ComparedCluster> => {
     const how = { program, settledMilliseconds: 3_000 };
