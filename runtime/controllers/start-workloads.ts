@@ -19,6 +19,7 @@ import { type Clock, pause, realClock } from './machinery/clock.ts';
 import { trackWrites } from './machinery/last-writes.ts';
 import { type Claim, standForLeader, type Term } from './machinery/leader.ts';
 import { letUrgentGoFirst, type UrgentFirstOptions } from './machinery/urgent-first.ts';
+import type { Member } from './nodes/watch-nodes.ts';
 import { type ClientOptions, clientAs, masterUser, openContext } from './open-context.ts';
 import { runPodRanges } from './pod-ranges/run-pod-ranges.ts';
 import { runReplicaSets, runReplicationControllers } from './replica-sets/run-replica-sets.ts';
@@ -30,6 +31,8 @@ import { runEphemeralClaims } from './volumes/make-ephemeral-claims.ts';
 
 export interface WorkloadsOptions extends ClientOptions, UrgentFirstOptions {
   readonly log: Log;
+  /** The members of the cluster; null while they are unknown. */
+  readonly members?: () => readonly Member[] | null;
   /**
    * The datastore lease that decides which node runs the controllers. If it returns null, the Lease object
    * `kube-system/trivet-workloads` decides. Default: null.
@@ -73,7 +76,7 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       const context = openContext({ ...options, server, clock, random, signal });
       // Start these controllers first, because they replace the pods of a lost node. That is urgent here,
       // because the previous leader may be such a node.
-      runEvictions(context);
+      runEvictions(context, options.members);
       runReplicaSets(context);
       runReplicationControllers(context);
       runMore?.(context, server);

@@ -37,6 +37,8 @@ const firstRetryMilliseconds = 50;
  */
 const startMilliseconds = 600_000;
 const startEveryMilliseconds = 1_000;
+/** A ready Node stays ready for this long while its restarted agent looks for its containers. */
+const resumeMilliseconds = 40_000;
 
 export interface OwnNode {
   /** Reports without waiting for the next turn. */
@@ -71,6 +73,7 @@ async function keepReporting(
   const beganMs = clock.now();
   const isStarting = (): boolean => clock.now() - beganMs < startMilliseconds;
   let retryMilliseconds = firstRetryMilliseconds;
+  let wasReady = false;
   let renewedMs: number | null = null;
   const backOff = async (signal: AbortSignal): Promise<void> => {
     await pause(clock, retryMilliseconds, signal);
@@ -87,10 +90,12 @@ async function keepReporting(
         await backOff(signal);
         continue;
       }
-      await report(options, observation, isDue);
+      const isReady = observation.conditions.some(({ type, holds }) => type === 'Ready' && holds);
+      wasReady ||= isReady;
+      const isResuming = !wasReady && nowMs - beganMs < resumeMilliseconds;
+      await report(options, observation, { withLease: isDue, isResuming });
       if (isDue) renewedMs = nowMs;
       retryMilliseconds = firstRetryMilliseconds;
-      const isReady = observation.conditions.some(({ type, holds }) => type === 'Ready' && holds);
       await pause(clock, isReady || !isStarting() ? everyMilliseconds : startEveryMilliseconds, signal);
     } catch (error) {
       log.debug(
@@ -106,7 +111,7 @@ async function keepReporting(
 async function report(
   { server, clock = realClock }: NodeAgentOptions,
   observation: NodeObservation,
-  withLease: boolean,
+  { withLease, isResuming }: { readonly withLease: boolean; readonly isResuming: boolean },
 ): Promise<void> {
   const { name } = observation;
   const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet/v1.32' });
@@ -122,7 +127,7 @@ async function report(
   };
   // The taints come before the status, so that a node never becomes ready without them.
   const before = await findMarked();
-  for (const write of planOwnNode({ observation, node: before, nowMs, now: timeOf(nowMs) })) {
+  for (const write of planOwnNode({ observation, node: before, isResuming, nowMs, now: timeOf(nowMs) })) {
     await perform(client, write);
   }
   if (before === null) await findMarked();

@@ -17,7 +17,10 @@ export interface ObservedHealth {
    * The cluster's member with the Node's name. 'none': there is no such member. 'unknown': the list of
    * members is not available now.
    */
-  readonly member: { readonly id: string; readonly isOnline: boolean } | 'none' | 'unknown';
+  readonly member:
+    | { readonly id: string; readonly isOnline: boolean; readonly isRestarting?: boolean }
+    | 'none'
+    | 'unknown';
   /** Milliseconds since this machine last saw a new heartbeat in the node's lease or status. */
   readonly silentMs: number;
   /** Whether most nodes of its zone seem lost (`find-outages.ts`). Default: false. */
@@ -45,7 +48,7 @@ export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
 }
 
 function isSilent({ member, silentMs }: ObservedHealth, isOfMember: boolean): boolean {
-  if (typeof member === 'object') return !member.isOnline;
+  if (typeof member === 'object') return !member.isOnline && !member.isRestarting;
   return silentMs > (isOfMember ? leaseSeconds * 1_000 : graceMilliseconds);
 }
 
@@ -75,7 +78,7 @@ function statusPatch(node: ApiObject, conditions: readonly NodeCondition[]): Wri
   return { kind: 'patch', place, patch: { kind: 'merge', body } };
 }
 
-const unreachableKey = 'node.kubernetes.io/unreachable';
+export const unreachableKey = 'node.kubernetes.io/unreachable';
 const unschedulableKey = 'node.kubernetes.io/unschedulable';
 /** For each condition, the taint that keeps new pods away while the condition is True. */
 const pressureKeys: Readonly<Record<string, string>> = {
@@ -92,9 +95,9 @@ const ownKeys: ReadonlySet<string> = new Set([
 ]);
 
 /** Keeps all taints whose keys are not in `ownKeys`. Added taints come last. */
-function taintPatch(node: ApiObject, { now, hasOutage = false }: ObservedHealth): readonly Write[] {
+function taintPatch(node: ApiObject, { now, member, hasOutage = false }: ObservedHealth): readonly Write[] {
   const before = listAt(node, 'spec', 'taints') as readonly Taint[];
-  const wanted = taintsOf(node).filter(
+  const wanted = taintsOf(node, typeof member === 'object' && !member.isOnline).filter(
     ({ key, effect }) => !(hasOutage && key === unreachableKey && effect === 'NoExecute'),
   );
   const has = (taints: readonly Taint[], { key, effect }: Taint): boolean =>
@@ -109,7 +112,7 @@ function taintPatch(node: ApiObject, { now, hasOutage = false }: ObservedHealth)
   return [{ kind: 'patch', place: placeIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
-function taintsOf(node: ApiObject): readonly Taint[] {
+function taintsOf(node: ApiObject, isOffline: boolean): readonly Taint[] {
   const conditions = conditionsOf(node);
   const ready = conditions.find(({ type }) => type === 'Ready')?.status;
   const readiness = ready === 'True' ? [] : [ready === 'Unknown' ? unreachableKey : notReadyKey];
@@ -117,8 +120,10 @@ function taintsOf(node: ApiObject): readonly Taint[] {
     status === 'True' && pressureKeys[type ?? ''] !== undefined ? [pressureKeys[type ?? ''] as string] : [],
   );
   const cordoned = booleanAt(node, 'spec', 'unschedulable') === true ? [unschedulableKey] : [];
+  // While an agent restarts, its Node stays ready, but it can start no new pods.
+  const restarting = isOffline && ready === 'True' ? [unreachableKey] : [];
   return [
-    ...[...readiness, ...pressures, ...cordoned].map((key) => ({ key, effect: 'NoSchedule' })),
+    ...[...readiness, ...restarting, ...pressures, ...cordoned].map((key) => ({ key, effect: 'NoSchedule' })),
     ...readiness.map((key) => ({ key, effect: 'NoExecute' })),
   ];
 }

@@ -30,15 +30,24 @@ export interface ObservedNode {
   readonly observation: NodeObservation;
   /** null if the Node does not exist */
   readonly node: ApiObject | null;
+  /** Whether the agent has just started, and has not found its containers yet. Default: false. */
+  readonly isResuming?: boolean;
   /** Milliseconds since 1970. */
   readonly nowMs: number;
   /** The time `nowMs`, as `metav1.Time`. */
   readonly now: string;
 }
 
-export function planOwnNode({ observation, node, nowMs, now }: ObservedNode): readonly Write[] {
+export function planOwnNode({ observation, node, isResuming, nowMs, now }: ObservedNode): readonly Write[] {
   if (node === null) return [{ kind: 'create', of: resources.nodes, object: newNode(observation, now) }];
+  if (isResuming && isReadyInBoot(node, observation.bootId)) return describe(observation, node);
   return [...report(observation, node, nowMs, now), ...describe(observation, node)];
+}
+
+function isReadyInBoot(node: ApiObject, bootId: string): boolean {
+  const conditions = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
+  const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+  return isReady && stringAt(node, 'status', 'nodeInfo', 'bootID') === bootId;
 }
 
 /** Updates the labels and the annotation that the machine sets. All others are kept. */

@@ -20,6 +20,8 @@ export interface Member {
   /** The name of both the member and its Node. */
   readonly name: string;
   readonly isOnline: boolean;
+  /** Whether the agent is offline while its machine answers, so that its pods still run. Default: false. */
+  readonly isRestarting?: boolean;
 }
 
 /** Nodes are checked at this interval, because a change of the cluster's members causes no event here. */
@@ -95,7 +97,9 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
 function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
   let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;
   return (node: ApiObject): boolean => {
-    const offline = (members() ?? []).filter(({ isOnline }) => !isOnline).map(({ name }) => name);
+    const offline = (members() ?? [])
+      .filter(({ isOnline, isRestarting }) => !isOnline && !isRestarting)
+      .map(({ name }) => name);
     const key = [Math.floor(nowMs() / everyMilliseconds), ...offline].join();
     if (last?.key !== key) {
       const isLost = (one: ApiObject): boolean => isSilent(one) || offline.includes(keyOf(one));

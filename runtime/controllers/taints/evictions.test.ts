@@ -1,6 +1,5 @@
-import t from 'tap';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import { isSet } from '../../apiserver/objects/read-path.ts';
+import t, { type Test } from 'tap';
+import { isSet, listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { isReady } from '../machinery/pod-state.ts';
@@ -8,66 +7,137 @@ import { fakeClock } from '../testing/fake-clock.ts';
 import { markReady } from '../testing/fake-nodes.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 
-t.test('a pod of a dead machine is replaced when its toleration has run out', async (t) => {
+t.setTimeout(120_000);
+
+/** Starts the controllers, with the ready nodes `n` and `other`. The test changes the member `n`. */
+async function startSite(t: Test) {
   const cluster = await openCluster(t);
   const { client } = cluster;
   const clock = fakeClock();
-  let isOnline = true;
-  // The cluster needs a second node, because no pod is evicted while all nodes seem lost.
-  const other = { id: 'o', name: 'other', isOnline: true };
-  runControllers(t, cluster, { clock, members: () => [{ id: 'm', name: 'n', isOnline }, other] });
-  runWorkloads(t, cluster, { clock });
+  const member = { id: 'm', name: 'n', isOnline: true, isRestarting: false };
+  const members = () => [member, { id: 'o', name: 'other', isOnline: true }];
+  runControllers(t, cluster, { clock, members });
+  runWorkloads(t, cluster, { clock, members });
   /** Advances the clock until `check` succeeds. */
   const later = <T>(what: string, check: () => Promise<T | null | false>) =>
-    until(what, async () => {
-      await clock.advance(1000);
-      return await check();
-    });
-  const system = { ...resources.namespaces, namespace: '', name: 'kube-system' };
-  await later('the namespace kube-system exists', () => client.find(system));
+    until(
+      what,
+      async () => {
+        await clock.advance(2000);
+        return await check();
+      },
+      90,
+    );
+  await later('kube-system exists', () =>
+    client.find({ ...resources.namespaces, namespace: '', name: 'kube-system' }),
+  );
   await client.create(resources.namespaces, namespaceOf('d'));
-  await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name: 'n' } });
-  const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
-  await client.create(resources.nodes, {
-    kind: 'Node',
+  const status = { conditions: [{ type: 'Ready', status: 'True' }] };
+  for (const name of ['n', 'other'])
+    await client.create(resources.nodes, {
+      kind: 'Node',
+      apiVersion: 'v1',
+      metadata: { name, labels: { name } },
+      status,
+    });
+  const pods = async () => (await client.list({ ...resources.pods, namespace: 'd' })).items;
+  /** Starts a ReplicaSet with one ready pod on `n`. */
+  const run = async (app: string, more: object = {}): Promise<void> => {
+    const tolerations = [
+      {
+        key: 'node.kubernetes.io/unreachable',
+        operator: 'Exists',
+        effect: 'NoExecute',
+        tolerationSeconds: 60,
+      },
+    ];
+    const spec = { containers: [{ name: 'c', image: 'i' }], tolerations, ...more };
+    const metadata = { name: app, namespace: 'd', labels: { app } };
+    const pod = { kind: 'Pod', apiVersion: 'v1', metadata, spec: { ...spec, nodeName: 'n' } };
+    await markReady(client, await client.create(resources.pods, pod), '10.42.0.1');
+    await client.create(resources.replicaSets, {
+      kind: 'ReplicaSet',
+      apiVersion: 'apps/v1',
+      metadata: { name: app, namespace: 'd' },
+      spec: {
+        replicas: 1,
+        selector: { matchLabels: { app } },
+        template: { metadata: { labels: { app } }, spec },
+      },
+    });
+    await later('the pod is adopted', async () =>
+      (await pods()).every(({ metadata }) => isSet(metadata, 'ownerReferences')),
+    );
+  };
+  const evicted = async () =>
+    (await pods())
+      .filter(({ metadata }) => isSet(metadata, 'deletionTimestamp'))
+      .map(({ metadata }) => metadata.labels?.app);
+  return { client, clock, member, later, pods, run, evicted };
+}
+
+const node = { ...resources.nodes, namespace: '', name: 'n' };
+
+t.test('a pod of a dead machine is replaced after its toleration, if another node can run it', async (t) => {
+  const { client, clock, member, later, pods, run, evicted } = await startSite(t);
+  const [accessModes, size] = [['ReadWriteOnce'], { storage: '1Mi' }];
+  const nodeSelectorTerms = [{ matchExpressions: [{ key: 'name', operator: 'In', values: ['n'] }] }];
+  await client.create(resources.persistentVolumes, {
+    kind: 'PersistentVolume',
     apiVersion: 'v1',
-    metadata: { name: 'other' },
-    status: ready,
-  });
-  const node = { ...resources.nodes, namespace: '', name: 'n', subresource: 'status' };
-  await client.patch(node, { kind: 'merge', body: { status: ready } });
-  const labels = { app: 'web' };
-  const key = 'node.kubernetes.io/unreachable';
-  const unreachable = { key, operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 };
-  const containers = [{ name: 'c', image: 'i' }];
-  await client.create(resources.replicaSets, {
-    kind: 'ReplicaSet',
-    apiVersion: 'apps/v1',
-    metadata: { name: 'web', namespace: 'd' },
+    metadata: { name: 'data' },
     spec: {
-      replicas: 1,
-      selector: { matchLabels: labels },
-      template: { metadata: { labels }, spec: { nodeName: 'n', containers, tolerations: [unreachable] } },
+      accessModes,
+      capacity: size,
+      local: { path: '/data' },
+      nodeAffinity: { required: { nodeSelectorTerms } },
     },
   });
-  const pods = async () => (await client.list({ ...resources.pods, namespace: 'd' })).items;
-  const [first] = (await later('there is a pod', async () => {
-    const found = await pods();
-    return found.length === 1 && found;
-  })) as readonly [ApiObject];
-  const { name = '', uid } = first.metadata;
-  const place = { ...resources.pods, namespace: 'd', name };
-  await markReady(client, first, '10.42.0.1');
-  await clock.advance(100_000);
-  t.ok(isReady(await client.get(place)));
-  isOnline = false;
+  await client.create(resources.persistentVolumeClaims, {
+    kind: 'PersistentVolumeClaim',
+    apiVersion: 'v1',
+    metadata: { name: 'data', namespace: 'd' },
+    spec: { accessModes, resources: { requests: size }, volumeName: 'data' },
+  });
+  await run('claim', { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] });
+  await run('named', { nodeName: 'n' });
+  await run('selector', { nodeSelector: { name: 'n' } });
+  await run('web');
+  member.isOnline = false;
   const beganMs = clock.now();
-  await later('the pod is not ready', async () => !isReady(await client.get(place)));
-  await later('there is another pod', async () => (await pods()).length === 2);
+  await later('no pod is ready', async () => !(await pods()).some(isReady));
+  await later('there is another pod', async () => (await pods()).length > 4);
   t.ok(clock.now() - beganMs >= 60_000);
-  const deleted = (await pods()).filter(({ metadata }) => isSet(metadata, 'deletionTimestamp'));
-  t.same(
-    deleted.map(({ metadata }) => metadata.uid),
-    [uid],
+  t.same(await evicted(), ['web']);
+
+  await client.patch(node, {
+    kind: 'json',
+    body: [{ op: 'add', path: '/spec/taints/-', value: { key: 'repair', effect: 'NoExecute' } }],
+  });
+  await t.resolves(
+    later('a taint of the user evicts any pod', async () => (await evicted()).includes('claim')),
   );
+});
+
+t.test('the pods of a restarting agent stay ready, and its node gets no new pods', async (t) => {
+  const { client, clock, member, later, pods, run } = await startSite(t);
+  await run('web');
+  Object.assign(member, { isOnline: false, isRestarting: true });
+  const effects = async () =>
+    listAt(await client.get(node), 'spec', 'taints').map((one) => stringAt(one, 'effect'));
+  await later('the node has a taint', async () => (await effects()).length > 0);
+  await clock.advance(70_000);
+  t.same(await effects(), ['NoSchedule']);
+  t.same((await pods()).map(isReady), [true]);
+});
+
+t.test('a machine that has returned gets five minutes to become ready', async (t) => {
+  const { clock, member, later, pods, run, evicted } = await startSite(t);
+  await run('web');
+  member.isOnline = false;
+  await later('the pod is not ready', async () => !(await pods()).some(isReady));
+  member.isOnline = true;
+  const beganMs = clock.now();
+  await later('the pod is evicted', async () => (await evicted()).length > 0);
+  t.ok(clock.now() - beganMs >= 300_000);
 });

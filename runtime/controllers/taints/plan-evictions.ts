@@ -14,6 +14,8 @@ import { placeIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { conditionPatch } from '../machinery/patch-condition.ts';
 import { hasEnded, isReady } from '../machinery/pod-state.ts';
+import { notReadyKey } from '../nodes/node-object.ts';
+import { unreachableKey } from '../nodes/plan-node-health.ts';
 import { tolerates } from './tolerates.ts';
 
 export interface ObservedPods {
@@ -31,9 +33,18 @@ export interface ObservedPods {
    * overwrite a second mark too.
    */
   readonly marked: ReadonlySet<string>;
+  /**
+   * UIDs of pods that stay although the node is unreachable or not ready. Other taints still evict them.
+   * Default: none.
+   */
+  readonly spared?: ReadonlySet<string>;
   /** As `metav1.Time`. */
   readonly now: string;
 }
+
+const healthKeys: readonly string[] = [notReadyKey, unreachableKey];
+/** Spared pods are checked at this interval, because the reasons to spare them end without an event. */
+const sparedMilliseconds = 2_000;
 
 export function planEvictions(observed: ObservedPods): readonly Write[] {
   const { node, pods, marked, now } = observed;
@@ -47,12 +58,13 @@ export function planEvictions(observed: ObservedPods): readonly Write[] {
   });
 }
 
-/** Milliseconds until the next pod must be deleted. Null if no pod has a time limit. */
+/** Milliseconds until the next pod must be deleted or checked. Null if no pod has a time limit. */
 export function nextEvictionInMs(observed: ObservedPods): number | null {
   const left = observed.pods
     .filter(isAffected)
     .map((pod) => leftMs(observed, pod))
     .filter((milliseconds) => milliseconds !== null && milliseconds > 0) as readonly number[];
+  if (observed.spared?.size) return Math.min(sparedMilliseconds, ...left);
   return left.length === 0 ? null : Math.min(...left);
 }
 
@@ -60,9 +72,10 @@ export function nextEvictionInMs(observed: ObservedPods): number | null {
  * How long the pod may stay on a node with these taints. Null means no limit. 0 means that the pod does not
  * tolerate one of the taints.
  */
-export function toleratedMs(pod: ApiObject, node: ApiObject): number | null {
+export function toleratedMs(pod: ApiObject, node: ApiObject, isSpared = false): number | null {
   const tolerations = listAt(pod, 'spec', 'tolerations') as readonly Toleration[];
   const limits = evictingTaints(node).map((taint) => {
+    if (isSpared && healthKeys.includes(taint.key)) return null;
     const toleration = tolerations.find((one) => tolerates(one, taint));
     if (toleration === undefined) return 0;
     const { tolerationSeconds } = toleration;
@@ -86,8 +99,8 @@ function isAffected(pod: ApiObject): boolean {
   return !isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod);
 }
 
-function leftMs({ node, limitedMs }: ObservedPods, pod: ApiObject): number | null {
-  const tolerated = node === null ? null : toleratedMs(pod, node);
+function leftMs({ node, limitedMs, spared }: ObservedPods, pod: ApiObject): number | null {
+  const tolerated = node === null ? null : toleratedMs(pod, node, spared?.has(pod.metadata.uid ?? ''));
   return tolerated === null ? null : Math.max(0, tolerated - (limitedMs.get(pod.metadata.uid ?? '') ?? 0));
 }
 
