@@ -48,7 +48,7 @@ t.test('machineInterfaces leaves out the links and addresses that the cluster ha
     ],
     eth0: [{ address: '192.0.2.7', internal: false }],
     pod0123456789a: [{ address: 'fe80::1', internal: false }],
-    wg0: [{ address: 'fd00::1', internal: false }],
+    trivet0: [{ address: 'fd00::1', internal: false }],
   };
   t.same(machineInterfaces(all), {
     lo: [
@@ -57,5 +57,5 @@ t.test('machineInterfaces leaves out the links and addresses that the cluster ha
     ],
     eth0: [{ address: '192.0.2.7', internal: false }],
   });
-  t.notOk(isClusterLink('wg00'));
+  for (const name of ['wg0', 'podman0']) t.notOk(isClusterLink(name), name);
 });

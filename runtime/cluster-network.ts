@@ -5,10 +5,14 @@
  */
 import type { NetworkInterfaceInfo } from 'node:os';
 
-/** The interface that leads to the pods of other nodes. */
-export const tunnel = 'wg0';
-/** The name prefix of the network links to a machine's pods. */
-const podLinks = 'pod';
+/** The interface that leads to the pods of other nodes. `files/tunnel-files.ts` chooses the name. */
+export const tunnelNames = { current: 'trivet0', legacy: 'wg0' } as const;
+export type TunnelName = (typeof tunnelNames)[keyof typeof tunnelNames];
+export const tunnelPort = 51_820;
+/** The names of the network links to a machine's pods. */
+export const podLinkPattern = /^pod[0-9a-f]{11}$/;
+/** The same links as elements of a set for `nft`. `pod*` would also match Podman's bridges. */
+export const podLinkElements = [...'0123456789abcdef'].map((digit) => `"pod${digit}*"`).join(', ');
 
 type Interfaces<Info> = Readonly<Record<string, readonly Info[] | undefined>>;
 
@@ -29,9 +33,12 @@ export function machineInterfaces<Info extends Pick<NetworkInterfaceInfo, 'addre
   );
 }
 
-/** Whether the cluster has made this link, for its pods or for the connections between machines. */
+/**
+ * Whether the cluster has made a link that has an address. A `wg0` with an address is the user's VPN, because
+ * the cluster gives its tunnel none.
+ */
 export function isClusterLink(name: string): boolean {
-  return name === tunnel || name.startsWith(podLinks);
+  return name === tunnelNames.current || podLinkPattern.test(name);
 }
 
 function isLoopback(address: string): boolean {

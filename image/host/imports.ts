@@ -96,7 +96,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/version.ts',
   ],
   'runtime/console': ['runtime/admin'],
-  'runtime/install': ['runtime/config', 'runtime/files', 'runtime/install/places.ts'],
+  'runtime/install': ['runtime/config', 'runtime/network', 'runtime/files', 'runtime/install/places.ts'],
   'runtime/install/places.ts': [],
   'runtime/operator': [
     'runtime/admin',
@@ -210,6 +210,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/files',
   ],
   'runtime/network': [
+    'runtime/config',
     'runtime/peers',
     'runtime/node/helper.ts',
     'runtime/controllers',

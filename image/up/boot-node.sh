@@ -35,7 +35,7 @@ mount --make-rshared /
 ip address add "$address/24" dev eth0
 ip link set eth0 up
 ip route add default via "$gateway"
-ip link add wg0 type wireguard 2>/dev/null || wireguard-go wg0 >/dev/null 2>&1 || {
+ip link add trivet0 type wireguard 2>/dev/null || wireguard-go trivet0 >/dev/null 2>&1 || {
 	echo 'the kernel has neither WireGuard nor /dev/net/tun: load the module wireguard or tun' >&2
 	exit 1
 }

@@ -1,6 +1,6 @@
 /**
  * A stock Debian joins a cluster of two appliance machines with one command, runs a pod, and is as before
- * after `trivet uninstall`.
+ * after `trivet uninstall`. The machine has a VPN named `wg0`, which must stay as it is.
  */
 import path from 'node:path';
 import t from 'tap';
@@ -38,8 +38,15 @@ const debian = await addStockDebian(lab, files);
 await Promise.all(lab.machines.map((machine) => machine.powerOn()));
 await waitForCluster(appliances, formingLimitSeconds);
 await waitForShell(debian);
+await runIn(
+  debian,
+  'ip link add wg0 type wireguard && ip address add 198.51.100.1/24 dev wg0 && ip link set wg0 mtu 1300 up',
+);
+const describeVpn = (): Promise<string> => runIn(debian, 'ip address show wg0 && ip route show dev wg0');
+const vpn = await describeVpn();
 
 const command = '/root/files/trivet-x86_64 install --cluster trivet --secret -';
+const engine = '--engine /root/files/trivet-engine-x86_64.tar.gz --timeout 800';
 const secret = 'change-me-before-anything-real';
 
 await t.test('a machine with K3s is refused, and nothing is written', async (t) => {
@@ -52,8 +59,15 @@ await t.test('a machine with K3s is refused, and nothing is written', async (t) 
   t.equal(await compareInventory(debian), '');
 });
 
+await t.test('a machine on which the port of the tunnel is in use is refused', async (t) => {
+  await runIn(debian, 'systemd-run --unit=vpn --socket-property=ListenDatagram=51820 sleep infinity');
+  await t.rejects(runIn(debian, `echo ${secret} | ${command} ${engine} 2>&1`), {
+    message: /UDP port 51820 is in use.*Nothing was changed/s,
+  });
+  await runIn(debian, 'systemctl stop vpn.socket');
+});
+
 await t.test('a stock Debian joins two appliance machines with one command', async (t) => {
-  const engine = '--engine /root/files/trivet-engine-x86_64.tar.gz --timeout 800';
   t.match(await runIn(debian, `echo ${secret} | ${command} ${engine} 2>&1`), /is a member of trivet/);
   await waitForHa(appliances, { limitSeconds: formingLimitSeconds });
   t.notMatch(
@@ -82,12 +96,18 @@ await t.test('the new member runs a pod', async (t) => {
   await kubectl(kubeconfig, ['run', 'guest', ...words]);
   await kubectl(kubeconfig, ['wait', '--for=condition=Ready', 'pod/guest', '--timeout=600s']);
   t.match(await runIn(debian, 'ip -oneline link'), /pod[0-9a-f]{11}/);
+  const wg = '/usr/local/lib/trivet/engine/bin/wg show';
+  t.equal(await runIn(debian, `${wg} trivet0 listen-port; ${wg} wg0 public-key`), '51820\n(none)\n');
+  t.equal(await describeVpn(), vpn);
+  t.match(await runIn(debian, '/usr/local/lib/trivet/engine/bin/nft list tables'), /ip trivet-services/);
+  t.match(await runIn(debian, '/usr/local/lib/trivet/engine/bin/nft list table inet trivet-blocked'), /7443/);
 });
 
 await t.test('trivet uninstall leaves nothing behind', async (t) => {
   const output = await runIn(debian, 'trivet uninstall --leave --delete-data 2>&1');
   t.match(output, /Trivet was removed from this machine\.\n$/);
   t.equal(await compareInventory(debian), '');
+  t.equal(await describeVpn(), vpn);
   const limitSeconds = formingLimitSeconds;
   await waitUntil({ what: 'the cluster has two nodes', limitSeconds }, async () =>
     (await readStatus(appliances[0])).nodes.length === 2 ? true : null,

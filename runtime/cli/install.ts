@@ -57,7 +57,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
     );
   const facts = observeMachine(machine);
   // Check the machine before the person has to answer questions.
-  refuse(judgeMachine(facts, { ports: [], containers: true, hasEngine: true }).refusals);
+  refuse(judgeMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
   const options = await completeOptions(given, existsSync(machine.at(places.config)));
   const config = chooseConfig(options);
   const settings = readConfigFacts(config ?? readFileSync(machine.at(places.config), 'utf8'));

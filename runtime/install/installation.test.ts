@@ -2,6 +2,8 @@ import { statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
+import { readTunnelName, tunnelKeyFile } from '../files/tunnel-files.ts';
+import { openNodeKey } from '../network/tunnel/node-key.ts';
 import { checkEngine, chooseEngine } from './engine.ts';
 import { programNames } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
@@ -170,3 +172,26 @@ t.test('a removal also deletes the container engine and the directories made for
   t.same(remove(machine, true), []);
   t.same(machine.list(), before);
 });
+
+for (const [title, hasKey, isOwn] of [
+  ['a new installation leaves the user’s wg0 alone', false, false],
+  ['an installation over old data leaves the user’s wg0 alone', true, false],
+  ['an upgrade keeps the node’s wg0, and a removal deletes it', true, true],
+] as const)
+  t.test(title, async (t) => {
+    const shown = { output: 'the key of a VPN\n' };
+    const machine = fakeMachine(t, {
+      answers: { 'wg show wg0': shown, 'ip -oneline': { output: '3: wg0: <UP>\n4: podman0: <UP>\n' } },
+    });
+    const data = machine.at(places.data);
+    machine.write('/sys/class/net/wg0/mtu', '1420');
+    const key = hasKey ? openNodeKey(tunnelKeyFile(data)).publicKey : '';
+    if (isOwn) shown.output = `${key}\n`;
+    install(t, machine, null);
+    t.equal(readTunnelName(data), isOwn ? 'wg0' : 'trivet0');
+    remove(machine, true);
+    t.same(
+      machine.commands.filter((command) => command.startsWith('ip link')),
+      isOwn ? ['ip link delete wg0'] : [],
+    );
+  });

@@ -85,3 +85,19 @@ t.test('an active firewall leads to a hint with the commands', async (t) => {
   machine.write('/etc/ufw/ufw.conf', 'ENABLED=yes\n');
   t.match(judgeMachine(observeMachine(machine), wishes).hints, [/ufw allow 7443\/tcp; ufw allow 6443\/tcp/]);
 });
+
+t.test('a node with containers is refused if somebody else has the port or name of its tunnel', async (t) => {
+  for (const [file, text, message] of [
+    [
+      '/proc/net/udp',
+      'sl local_address\n  12: 00000000:CA6C 00000000:0000 07\n',
+      /51820 .*another ListenPort/,
+    ],
+    ['/sys/class/net/trivet0/mtu', '1500', /trivet0 does not belong/],
+  ] as const) {
+    const machine = fakeMachine(t);
+    machine.write(file, text);
+    t.match(judgeMachine(observeMachine(machine), { ...wishes, hasEngine: true }).refusals, [message]);
+    t.same(judgeMachine(observeMachine(machine), { ...wishes, containers: false }).refusals, []);
+  }
+});

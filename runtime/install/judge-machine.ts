@@ -1,4 +1,6 @@
 /** Decides whether a machine can become a node, and whether it can run containers. Pure. */
+
+import { tunnelPort } from '../cluster-network.ts';
 import type { Listener, MachineFacts, ProgramName } from './observe-machine.ts';
 
 export interface Judgement {
@@ -30,8 +32,21 @@ const leastDiskMegabytes = 1_000;
 export function judgeMachine(facts: MachineFacts, wishes: Wishes): Judgement {
   const refusals = refuse(facts, wishes.ports);
   const withoutContainers = whyNoContainers(facts, wishes);
-  const hints = adviseFirewall(facts.firewall, wishes.ports, withoutContainers === null);
-  return { refusals, withoutContainers, hints };
+  const hints = adviseFirewall(facts, wishes.ports, withoutContainers === null);
+  const needsTunnel = refusals.length === 0 && withoutContainers === null;
+  return { refusals: needsTunnel ? refuseTunnel(facts) : refusals, withoutContainers, hints };
+}
+
+function refuseTunnel({ tunnel }: MachineFacts): readonly string[] {
+  const otherwise = 'or install without containers (node.containers: off, with --config).';
+  if (tunnel.isNameTaken)
+    return [
+      `The network interface ${tunnel.name} does not belong to this node, which needs its name: rename or delete the interface, ${otherwise}`,
+    ];
+  if (!tunnel.isPortTaken) return [];
+  return [
+    `UDP port ${tunnelPort} is in use, probably by a WireGuard VPN, and the node needs it for the network of pods: give the VPN another ListenPort, ${otherwise}`,
+  ];
 }
 
 function refuse(facts: MachineFacts, ports: readonly number[]): readonly string[] {
@@ -102,21 +117,27 @@ function whyNoContainers(facts: MachineFacts, { containers, hasEngine }: Wishes)
  * pods.
  */
 function adviseFirewall(
-  firewall: MachineFacts['firewall'],
+  { firewall, tunnel }: MachineFacts,
   ports: readonly number[],
   hasContainers: boolean,
 ): readonly string[] {
   if (firewall === null) return [];
-  const open = [...ports.map((port) => `${port}/tcp`), '5353/udp', ...(hasContainers ? ['51820/udp'] : [])];
+  const open = [
+    ...ports.map((port) => `${port}/tcp`),
+    '5353/udp',
+    ...(hasContainers ? [`${tunnelPort}/udp`] : []),
+  ];
   const commands =
     firewall === 'ufw'
       ? [
           ...open.map((port) => `ufw allow ${port}`),
-          ...(hasContainers ? ['ufw default allow routed', 'ufw allow in on wg0'] : []),
+          ...(hasContainers ? ['ufw default allow routed', `ufw allow in on ${tunnel.name}`] : []),
         ]
       : [
           `firewall-cmd --permanent ${open.map((port) => `--add-port=${port}`).join(' ')}`,
-          ...(hasContainers ? ['firewall-cmd --permanent --zone=trusted --add-interface=wg0'] : []),
+          ...(hasContainers
+            ? [`firewall-cmd --permanent --zone=trusted --add-interface=${tunnel.name}`]
+            : []),
           'firewall-cmd --reload',
         ];
   return [

@@ -5,8 +5,9 @@
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { tunnel } from '../cluster-network.ts';
+import { podLinkPattern } from '../cluster-network.ts';
 import type { Machine } from './machine.ts';
+import { observeTunnel } from './observe-tunnel.ts';
 import { engineUnit } from './own-units.ts';
 import { places } from './places.ts';
 import type { InstallationRecord } from './record.ts';
@@ -14,8 +15,7 @@ import type { InstallationRecord } from './record.ts';
 const groups = '/sys/fs/cgroup';
 /** The control groups of the pods and of containerd's shims. Shims continue to run when containerd stops. */
 const ownGroups = [`${groups}/kubepods`, `${groups}/system.slice/${engineUnit}`];
-const tables = ['ip trivet-services', 'ip6 trivet-services'];
-const podLink = /^pod[0-9a-f]{11}$/;
+const tables = ['ip trivet-services', 'ip6 trivet-services', 'inet trivet-blocked'];
 /** The address of the cluster's DNS server on every node. */
 const dnsAddress = '169.254.0.53';
 /**
@@ -126,7 +126,7 @@ function removeNetwork(machine: Machine): void {
   for (const table of tables) machine.run('nft', ['delete', 'table', ...table.split(' ')]);
   const links = machine.run('ip', ['-oneline', 'link', 'show']).output;
   const names = [...links.matchAll(/^\d+: ([^:@]+)/gm)].map(([, name = '']) => name);
-  for (const name of names.filter((link) => link === tunnel || podLink.test(link)))
+  for (const name of [...observeTunnel(machine).own, ...names.filter((link) => podLinkPattern.test(link))])
     machine.run('ip', ['link', 'delete', name]);
   // The kernel removes the routes to Services together with the node's address.
   machine.run('ip', ['address', 'delete', `${dnsAddress}/32`, 'dev', 'lo']);

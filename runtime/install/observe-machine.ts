@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, readFileSync, readlinkSync, statfsSync } from 'node:fs';
 import path from 'node:path';
 import type { Machine } from './machine.ts';
+import { observeTunnel, type TunnelFacts } from './observe-tunnel.ts';
 import { findKubernetes, type OtherKubernetes } from './other-kubernetes.ts';
 import { places } from './places.ts';
 
@@ -14,6 +15,7 @@ export interface MachineFacts {
   readonly otherKubernetes: OtherKubernetes | null;
   /** The TCP ports on which programs listen, except for Trivet's own. */
   readonly listeners: readonly Listener[];
+  readonly tunnel: TunnelFacts;
   readonly memoryBytes: number;
   /** The size of the file system for `/var/lib/trivet`. */
   readonly diskBytes: number;
@@ -52,6 +54,7 @@ export function observeMachine(machine: Machine): MachineFacts {
     isAppliance: existsSync(machine.at(places.imageFacts)),
     otherKubernetes: findKubernetes(machine),
     listeners: findListeners(machine),
+    tunnel: observeTunnel(machine),
     diskBytes: measureDisk(machine),
     firewall: findFirewall(machine),
     programs: Object.fromEntries(

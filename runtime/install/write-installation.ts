@@ -13,9 +13,11 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import { writeFileDurably } from '../files/durable.ts';
+import { readTunnelName, saveTunnelName } from '../files/tunnel-files.ts';
 import { unpackEngine } from './engine.ts';
 import { InstallError } from './install-error.ts';
 import type { Machine } from './machine.ts';
+import { observeTunnel } from './observe-tunnel.ts';
 import { places } from './places.ts';
 import type { InstallationPlan, PlannedFile, PlannedLink } from './plan-files.ts';
 import { type InstallationRecord, readRecord, writeRecord } from './record.ts';
@@ -53,6 +55,8 @@ export function writeInstallation(machine: Machine, installation: Installation):
   makeDirectory(machine, places.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
   if (engineArchive !== null) unpackEngine(machine, engineArchive);
+  const [data, tunnel] = [machine.at(places.data), observeTunnel(machine).name];
+  if (tunnel !== readTunnelName(data)) saveTunnelName(data, tunnel);
   const changes = [
     engineArchive !== null,
     copyProgram(machine, executable),

@@ -13,6 +13,8 @@ export const dnsListener = '169.254.0.53';
  * listen on port 53 of all addresses while any address uses it. The rules for Services replace the port.
  */
 export const dnsPort = 10_053;
+/** Packets to this port (`discard`) of the DNS server's Service address show that the agent runs. */
+export const heartbeatPort = 9;
 
 /** One address family of this node's pods. */
 export interface NodeRange {

@@ -1,15 +1,22 @@
 import t, { type Test } from 'tap';
 import { resources } from '../controllers/client/places.ts';
-import { realClock } from '../controllers/machinery/clock.ts';
+import { type Clock, realClock } from '../controllers/machinery/clock.ts';
 import { openInformers } from '../controllers/machinery/informers.ts';
+import { fakeClock } from '../controllers/testing/fake-clock.ts';
 import { openCluster } from '../controllers/testing/open-cluster.ts';
 import { createLog } from '../logging/log.ts';
 import { until } from '../testing/until.ts';
+import type { Members } from './members.ts';
 import { type Probe, probeNodes } from './node-probes.ts';
 import { object } from './testing/lab.ts';
 
-/** Probes two other nodes from node-1. The cluster has lost node-4. */
-async function startProbes(t: Test, probe: Probe): Promise<ReturnType<typeof probeNodes>> {
+/** Probes two other nodes from node-1. */
+async function startProbes(
+  t: Test,
+  probe: Probe,
+  members: Partial<Members> = {},
+  clock: Clock = realClock,
+): Promise<ReturnType<typeof probeNodes>> {
   const { client } = await openCluster(t);
   for (const number of [1, 2, 3]) {
     const podCIDRs = [`10.42.${number}.0/24`];
@@ -19,17 +26,13 @@ async function startProbes(t: Test, probe: Probe): Promise<ReturnType<typeof pro
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const log = createLog(() => {});
-  const clock = realClock;
   const { signal } = ending;
   return probeNodes(
     {
       nodeName: 'node-1',
-      serviceRanges: [],
       informers: openInformers({ client, clock, random: Math.random, log, signal }),
-      members: { isOnline: (name) => name !== 'node-4', listen: () => {} },
-      ask: async () => ({}),
+      members: { isOnline: () => true, listen: () => {}, ...members },
       clock,
-      log,
       signal,
     },
     probe,
@@ -53,7 +56,6 @@ t.test('probeNodes reports a node that stops answering, and one that answers aga
   await until('node 2 is silent', async () => !members.isOnline('node-2'));
   t.equal(changes, 1);
   t.ok(members.isOnline('node-3'), 'a node that has never answered counts as online');
-  t.notOk(members.isOnline('node-4'), 'the cluster has lost this node');
   answering.add('10.42.2.1');
   await until('node 2 is back', async () => members.isOnline('node-2'));
   t.equal(changes, 2);
@@ -84,3 +86,29 @@ t.test(
     t.notOk(members.isOnline('node-2'));
   },
 );
+
+t.test('probeNodes keeps a machine that answers without its agent, until it loses power', async (t) => {
+  const clock = fakeClock();
+  let hasPower = true;
+  const probe: Probe = (address) =>
+    hasPower ? Promise.resolve(address === '10.42.2.1') : new Promise(() => {});
+  const machines = await startProbes(t, probe, { isOnline: () => false }, clock);
+  await machines.probed;
+  await clock.advance(60_000);
+  t.same(['node-2', 'node-3'].map(machines.isOnline), [true, false]);
+  t.same(['node-2', 'node-3'].map(machines.isRunning), [true, false]);
+  await clock.advance(250_000);
+  t.notOk(machines.isRunning('node-2'), 'an agent does not restart for ever');
+  hasPower = false;
+  await clock.advance(1_500);
+  t.notOk(machines.isOnline('node-2'), 'no probe has to reach its time limit');
+});
+
+t.test('probeNodes follows only the probes while there is no leader', async (t) => {
+  const clock = fakeClock();
+  const stale = { isOnline: (name: string) => name === 'node-3', known: () => null };
+  const machines = await startProbes(t, async (address) => address === '10.42.2.1', stale, clock);
+  await machines.probed;
+  await clock.advance(2_000);
+  t.same(['node-2', 'node-3'].map(machines.isOnline), [true, false]);
+});

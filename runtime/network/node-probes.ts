@@ -13,12 +13,13 @@ import { keyOf, resources } from '../controllers/client/places.ts';
 import { pause } from '../controllers/machinery/clock.ts';
 import type { Members } from './members.ts';
 import { rangesOfNode } from './node-network.ts';
+import { isReachable, minUnanswered, type ProbeState } from './reachability.ts';
 import type { Surroundings } from './surroundings.ts';
 
 /** Resolves with false if no answer has arrived in time. */
 export type Probe = (address: string) => Promise<boolean>;
 
-/** The time between two rounds. A node that has answered its last probe is left out of every second round. */
+/** The time between two rounds. Only a node whose state is in doubt is probed in every round. */
 const everyMilliseconds = 500;
 /** Maximum number of probes for all nodes together. In a larger cluster, each node is probed less often. */
 const maxProbesPerSecond = 40;
@@ -27,63 +28,114 @@ const maxProbesPerSecond = 40;
  * that time.
  */
 const answerMilliseconds = 1_500;
-/**
- * A node counts as silent when a probe fails, and at least this many probes were sent since its last answer.
- * The later probes may still be under way.
- */
-const minUnanswered = 3;
 /** The service `tcpmux`, which no machine offers. */
-const closedPort = 1;
+export const probePort = 1;
+/** The leader's last opinion counts for this long, so that an election changes no endpoints. */
+const electionMilliseconds = 10_000;
+/** An agent that is missing for longer is not restarting. Nobody then probes or restarts its containers. */
+const restartMilliseconds = 300_000;
 
-/**
- * Wraps `members`, so that a node also counts as offline if it stops answering probes. A node that has never
- * answered counts as online, because it may run an older version or be behind a firewall.
- */
+export interface Machines extends Members {
+  /** Whether this machine answers although its agent may be offline, so that its pods still run. */
+  readonly isRunning: (nodeName: string) => boolean;
+  /** Resolves when each node has answered or failed its first probe. */
+  readonly probed: Promise<void>;
+}
+
+interface Peer {
+  probes: ProbeState;
+  isReachable: boolean;
+  /** The last opinion of a leader. */
+  agent: { readonly isOnline: boolean; readonly atMs: number } | null;
+  /** Since when the machine answers while its agent is offline. */
+  aloneSinceMs: number | null;
+}
+
+/** Combines `members` with probes of the other machines (`reachability.ts`). */
 export function probeNodes(
-  { members, informers, nodeName, clock, signal }: Omit<Surroundings, 'ranges' | 'services'>,
+  {
+    members,
+    informers,
+    nodeName,
+    clock,
+    signal,
+  }: Pick<Surroundings, 'members' | 'informers' | 'nodeName' | 'clock' | 'signal'>,
   probe: Probe = probeAddress,
-): Members {
+): Machines {
   const nodes = informers.of(resources.nodes);
-  /** Only nodes that have answered before have an entry. */
-  const states = new Map<string, { unanswered: number; isSilent: boolean }>();
+  const peers = new Map<string, Peer>();
   const listeners: (() => void)[] = [];
-  const isSilent = (name: string): boolean => states.get(name)?.isSilent ?? false;
+  const probed = Promise.withResolvers<void>();
 
-  const ask = async (name: string, address: string): Promise<void> => {
-    const state = states.get(name);
-    if (state !== undefined) state.unanswered += 1;
-    const hasAnswered = await probe(address);
-    const before = isSilent(name);
-    // An answer replaces the state. So a failed probe has no effect if the node has answered in the meantime.
-    if (hasAnswered) states.set(name, { unanswered: 0, isSilent: false });
-    else if (state !== undefined && state.unanswered >= minUnanswered) state.isSilent = true;
-    if (isSilent(name) !== before) for (const listener of listeners) listener();
+  const update = (name: string, peer: Peer): void => {
+    const nowMs = clock.now();
+    if (members.known?.() !== null) peer.agent = { isOnline: members.isOnline(name), atMs: nowMs };
+    else if (nowMs - (peer.agent?.atMs ?? nowMs) > electionMilliseconds) peer.agent = null;
+    const before = peer.isReachable;
+    peer.isReachable = isReachable(peer.probes, peer.agent?.isOnline ?? null);
+    const isAlone = peer.agent?.isOnline === false && !peer.probes.isSilent;
+    peer.aloneSinceMs = isAlone ? (peer.aloneSinceMs ?? nowMs) : null;
+    if (peer.isReachable !== before) for (const listener of listeners) listener();
   };
+  const ask = async (name: string, peer: Peer, address: string | null): Promise<void> => {
+    const { probes } = peer;
+    probes.unanswered += 1;
+    update(name, peer);
+    // An answer replaces the state. So a failed probe has no effect if the node has answered in the meantime.
+    if (address !== null && (await probe(address)))
+      peer.probes = { hasAnswered: true, unanswered: 0, isSilent: false };
+    else if (probes.unanswered >= minUnanswered) probes.isSilent = true;
+    update(name, peer);
+  };
+  const runRound = async (round: number): Promise<void> => {
+    const others = new Map(nodes.lister.all().map((node) => [keyOf(node), addressOf(node)]));
+    others.delete(nodeName);
+    for (const name of peers.keys()) if (!others.has(name)) peers.delete(name);
+    const period = 2 * Math.ceil((others.size * 1_000) / everyMilliseconds / maxProbesPerSecond);
+    await Promise.all(
+      [...others].map(async ([name, address], index) => {
+        const peer = peers.get(name) ?? newPeer();
+        peers.set(name, peer);
+        if (isInDoubt(peer) || (round + index) % period === 0) await ask(name, peer, address);
+      }),
+    );
+  };
+  members.listen(() => {
+    for (const [name, peer] of peers) update(name, peer);
+  });
   void (async () => {
+    await nodes.synced;
     for (let round = 0; !signal.aborted; round += 1) {
-      const others = nodes.lister.all().filter((node) => keyOf(node) !== nodeName);
-      const names = new Set(others.map(keyOf));
-      for (const name of states.keys()) if (!names.has(name)) states.delete(name);
-      for (const node of others) {
-        if (round % 2 === 1 && states.get(keyOf(node))?.unanswered === 0) continue;
-        const address = addressOf(node);
-        if (address !== null) void ask(keyOf(node), address);
-      }
-      await pause(clock, Math.max(everyMilliseconds, (others.length * 1_000) / maxProbesPerSecond), signal);
+      const ended = runRound(round);
+      if (round === 0) probed.resolve(ended);
+      await pause(clock, everyMilliseconds, signal);
     }
   })();
   return {
-    isOnline: (name) => members.isOnline(name) && !isSilent(name),
-    listen: (listener) => {
-      listeners.push(listener);
-      members.listen(listener);
+    isOnline: (name) => peers.get(name)?.isReachable ?? true,
+    isRunning: (name) => {
+      const { probes, aloneSinceMs } = peers.get(name) ?? newPeer();
+      const isOverdue = aloneSinceMs !== null && clock.now() - aloneSinceMs >= restartMilliseconds;
+      return !probes.isSilent && !isOverdue;
     },
+    listen: (listener) => void listeners.push(listener),
+    probed: probed.promise,
   };
+}
+
+function newPeer(): Peer {
+  const probes = { hasAnswered: false, unanswered: 0, isSilent: false };
+  return { probes, isReachable: true, agent: null, aloneSinceMs: null };
+}
+
+function isInDoubt({ probes, agent }: Peer): boolean {
+  return !probes.isSilent && (!probes.hasAnswered || probes.unanswered > 0 || agent?.isOnline === false);
 }
 
 const addresses = new WeakMap<ApiObject, string | null>();
 
-function addressOf(node: ApiObject): string | null {
+/** Returns the node's address in the pod network. */
+export function addressOf(node: ApiObject): string | null {
   if (!addresses.has(node))
     addresses.set(node, rangesOfNode(stringsAt(node, 'spec', 'podCIDRs'))[0]?.nodeAddress ?? null);
   return addresses.get(node) ?? null;
@@ -91,7 +143,7 @@ function addressOf(node: ApiObject): string | null {
 
 function probeAddress(address: string): Promise<boolean> {
   return new Promise((resolve) => {
-    const socket = net.connect({ host: address, port: closedPort });
+    const socket = net.connect({ host: address, port: probePort });
     const end = (answers: boolean): void => {
       clearTimeout(timer);
       socket.destroy();

@@ -82,8 +82,10 @@ export type HelperRequest =
    * line of `input` has the address and port of a frontend, and optionally those of an endpoint.
    */
   | { readonly operation: 'forgetStaleConnections'; readonly input: string }
-  /** `input` has the lines for `ip -batch -`, the rules for `nft -f -`, or the settings for `wg syncconf`. */
-  | { readonly operation: 'ip' | 'nft' | 'wg'; readonly input: string };
+  /** `input` has the lines for `ip -batch -`, or the rules for `nft -f -`. */
+  | { readonly operation: 'ip' | 'nft'; readonly input: string }
+  /** `input` has the settings for `wg syncconf`. */
+  | { readonly operation: 'wg'; readonly interface: 'trivet0' | 'wg0'; readonly input: string };
 
 export class HelperError extends Error {
   override readonly name = 'HelperError';

@@ -17,7 +17,7 @@ import type { Log } from '../logging/log.ts';
 import { messageOf } from '../message-of.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
 import type { Members } from '../network/members.ts';
-import { runNetwork } from '../network/run-network.ts';
+import { type NetworkOptions, runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
@@ -31,7 +31,7 @@ import { followObjects } from './local-copy/follow-objects.ts';
 import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
-import { preparePodNetwork } from './network/pod-network.ts';
+import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
@@ -70,6 +70,7 @@ export interface NodeOptions {
   readonly ranges: () => NodeRanges;
   /** The setting in force. */
   readonly registries: () => readonly Registry[];
+  readonly blocked: NetworkOptions['blocked'];
   /** The sysctls that pods may set besides the safe ones. */
   readonly allowedSysctls: readonly string[];
   /** The IDs of the keys whose service account tokens the API accepts. */
@@ -103,6 +104,8 @@ export interface RunningNode {
   readonly problem: () => string;
   /** Returns full sentences for `trivet status`. */
   readonly warnings: () => readonly string[];
+  /** Whether another machine still runs its pods, although its agent may be offline. */
+  readonly isRunning: (nodeName: string) => boolean;
   readonly devices: () => CountedResources;
   /** Null until the pods run. */
   readonly use: () => RunningPods['use'] | null;
@@ -122,6 +125,7 @@ interface NodeState {
   /** The run of containerd that has got the images of the root file system. */
   registered: string;
   devices: NodeDevices | null;
+  connected: Awaited<ReturnType<typeof connect>> | null;
 }
 
 /** The pause between attempts to start grows by this step, up to the limit. */
@@ -129,11 +133,14 @@ const retryStepMilliseconds = 25;
 const maxRetryMilliseconds = 1_000;
 /** systemd gives the agent 30 seconds to stop. The other parts of the agent need the remaining 10. */
 const shutdownMilliseconds = 20_000;
+/** Until its own probes run, a node assumes for this long that the other machines answer. */
+const firstProbeMilliseconds = 30_000;
 const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
 export function startNode(options: NodeOptions): RunningNode {
   const { places, clock, log } = options;
+  const beganMs = clock.now();
   const ending = new AbortController();
   const { signal } = ending;
   const engine = openCriClient(places.engine);
@@ -146,6 +153,7 @@ export function startNode(options: NodeOptions): RunningNode {
     problem: 'the container engine is starting',
     registered: '',
     devices: null,
+    connected: null,
   };
   mkdirSync(path.dirname(places.request), { recursive: true });
   writeFileSync(places.request, '');
@@ -175,9 +183,16 @@ export function startNode(options: NodeOptions): RunningNode {
     engineVersion: () => state.version,
     problem: () => state.problem,
     warnings: () => {
-      if (pods === null || state.problem === '') return [...kept.warnings(), ...(pods?.warnings() ?? [])];
+      if (pods === null || state.problem === '')
+        return [
+          ...kept.warnings(),
+          ...(pods?.warnings() ?? []),
+          ...(state.connected?.network.blocking.warnings() ?? []),
+        ];
       return [`This node is not ready: ${state.problem}`];
     },
+    isRunning: (name) =>
+      state.connected?.network.isRunning(name) ?? clock.now() - beganMs < firstProbeMilliseconds,
     devices: () => state.devices?.counts() ?? {},
     use: () => pods?.use ?? null,
     localPods: () => ({
@@ -188,7 +203,11 @@ export function startNode(options: NodeOptions): RunningNode {
     stop: async () => {
       ending.abort();
       try {
-        if (pods !== null && (await isShuttingDown())) await pods.stopAll(shutdownMilliseconds);
+        if (pods !== null && (await isShuttingDown())) {
+          // If this fails, the other nodes notice the shutdown a few seconds later.
+          state.connected?.network.leave().catch(() => {});
+          await pods.stopAll(shutdownMilliseconds);
+        }
       } catch (error) {
         log.warn({ error: messageOf(error) }, 'the pods could not be ended before the machine shuts down');
       }
@@ -204,11 +223,11 @@ async function start(
   state: NodeState,
   signal: AbortSignal,
 ): Promise<RunningPods> {
-  const { server, places, observe, members = allOnline, ranges, registries, machine, clock, log } = options;
+  const { places, observe, registries, machine, clock, log } = options;
+  // Running pods need Services and DNS even while the engine is down. At boot, the network must wait, because
+  // the engine's unit prepares the kernel.
+  if (hasPodNetwork(places.network)) state.connected ??= await connect(options, state, signal);
   const { runtimeName, runtimeVersion } = await engine.version({});
-  const own = observe() ?? savedNode(state.copy);
-  if (own === null) throw new Error('this machine is not a member of a cluster yet');
-  state.copy.put(selfKey, { ...own, bootId: '' });
   // While the API is unavailable, the steps below fail, and this function is retried every second. To avoid
   // needless disk writes, register the images only once for each run of containerd.
   const run = runOf(places.engine);
@@ -218,42 +237,11 @@ async function start(
     await registerImages(places.engine, images);
     state.registered = run;
   }
-  const { pods: podRange, services, problem } = ranges();
-  if (podRange === null || services === null)
-    throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
   makeKubeletDirectories(places.kubelet);
-  const { copy, quorum } = state;
-  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
-  const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, places.helper);
-  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, places.network, ask);
-  const objects = followObjects({
-    nodeName: own.name,
-    clients: { api, reader, master },
-    copy,
-    quorum,
-    addressDirectory: path.join(path.dirname(places.network), 'addresses'),
-    hostAddresses: () => (observe() ?? own).addresses,
-    clock,
-    log,
-    signal,
-  });
-  runNetwork({
-    nodeName: own.name,
-    podRanges,
-    serviceRanges: [services],
-    sharesServiceRange: () => ranges().isShared,
-    ...objects.forNetwork,
-    api,
-    members,
-    ask,
-    keyFile: path.join(path.dirname(places.pods), 'wireguard.key'),
-    dns: { sockets: inheritedSockets(process.env, process.pid) },
-    clock,
-    log,
-    signal,
-  });
+  state.connected ??= await connect(options, state, signal);
+  const { own, api, volumes, master, ask, objects, network, dnsAddress } = state.connected;
+  await network.blocking.written;
   void removeDeletedClaims({ volumes, podsDirectory: places.pods, ask, clock, log, signal });
-  const dnsAddress = addressIn(services, serviceNumbers.dns);
   state.devices = new NodeDevices({
     kubeletDirectory: places.kubelet,
     checkpointFile: path.join(path.dirname(places.pods), 'devices.json'),
@@ -288,6 +276,50 @@ async function start(
   state.problem = '';
   log.info({ engine: state.version }, 'this node runs containers');
   return pods;
+}
+
+/** Begins to follow the node's objects, and starts its network. */
+async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'quorum'>, signal: AbortSignal) {
+  const { server, places, observe, members = allOnline, ranges, clock, log } = options;
+  const own = observe() ?? savedNode(state.copy);
+  if (own === null) throw new Error('this machine is not a member of a cluster yet');
+  state.copy.put(selfKey, { ...own, bootId: '' });
+  const { pods: podRange, services, problem } = ranges();
+  if (podRange === null || services === null)
+    throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
+  const { copy, quorum } = state;
+  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
+  const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, places.helper);
+  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, places.network, ask);
+  const objects = followObjects({
+    nodeName: own.name,
+    clients: { api, reader, master },
+    copy,
+    quorum,
+    addressDirectory: path.join(path.dirname(places.network), 'addresses'),
+    hostAddresses: () => (observe() ?? own).addresses,
+    clock,
+    log,
+    signal,
+  });
+  const network = runNetwork({
+    nodeName: own.name,
+    podRanges,
+    serviceRanges: [services],
+    sharesServiceRange: () => ranges().isShared,
+    ...objects.forNetwork,
+    api,
+    members,
+    ask,
+    blocked: options.blocked,
+    dataDirectory: path.dirname(places.pods),
+    dns: { sockets: inheritedSockets(process.env, process.pid) },
+    clock,
+    log,
+    signal,
+  });
+  const dnsAddress = addressIn(services, serviceNumbers.dns);
+  return { own, api, volumes, master, ask, objects, network, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

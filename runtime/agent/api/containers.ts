@@ -4,9 +4,11 @@ import os from 'node:os';
 import path from 'node:path';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
+import { readDestinations } from '../../config/blocked-destinations.ts';
 import type { Config } from '../../config/schema.ts';
 import { realClock } from '../../controllers/machinery/clock.ts';
 import { type NodeObservation, quantitiesOf } from '../../controllers/nodes/node-object.ts';
+import type { Member } from '../../controllers/nodes/watch-nodes.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import { readMaxProcesses } from '../../node/container/process-limits.ts';
@@ -24,7 +26,7 @@ const leastMemoryMegabytes = 400;
 const leastDiskMegabytes = 1_000;
 
 export interface ContainersOptions {
-  readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory' | 'api'>;
+  readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory' | 'api' | 'peers'>;
   readonly serving: QuorumSource;
   readonly members: FollowedMembers;
   readonly credentials: () => Credentials;
@@ -48,6 +50,8 @@ export interface Containers {
   readonly problem: () => string;
   /** Describes this machine for its Node. Null until the list of members has it. */
   readonly observe: () => NodeObservation | null;
+  /** The members as the leader and this node's probes see them. Null while no leader answers. */
+  readonly members: () => readonly Member[] | null;
   /** Gives the node agent its API. Without a quorum, a node may have none for a long time. */
   readonly connect: (api: ContainersApi) => void;
 }
@@ -85,7 +89,9 @@ export function openContainers(options: ContainersOptions): Containers {
     api = running;
     connection.resolve(running);
   };
-  return { node, problem, observe, connect };
+  const probed = (member: Member): Member =>
+    member.isOnline ? member : { ...member, isRestarting: node?.isRunning(member.name) ?? false };
+  return { node, problem, observe, connect, members: () => members.known()?.map(probed) ?? null };
 }
 
 function start(options: ContainersOptions, api: ContainersApi, observe: Containers['observe']): RunningNode {
@@ -98,6 +104,8 @@ function start(options: ContainersOptions, api: ContainersApi, observe: Containe
     ranges,
     observe: () => nodeOf(observe()),
     registries: () => settings().registries,
+    blocked: () =>
+      settings().blockedForPods?.flatMap((entry) => readDestinations(entry, config.peers.port) ?? []) ?? null,
     localCopy: {
       files: copyFilesOf(options),
       isWanted: () => isCopyWanted(settings().localCopy, members.ownRole()),

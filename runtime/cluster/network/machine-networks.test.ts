@@ -19,9 +19,13 @@ t.test('networksOf returns networks on links and behind routers, except those of
     lo: [info('127.0.0.1/8', true), info('10.42.1.1/32', true)],
     eth0: [info('192.0.2.7/24'), info('fe80::1/64')],
     'eth0.5': [info('172.16.5.1/20')],
-    wg0: [info('10.99.0.1/16')],
+    trivet0: [info('10.99.0.1/16')],
   };
   t.same(networksOf(interfaces, routes), ['10.100.0.0/16', '172.16.0.0/20', '192.0.2.0/24']);
+  t.ok(
+    networksOf({ wg0: [info('10.99.0.1/16')] }, routes).includes('10.42.2.0/24'),
+    'a VPN named wg0 counts',
+  );
   t.same(
     networksOf(interfaces, ''),
     ['172.16.0.0/20', '192.0.2.0/24'],

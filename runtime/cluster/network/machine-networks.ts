@@ -1,7 +1,13 @@
 /** Finds the IPv4 networks that this machine can reach, except those that the cluster has created. */
 import { readFileSync } from 'node:fs';
 import { type NetworkInterfaceInfo, networkInterfaces } from 'node:os';
-import { addressText, isClusterLink, machineInterfaces, readAddressRange } from '../../cluster-network.ts';
+import {
+  addressText,
+  isClusterLink,
+  machineInterfaces,
+  readAddressRange,
+  tunnelNames,
+} from '../../cluster-network.ts';
 
 const routesFile = '/proc/net/route';
 const loopback = 'lo';
@@ -23,7 +29,15 @@ export function networksOf(
   const linked = Object.values(machineInterfaces(interfaces)).flatMap((infos) =>
     infos.flatMap(({ internal, cidr }) => (internal || cidr === null ? [] : [cidr])),
   );
-  const ranges = [...linked, ...routes.split('\n').slice(1).flatMap(routedRange)];
+  // A `wg0` without an address is the cluster's tunnel.
+  const ignored = [loopback, nowhere, '', ...(tunnelNames.legacy in interfaces ? [] : [tunnelNames.legacy])];
+  const ranges = [
+    ...linked,
+    ...routes
+      .split('\n')
+      .slice(1)
+      .flatMap((line) => routedRange(line, ignored)),
+  ];
   return [...new Set(ranges.flatMap((text) => readAddressRange(text)?.text ?? []))].sort();
 }
 
@@ -31,9 +45,9 @@ export function networksOf(
  * Returns the network in a line of /proc/net/route. For the default route, which names no network, the result
  * is empty.
  */
-function routedRange(line: string): readonly string[] {
+function routedRange(line: string, ignored: readonly string[]): readonly string[] {
   const [name = '', destination = '', , , , , , mask = ''] = line.trim().split(/\s+/);
-  if ([loopback, nowhere, ''].includes(name) || isClusterLink(name)) return [];
+  if (ignored.includes(name) || isClusterLink(name)) return [];
   const [address, bits] = [destination, mask].map(numberOf) as [number, number];
   const length = bits.toString(2).replaceAll('0', '').length;
   return length === 0 ? [] : [`${addressText(address)}/${length}`];

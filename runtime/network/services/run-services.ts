@@ -7,21 +7,23 @@ import { networkInterfaces } from 'node:os';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringsAt } from '../../apiserver/objects/read-path.ts';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { tunnel } from '../../cluster-network.ts';
+import type { TunnelName } from '../../cluster-network.ts';
 import { keyOf, resources } from '../../controllers/client/places.ts';
 import { pause } from '../../controllers/machinery/clock.ts';
 import { openWorkQueue } from '../../controllers/machinery/work-queue.ts';
 import { messageOf } from '../../message-of.ts';
 import { normalRange } from '../addresses.ts';
+import type { BackupServer } from '../dns/backup-server.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, type NodeRange } from '../node-network.ts';
 import { serviceNetworks } from '../service-networks.ts';
 import type { Surroundings } from '../surroundings.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
+import { dnsBackupElements } from './dns-rules.ts';
 import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements } from './host-ports.ts';
 import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
-import { openServiceTable, type ServiceTable } from './service-table.ts';
+import { openServiceTable } from './service-table.ts';
 import { nodePortAddresses } from './udp-routes.ts';
 
 const zoneLabel = 'topology.kubernetes.io/zone';
@@ -31,17 +33,24 @@ const interfacesMilliseconds = 5_000;
 const outdatedMilliseconds = 60_000;
 const rules = 'rules';
 
-export function runServices(options: Surroundings): void {
+export interface ServicesOptions extends Surroundings {
+  readonly tunnel: TunnelName;
+  readonly dnsBackup: BackupServer;
+  /** Resolves when `members` is reliable. Until then, the rules of the agent's previous run stay. */
+  readonly probed: Promise<void>;
+}
+
+export function runServices(options: ServicesOptions): void {
   const { informers, services, pods, members, clock, log, signal, ask } = options;
   const nodes = informers.of(resources.nodes);
-  const tables = options.ranges.map((range) => ({ family: range.family, ...openTable(options, range) }));
+  const tables = options.ranges.map((range) => openTable(options, range));
   const changed = new Set<string>();
   let view = viewOf(options, nodes.lister.all());
   let writtenAtMs = Number.NEGATIVE_INFINITY;
   serveHealthChecks({ ...options, hasRules: () => clock.now() - writtenAtMs < outdatedMilliseconds });
 
   const work = async (): Promise<void> => {
-    await Promise.all([services.synced, nodes.synced, pods?.synced]);
+    await Promise.all([services.synced, nodes.synced, pods?.synced, options.probed]);
     const all = nodes.lister.all();
     const next = viewOf(options, all);
     if (next.key !== view.key) for (const key of services.keys()) changed.add(key);
@@ -55,6 +64,7 @@ export function runServices(options: Surroundings): void {
       table.put('(nodes)', podRangeElements(table.family, podRanges));
       table.put('(service ranges)', serviceRangeElements(table.family, serviceNetworks(options)));
       table.put('(links)', linkElements(table.family, interfaces));
+      table.put('(dns)', dnsBackupElements(table.dns, options.dnsBackup.address()));
       table.put('(host ports)', hostPortElements(table.family, localPods));
       for (const key of keys) table.putService(key, services.service(key), services.slices(key), view);
     }
@@ -88,6 +98,7 @@ export function runServices(options: Surroundings): void {
   });
   nodes.listen(() => queue.add(rules));
   members.listen(() => queue.add(rules));
+  options.dnsBackup.listen(() => queue.add(rules));
   pods?.listen(({ old, next }) => {
     if (hasHostPorts((next ?? old) as unknown as Pod)) queue.add(rules);
   });
@@ -99,12 +110,12 @@ export function runServices(options: Surroundings): void {
   })();
 }
 
-function openTable({ serviceRanges }: Surroundings, { family, nodeAddress }: NodeRange): ServiceTable {
+function openTable({ serviceRanges, tunnel }: ServicesOptions, { family, nodeAddress }: NodeRange) {
   const own = serviceRanges.filter((range) => normalRange(range)?.family === family);
   const [service] = dnsAddressesOf(own);
   // The DNS server listens only on an IPv4 address.
   const dns = service === undefined || family !== 'ip' ? null : { service, listener: dnsListener };
-  return openServiceTable({ family, nodeAddress, dns, tunnel });
+  return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel }) };
 }
 
 interface View extends Viewpoint {

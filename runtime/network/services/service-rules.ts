@@ -7,9 +7,9 @@
  * rule reads it. The mark is 0 again before other rules see the packet.
  */
 
+import { podLinkElements } from '../../cluster-network.ts';
 import type { Family } from '../addresses.ts';
-import { dnsPort } from '../node-network.ts';
-import type { Target } from './choose-endpoints.ts';
+import { type DnsPlace, dnsRules } from './dns-rules.ts';
 import { firstOutsidePlace, mostSinglePlaces, sharedPlaces } from './service-elements.ts';
 
 export interface ServiceFacts {
@@ -20,13 +20,6 @@ export interface ServiceFacts {
   readonly dns: DnsPlace | null;
   /** The interface that leads to the pods of other nodes. */
   readonly tunnel: string;
-}
-
-export interface DnsPlace {
-  /** The address to which pods send their questions. */
-  readonly service: string;
-  /** The address at which the server listens. */
-  readonly listener: string;
 }
 
 export const table = 'trivet-services';
@@ -41,9 +34,11 @@ const sets = [
   'node-refused',
   'restricted',
   'allowed-sources',
+  'dns-with-backup',
 ];
 const maps = [
   'links',
+  'dns-backups',
   'services',
   'services-outside',
   'endpoints',
@@ -73,6 +68,14 @@ export function serviceRules(facts: ServiceFacts): string {
 
 export function deletion(family: Family): string {
   return `table ${family} ${table}\ndelete table ${family} ${table}\n`;
+}
+
+/** Returns a rule that ignores the probes of other nodes, until the table is written again. */
+export function silence(
+  { family, nodeAddress }: Pick<ServiceFacts, 'family' | 'nodeAddress'>,
+  port: number,
+): string {
+  return `add rule ${family} ${table} sources ${family} daddr ${nodeAddress} tcp dport ${port} drop\n`;
 }
 
 /** Returns a chain that remembers each client's endpoint for the given number of seconds. */
@@ -112,6 +115,9 @@ function declarations(family: Family): string {
   set node-refused { type ${nodePort}; }
   set restricted { type ${service}; }
   set allowed-sources { type ${service} . ${address}; flags interval; }
+  set dns-alive { type ${address}; flags dynamic, timeout; size 64; }
+  set dns-with-backup { type ${address}; }
+  map dns-backups { type ${address} : ${address} . inet_service; }
   chain untracked-in { type filter hook prerouting priority raw; }
   chain untracked-out { type route hook output priority raw; }
   chain sources { type filter hook prerouting priority -110; }
@@ -131,7 +137,7 @@ function rules(facts: ServiceFacts): string {
   const isOutside = `${family} saddr != @pod-ranges`;
   // Matches packets that have ports. `nft` requires this condition for the translation of a port.
   const ported = 'meta l4proto { tcp, udp, sctp }';
-  const dns = dnsRules(facts);
+  const dns = dnsRules(facts.dns, nodeAddress, tunnel);
   return `table ${family} ${table} {
   chain translate {
     ${ported} dnat ${family} to ${service} . meta mark map @endpoints
@@ -139,6 +145,7 @@ function rules(facts: ServiceFacts): string {
   }
 ${places().join('\n')}
   chain incoming {
+${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
     ${isOutside} ${service} vmap @services-outside
     ${service} vmap @services
@@ -146,12 +153,13 @@ ${places().join('\n')}
     ${isNodePort} meta l4proto . th dport vmap @node-services
   }
   chain outgoing {
+${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
     ${service} vmap @services
     ${isNodePort} meta l4proto . th dport vmap @node-services
   }
   chain sources {
-    iifname != { "lo", "pod*", "${tunnel}" } ${family} saddr @pod-ranges drop
+    iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
     ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop
   }
   chain translated {
@@ -182,12 +190,12 @@ ${places().join('\n')}
   chain leaving {
     ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}
     oifname "${tunnel}" ${isOutside} snat to ${nodeAddress}
-    oifname { "lo", "pod*", "${tunnel}" } return
+    oifname { "lo", ${podLinkElements}, "${tunnel}" } return
     ct status dnat ${isOutside} goto own-address
     ${family} saddr @pod-ranges ${family} daddr != @pod-ranges goto own-address
   }
   chain untracked-in {
-    iifname "pod*" fib saddr . iif oif missing drop
+    iifname { ${podLinkElements} } fib saddr . iif oif missing drop
 ${dns.incoming}
   }
   chain untracked-out {
@@ -204,33 +212,4 @@ function places(): readonly string[] {
     `  chain any-${count} { meta mark set numgen random mod ${count} goto translate; }`,
     `  chain outside-${count} { meta mark set numgen random mod ${count} offset ${firstOutsidePlace} goto translate; }`,
   ]);
-}
-
-/**
- * Replaces the address and port of the DNS server in each packet, without connection tracking. This is
- * faster than DNAT. Also, two questions that a client sends at once cannot disturb each other.
- */
-function dnsRules({ family, dns, tunnel }: ServiceFacts): Record<'incoming' | 'outgoing', string> {
-  if (dns === null) return { incoming: '', outgoing: '' };
-  const { service, listener } = dns;
-  const ported = 'meta l4proto { tcp, udp } th';
-  // Each protocol has its own rule, because `nft` corrects the checksum only if it knows the protocol.
-  const replace = (side: 's' | 'd', from: Target, to: Target): string =>
-    ['tcp', 'udp']
-      .map((protocol) => {
-        const [address, port] = [`${family} ${side}addr`, `${protocol} ${side}port`];
-        const match = `${address} ${from.address} ${port} ${from.port}`;
-        return `${match} notrack ${address} set ${to.address} ${port} set ${to.port}`;
-      })
-      .join('\n    ');
-  const asked = { address: service, port: 53 };
-  const server = { address: listener, port: dnsPort };
-  const question = replace('d', asked, server);
-  const incoming = `    iifname != "lo" ${family} daddr ${listener} drop
-    iifname != { "lo", "pod*", "${tunnel}" } ${family} daddr ${service} drop
-    ${question}
-    ${family} saddr ${service} ${ported} sport 53 notrack`;
-  const outgoing = `    ${question}
-    ${replace('s', server, asked)}`;
-  return { incoming, outgoing };
 }

@@ -1,16 +1,19 @@
 /** A cluster of two simulated machines that run the pod network, with a real API server. */
-import path from 'node:path';
+
+import { writeFileSync } from 'node:fs';
 import type { Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { usualRanges } from '../../cluster-network.ts';
+import { readDestinations } from '../../config/blocked-destinations.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { realClock } from '../../controllers/machinery/clock.ts';
 import { openInformers } from '../../controllers/machinery/informers.ts';
 import { openCluster } from '../../controllers/testing/open-cluster.ts';
+import { tunnelKeyFile } from '../../files/tunnel-files.ts';
 import { createLog } from '../../logging/log.ts';
 import { dnsListener, rangesOfNode } from '../node-network.ts';
-import { runNetwork } from '../run-network.ts';
+import { type RunningNetwork, runNetwork } from '../run-network.ts';
 import { readLinks } from '../tunnel/mtu.ts';
 import { type Machine, startMachines } from './machines.ts';
 
@@ -24,6 +27,7 @@ export interface Lab {
   readonly setLost: (...nodeNames: readonly string[]) => void;
   /** Tells both nodes that a network outside of the cluster uses addresses of the Service range. */
   readonly shareServiceRange: () => void;
+  readonly networks: readonly RunningNetwork[];
   /** The lines of both nodes' logs. */
   readonly warnings: readonly string[];
 }
@@ -31,6 +35,12 @@ export interface Lab {
 export interface LabOptions {
   /** The machine's addresses on the switch. Default: one of each family. */
   readonly addressesOf?: (number: number) => readonly string[];
+  /** The setting `cluster.blockedForPods`. Default: none. */
+  readonly blocked?: () => readonly string[] | null;
+  /** Whether each node uses the other one's DNS server as its backup. The nodes send no heartbeats. */
+  readonly hasDnsBackup?: boolean;
+  /** Whether the nodes' writes to the API never end, as without a quorum. */
+  readonly isReadOnly?: boolean;
 }
 
 const outsideNumber = 9;
@@ -43,7 +53,9 @@ function bothFamilies(number: number): readonly string[] {
   return [`192.168.77.${number}/24`, `fd77::${number}/64`];
 }
 
-export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptions = {}): Promise<Lab> {
+export async function startLab(t: Test, options: LabOptions = {}): Promise<Lab> {
+  const { addressesOf = bothFamilies, blocked, hasDnsBackup = false, isReadOnly = false } = options;
+  const networks: RunningNetwork[] = [];
   const { client } = await openCluster(t);
   const [first, second, outside] = (await startMachines(
     t,
@@ -76,7 +88,9 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
       resources.nodes,
       object('Node', name, { spec: { podCIDR: podRanges[0], podCIDRs: podRanges }, status: { addresses } }),
     );
-    await machine.provideTunnel();
+    // The second node was installed by version 0.2.0.
+    if (number === 2) writeFileSync(tunnelKeyFile(machine.directory), '');
+    await machine.provideTunnel(number === 2 ? 'wg0' : 'trivet0');
     const informers = openInformers({
       client,
       clock: realClock,
@@ -85,12 +99,13 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
       signal: ending.signal,
     });
     const dnsPorts = Promise.withResolvers<readonly number[]>();
-    runNetwork({
+    networks[index] = runNetwork({
       nodeName: name,
       podRanges,
       serviceRanges: [usualRanges.services],
       sharesServiceRange: () => isShared,
-      api: client,
+      api: isReadOnly ? { ...client, patch: () => new Promise(() => {}) } : client,
+      blocked: () => blocked?.()?.flatMap((entry) => readDestinations(entry, 7443) ?? []) ?? null,
       informers,
       pods: informers.of(resources.pods, { fieldSelector: `spec.nodeName=${name}` }),
       members: {
@@ -106,9 +121,10 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
       dns: {
         sockets: [{ protocol: 'udp', address: '127.0.0.1', port: 0 }],
         nameServers: () => [],
+        backup: { answers: async () => hasDnsBackup, sendHeartbeat: () => {} },
         onPorts: dnsPorts.resolve,
       },
-      keyFile: path.join(machine.directory, 'wireguard.key'),
+      dataDirectory: machine.directory,
       clock: realClock,
       log,
       signal: ending.signal,
@@ -123,7 +139,7 @@ export async function startLab(t: Test, { addressesOf = bothFamilies }: LabOptio
   const shareServiceRange = (): void => {
     isShared = true;
   };
-  return { client, machines, outside, setLost, shareServiceRange, warnings };
+  return { client, machines, outside, networks, setLost, shareServiceRange, warnings };
 }
 
 export function object(kind: string, name: string, more: object): ApiObject {

@@ -91,8 +91,8 @@ export class Machine {
     return runScript(this.#host, script);
   }
 
-  provideTunnel(): Promise<void> {
-    return provideTunnel(this.#host);
+  provideTunnel(name: string): Promise<void> {
+    return provideTunnel(this.#host, name);
   }
 
   /** Starts a program of the test's host in the machine's network. The caller must end it. */
@@ -216,8 +216,8 @@ async function plugIn(network: Machine, port: string, pid: number): Promise<void
 }
 
 /** Starts a userspace WireGuard if this kernel has no WireGuard support. */
-async function provideTunnel(host: PrivateHost): Promise<void> {
-  await runScript(host, 'ip link add wg0 type wireguard || wireguard-go wg0 >/dev/null 2>&1');
+async function provideTunnel(host: PrivateHost, name: string): Promise<void> {
+  await runScript(host, `ip link add ${name} type wireguard || wireguard-go ${name} >/dev/null 2>&1`);
 }
 
 /** Starts machines whose `eth0` is on one switch. */

@@ -29,6 +29,12 @@ export function openNodeKey(file: string): NodeKey {
   return { privateKey, publicKey: publicKeyOf(privateKey) };
 }
 
+/** Returns null if the file is missing or damaged. */
+export function publicKeyIn(file: string): string | null {
+  const privateKey = readText(file);
+  return isKey(privateKey) ? publicKeyOf(privateKey) : null;
+}
+
 function readText(file: string): string {
   try {
     return readFileSync(file, 'utf8').trim();

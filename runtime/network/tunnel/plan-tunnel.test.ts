@@ -19,6 +19,7 @@ function node(number: number, annotation: string): ApiObject {
 
 t.test('planTunnel lists the other nodes that have a key, with their pod ranges', async (t) => {
   const observed = {
+    tunnel: 'wg0' as const,
     nodeName: 'node-1',
     key: { privateKey: keyOfNumber(99), publicKey: keyOfNumber(1) },
     ranges: rangesOfNode(['10.42.1.0/24']),

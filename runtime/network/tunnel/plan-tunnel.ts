@@ -5,7 +5,7 @@
 import { isIPv6 } from 'node:net';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';
-import { tunnel } from '../../cluster-network.ts';
+import { type TunnelName, tunnelPort } from '../../cluster-network.ts';
 import { keyOf } from '../../controllers/client/places.ts';
 import { normalRange, type Range } from '../addresses.ts';
 import { dnsListener, type NodeRange } from '../node-network.ts';
@@ -15,12 +15,12 @@ import { isKey, type NodeKey } from './node-key.ts';
 
 /** The annotation of a Node that contains its public WireGuard key. */
 export const keyAnnotation = 'trivet/wireguard-key';
-export const tunnelPort = 51_820;
 /** An empty packet at this interval keeps the way to this node open through NAT and stateful firewalls. */
 const keepaliveSeconds = 25;
 
 export interface ObservedTunnel {
   readonly nodeName: string;
+  readonly tunnel: TunnelName;
   readonly key: NodeKey;
   readonly ranges: readonly NodeRange[];
   readonly serviceRanges: readonly string[];
@@ -43,7 +43,7 @@ export interface TunnelPlan {
  * so connections fail at once. If a new node gets the same range, its route replaces the old route.
  */
 export function planTunnel(observed: ObservedTunnel): TunnelPlan {
-  const { nodeName, key, ranges, serviceRanges, serviceNetworks, nodes } = observed;
+  const { nodeName, tunnel, key, ranges, serviceRanges, serviceNetworks, nodes } = observed;
   const others = nodes.filter((node) => keyOf(node) !== nodeName);
   const inside = rangesIn([...nodes.flatMap(podRangesOf), ...serviceNetworks]);
   const peers = others

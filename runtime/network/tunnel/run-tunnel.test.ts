@@ -38,12 +38,12 @@ t.test('pods reach pods of other machines, and keep their own source addresses',
   const place = { ...resources.nodes, namespace: '', name: 'node-2', subresource: 'status' };
   await client.patch(place, { kind: 'merge', body: { status } });
   await until('the new address is used', async () => /^b/.test(await first.get(`${b}:8080`, 'a')), 20);
-  t.match(await first.run('wg show wg0 endpoints'), /192\.168\.77\.22:51820/);
+  t.match(await first.run('wg show trivet0 endpoints'), /192\.168\.77\.22:51820/);
 
   await client.remove({ ...resources.nodes, namespace: '', name: 'node-2' });
   await until(
     'the removed node is no longer a peer',
-    async () => (await first.run('wg show wg0 peers')) === '',
+    async () => (await first.run('wg show trivet0 peers')) === '',
     10,
   );
   t.not((await first.get(`${b}:8080`, 'a')).startsWith('b'), true);

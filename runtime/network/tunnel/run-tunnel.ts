@@ -5,7 +5,7 @@
 import { networkInterfaces } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import { stringAt } from '../../apiserver/objects/read-path.ts';
-import { machineInterfaces, tunnel } from '../../cluster-network.ts';
+import { machineInterfaces, type TunnelName } from '../../cluster-network.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { pause } from '../../controllers/machinery/clock.ts';
@@ -20,6 +20,7 @@ import { keyAnnotation, planTunnel, type TunnelPlan } from './plan-tunnel.ts';
 
 export interface TunnelOptions extends Surroundings {
   readonly api: ApiClient;
+  readonly tunnel: TunnelName;
   /** The file with this node's private key. */
   readonly keyFile: string;
 }
@@ -31,20 +32,16 @@ const repairMilliseconds = 60_000;
 const peers = 'peers';
 
 export function runTunnel(options: TunnelOptions): void {
-  const { nodeName, api, informers, services, ask, clock, log, signal } = options;
+  const { tunnel, informers, services, ask, clock, log, signal } = options;
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
+  publishKey(options, key.publicKey);
   let written: TunnelPlan & { readonly atMs: number } = { settings: '', routes: '', atMs: 0 };
   /** The inputs of the plan in `written`. No new plan is needed while they stay the same. */
   let planned: object | null = null;
 
   const work = async (): Promise<void> => {
     await Promise.all([nodes.synced, services.synced]);
-    const own = nodes.lister.byKey(nodeName);
-    if (own !== null && stringAt(own.metadata, 'annotations', keyAnnotation) !== key.publicKey) {
-      const body = { metadata: { annotations: { [keyAnnotation]: key.publicKey } } };
-      await api.patch({ ...resources.nodes, namespace: '', name: nodeName }, { kind: 'merge', body });
-    }
     const interfaces = (options.interfaces ?? networkInterfaces)();
     const seen = {
       serviceNetworks: serviceNetworks(options),
@@ -56,7 +53,8 @@ export function runTunnel(options: TunnelOptions): void {
     if (!isDue && isDeepStrictEqual(seen, planned)) return;
     const plan = planTunnel({ ...options, ...seen, key });
     if (isDue) await addInterface(options);
-    if (isDue || plan.settings !== written.settings) await ask({ operation: 'wg', input: plan.settings });
+    if (isDue || plan.settings !== written.settings)
+      await ask({ operation: 'wg', interface: tunnel, input: plan.settings });
     if (isDue || plan.routes !== written.routes) await ask({ operation: 'ip', input: plan.routes });
     written = { ...plan, atMs: isDue ? clock.now() : written.atMs };
     planned = seen;
@@ -81,7 +79,31 @@ export function runTunnel(options: TunnelOptions): void {
   })();
 }
 
-async function addInterface({ ask }: TunnelOptions): Promise<void> {
+/** Has a queue of its own, because writes fail or hang without a quorum, and the tunnel must not wait. */
+function publishKey(
+  { nodeName, api, informers, clock, log, signal }: TunnelOptions,
+  publicKey: string,
+): void {
+  const nodes = informers.of(resources.nodes);
+  const queue = openWorkQueue({
+    clock,
+    workers: 1,
+    work: async () => {
+      await nodes.synced;
+      const own = nodes.lister.byKey(nodeName);
+      if (own === null || stringAt(own.metadata, 'annotations', keyAnnotation) === publicKey) return;
+      const body = { metadata: { annotations: { [keyAnnotation]: publicKey } } };
+      await api.patch({ ...resources.nodes, namespace: '', name: nodeName }, { kind: 'merge', body });
+    },
+    signal,
+    onFailure: (_key, error) =>
+      log.warn({ error: messageOf(error) }, 'the key of the tunnel could not be published; trying again'),
+  });
+  nodes.listen(() => queue.add(nodeName));
+  queue.add(nodeName);
+}
+
+async function addInterface({ ask, tunnel }: TunnelOptions): Promise<void> {
   await ask({ operation: 'ip', input: `link add dev ${tunnel} type wireguard\n` }).catch((error: unknown) => {
     if (!messageOf(error).includes('File exists')) throw error;
   });

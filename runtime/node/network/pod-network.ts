@@ -1,15 +1,23 @@
 /** Writes the configuration of the pod network for the network plugin (`image/native/`). */
 
-import { mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Node } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import { readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
+import { dnsListener } from '../../network/node-network.ts';
 import { mtuOver, readLinks } from '../../network/tunnel/mtu.ts';
 import type { AskHelper } from '../helper.ts';
 import { planPluginList } from './plugin-list.ts';
 import { firstAddress } from './ranges.ts';
+
+const fileName = '10-trivet.conflist';
+
+/** Whether the pod network was prepared since the machine started. */
+export function hasPodNetwork(directory: string): boolean {
+  return existsSync(path.join(directory, fileName));
+}
 
 /**
  * Rejects if the cluster's leader has not yet assigned a pod address range to this node.
@@ -25,8 +33,10 @@ export async function preparePodNetwork(
   const ranges = (node.spec?.podCIDRs ?? []).map((pods) => ({ pods, node: firstAddress(pods) }));
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
+  // The DNS server needs its address at once, and the tunnel may take a while.
+  lines.push(`address replace ${dnsListener} dev lo scope host`);
   await ask({ operation: 'ip', input: `${lines.join('\n')}\n` });
-  const file = path.join(directory, '10-trivet.conflist');
+  const file = path.join(directory, fileName);
   const mtu = mtuOver(readLinks());
   const text = planPluginList(readTextIfPresent(file), { type: 'trivet', mtu, ranges });
   mkdirSync(directory, { recursive: true });

@@ -36,7 +36,7 @@ static const struct operation operations[] = {
     {"removeCgroup", remove_cgroup, {{"path", PATH}}},
     {"ip", run_ip, {{"input", TEXT}}},
     {"nft", run_nft, {{"input", TEXT}}},
-    {"wg", run_wg, {{"input", TEXT}}},
+    {"wg", run_wg, {{"interface", TEXT}, {"input", TEXT}}},
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
 };

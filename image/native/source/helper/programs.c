@@ -117,8 +117,12 @@ bool run_ip(const struct json *request, struct problem *problem) {
 
 /* Replaces the settings of the tunnel between nodes. Peers that are still listed keep their connections. */
 bool run_wg(const struct json *request, struct problem *problem) {
-  static char *const arguments[] = {"wg", "syncconf", "wg0", "/dev/stdin", NULL};
-  static const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
+  const char *name = json_member(request, "interface")->string;
+  const bool is_legacy = strcmp(name, "wg0") == 0;
+  if (!is_legacy && strcmp(name, "trivet0") != 0)
+    return fail(problem, EINVAL, "wg: \"interface\" must be trivet0 or wg0");
+  char *const arguments[] = {"wg", "syncconf", is_legacy ? "wg0" : "trivet0", "/dev/stdin", NULL};
+  const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
   return run(&wg, json_member(request, "input")->string, problem);
 }
 

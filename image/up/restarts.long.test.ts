@@ -1,0 +1,104 @@
+/**
+ * Kills the agent and containerd of local nodes at random moments, while pods serve, start and stop.
+ * `RESTARTS` sets the number of rounds, and `SEED` repeats the choices of an earlier run.
+ */
+import { hash, randomInt } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
+import t from 'tap';
+import { runScript } from '../../runtime/private-host/private-host.ts';
+import { until } from '../../runtime/testing/until.ts';
+import type { LocalNode, ProgramName } from './local-node.ts';
+import { nodePortOf, restartLoad } from './testing/restart-load.ts';
+import { upCluster, withNodes } from './testing/up-cluster.ts';
+
+t.setTimeout(2_400_000);
+
+const rounds = Number(process.env.RESTARTS ?? 50);
+const seed = process.env.SEED ?? String(randomInt(1e9));
+let draws = 0;
+const random = (limit: number): number =>
+  hash('sha256', `${seed} ${draws++}`, 'buffer').readUInt32BE() % limit;
+
+async function restart(node: LocalNode, program: ProgramName, downMilliseconds: number): Promise<void> {
+  await pause(random(3_000));
+  await node.killProgram(program);
+  await pause(downMilliseconds);
+  node.startProgram(program);
+}
+
+t.test('restarts of agent and containerd disturb no container and no request', withNodes, async (t) => {
+  t.comment(`SEED=${seed}`);
+  const { nodes, network, kubectl } = await upCluster(t, 3);
+  const lines = (name: string): string[] =>
+    nodes
+      .map(({ disk }) => path.join(disk, 'mnt', name))
+      .flatMap((file) => (existsSync(file) ? readFileSync(file, 'utf8').split('\n').slice(0, -1) : []));
+  await kubectl(['apply', '-f', '-'], restartLoad(nodes.map(({ name }) => name)));
+  await until('all clients send requests', async () => lines('clients').length === nodes.length, 180);
+  const steadyPods = () =>
+    kubectl([
+      'get',
+      'pods',
+      '-l',
+      'app',
+      '-o',
+      'jsonpath={range .items[*]}{.metadata.uid} {.status.containerStatuses[*].containerID} {.status.conditions[?(@.type=="Ready")]}{"\\n"}{end}',
+    ]);
+  await kubectl(['wait', '--for=condition=Ready', 'pods', '-l', 'app', '--timeout=100s']);
+  const before = await steadyPods();
+
+  const urls = nodes.flatMap(({ address }) => nodes.map((_, index) => `${address}:${nodePortOf(index)}`));
+  const outside: string[] = [];
+  let isOver = false;
+  const requesting = (async () => {
+    const script = `for url in ${urls.join(' ')}; do wget -q -T 10 -O - http://$url/ 2>&1 || echo $(date +%T) $url; sleep 0.1; done`;
+    while (!isOver) outside.push(...(await runScript(network.host, script)).split('\n'));
+  })();
+  const failures = (): string[] => [...lines('requests'), ...outside].filter((line) => line !== 'ok');
+  const untilServing = ({ name }: LocalNode) =>
+    until(
+      `the agent of ${name} serves`,
+      () => kubectl(['get', '--raw', `/api/v1/nodes/${name}/proxy/healthz`]),
+      120,
+    );
+  try {
+    let node = nodes[0]!;
+    for (let round = 1; round <= rounds && failures().length === 0; round += 1) {
+      // The same agent may be killed again while it starts. Another one must wait, to keep the quorum.
+      const next = nodes[random(nodes.length)]!;
+      if (next !== node) await untilServing(node);
+      node = next;
+      t.comment(`${new Date().toISOString()} round ${round}: ${node.name}`);
+      // One agent stays away for longer than `cluster.evictAfterSeconds`, and one engine for several probes.
+      await Promise.all([
+        restart(node, 'agent', round === 3 ? 40_000 : random(2_000)),
+        restart(nodes[random(nodes.length)]!, 'containerd', round === 5 ? 15_000 : random(3_000)),
+      ]);
+    }
+    await untilServing(node);
+  } finally {
+    isOver = true;
+    await requesting;
+  }
+
+  const started = lines('starts').length;
+  await until('pods still start', async () => lines('starts').length > started, 120);
+  t.comment(await kubectl(['get', 'pods', '-o', 'wide', '--field-selector=status.phase!=Succeeded']));
+  await t.resolves(
+    kubectl(['delete', 'job', 'work', '--cascade=foreground', '--timeout=120s']),
+    'no pod is stuck',
+  );
+  const starts = lines('starts');
+  t.comment(
+    `${lines('requests').length} requests by name, ${outside.length} by node port, ${starts.length} pods`,
+  );
+  t.same(failures(), [], 'no request has failed');
+  t.same(
+    starts.filter((name, index) => starts.indexOf(name) !== index),
+    [],
+    'no container has started twice',
+  );
+  t.equal(await steadyPods(), before, 'the same containers were ready all the time');
+});
