@@ -254,3 +254,9 @@ t.test('a node applies changes of its settings and devices, and keeps the change
     [],
   );
 });
+
+t.test('planOwnNode keeps a Node ready while its agent resumes, but not after a reboot', async (t) => {
+  const observed = { node: newNode(observation, now), isResuming: true, nowMs, now };
+  t.same(planOwnNode({ ...observed, observation: unready }), []);
+  t.equal(planOwnNode({ ...observed, observation: { ...unready, bootId: 'next' } }).length, 1);
+});
