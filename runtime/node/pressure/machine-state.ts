@@ -30,10 +30,10 @@ const leastMemoryBytes = 100 * mebibyte;
  */
 const leastMemoryShare = 0.05;
 /**
- * The available memory that no pod may take, because it caches the system's programs. It is less than
- * `leastMemoryBytes`, so a pod that is never evicted never needs it.
+ * The available memory that pods may take only slowly, because it caches the system's programs. These have
+ * mapped about 90 MiB. With 75 MiB, an emulated machine stalls.
  */
-const systemCacheBytes = 90 * mebibyte;
+const systemCacheBytes = 128 * mebibyte;
 const podsGroup = '/kubepods';
 
 /** @param directory a directory on the disk that containers use */

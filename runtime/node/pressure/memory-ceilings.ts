@@ -34,8 +34,6 @@ interface MeasuredPod extends PodMemory {
 const checkMilliseconds = 2_000;
 /** Pods are measured at least this often, because one may have grown while another has shrunk. */
 const measureMilliseconds = 30_000;
-/** Smaller changes of the headroom or of a ceiling are ignored. */
-const toleranceBytes = 8 * 1024 ** 2;
 
 export class MemoryCeilings {
   readonly #options: CeilingsOptions;
@@ -64,8 +62,9 @@ export class MemoryCeilings {
       await pause(clock, checkMilliseconds, signal);
       const freeBytes = Math.min(readHeadroom(read), plentifulMemoryBytes);
       const isDue = clock.now() - last.atMs >= measureMilliseconds;
-      if (signal.aborted || (!isDue && Math.abs(freeBytes - last.freeBytes) < toleranceBytes)) continue;
-      if (freeBytes < toleranceBytes) onShort();
+      if (signal.aborted || (!isDue && Math.abs(freeBytes - last.freeBytes) < toleranceAt(freeBytes)))
+        continue;
+      if (freeBytes < 0) onShort();
       try {
         await this.#limitAll(freeBytes);
         last = { freeBytes, atMs: clock.now() };
@@ -99,11 +98,16 @@ export class MemoryCeilings {
       ? ownLimitBytes
       : planCeiling(measured, { freeBytes, largestBytes: this.#largestBytes });
     // The kernel rounds a limit down to whole pages.
-    const tolerance = bytes === ownLimitBytes ? 64 * 1024 : toleranceBytes;
+    const tolerance = bytes === ownLimitBytes ? 64 * 1024 : toleranceAt(freeBytes);
     if (bytes === limitBytes || Math.abs(bytes - limitBytes) < tolerance) return;
     // The pod may be gone by now, and the helper would create its cgroup again.
     if (readGroupMemory(path, read) === null) return;
     const settings = { 'memory.max': Number.isFinite(bytes) ? String(bytes) : 'max' };
     await ask({ operation: 'makeCgroup', path, settings });
   }
+}
+
+/** Returns the change of the headroom or of a ceiling, in bytes, that is too small to matter. */
+function toleranceAt(freeBytes: number): number {
+  return (freeBytes < 0 ? 2 : 8) * 1024 ** 2;
 }

@@ -21,14 +21,21 @@ export interface Headroom {
 const mebibyte = 1024 ** 2;
 /** With this much headroom, pods get no ceilings, because the next check comes before it is used up. */
 export const plentifulMemoryBytes = 4096 * mebibyte;
-/** Every pod may grow by this much, so that slow growth ends in an eviction, which respects priorities. */
-const minGrowthBytes = 16 * mebibyte;
+/**
+ * Pods may exceed the headroom by `overdraftBytes`, one step at a time. That is just beyond the threshold for
+ * evictions. So slow growth ends in an eviction, which respects priorities.
+ */
+const overdraftBytes = 32 * mebibyte;
+const [minStepBytes, maxStepBytes] = [2 * mebibyte, 16 * mebibyte];
+/** A smaller pod is not the cause of a shortage. */
+const minCeilingBytes = 64 * mebibyte;
 
 /** Returns Infinity for no limit. Only a pod that outgrows its request and all greedy pods can hit it. */
 export function planCeiling(pod: PodMemory, { freeBytes, largestBytes }: Headroom): number {
   const { workingBytes, requestedBytes, ownLimitBytes } = pod;
   if (freeBytes >= plentifulMemoryBytes) return ownLimitBytes;
-  const floor = Math.max(workingBytes, requestedBytes, largestBytes) + minGrowthBytes;
+  const step = Math.min(Math.max(freeBytes + overdraftBytes, minStepBytes), maxStepBytes);
+  const floor = Math.max(minCeilingBytes, Math.max(workingBytes, requestedBytes, largestBytes) + step);
   return Math.min(ownLimitBytes, Math.floor(Math.max(floor, workingBytes + freeBytes)));
 }
 
