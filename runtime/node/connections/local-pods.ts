@@ -156,11 +156,11 @@ async function connect(
   open: () => Promise<{ readonly url: string }>,
   streams: NonNullable<StreamRequest['streams']>,
 ): Promise<HttpAnswer> {
-  const { method, headers, upgrade } = request;
+  const { method, headers, upgrade, hold } = request;
   if (upgrade === undefined) throw new ApiError('BadRequest', 'Upgrade request required');
   const { url } = await open().catch((error: unknown) => {
     throw new ApiError('InternalError', messageOf(error));
   });
   const more = local.connect === undefined ? {} : { connect: local.connect };
-  return await openStream({ url, method, headers, streams, ...more });
+  return await openStream({ url, method, headers, streams, hold, ...more });
 }

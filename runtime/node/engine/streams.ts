@@ -5,11 +5,13 @@
  * containerd understands SPDY and the older WebSocket protocols, so their bytes are forwarded unchanged.
  * `websocket-translation.ts` translates newer WebSocket protocols.
  */
+
 import http, { type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { acceptKey } from '../../encoding/websocket.ts';
+import type { Hold } from '../../encoding/websocket-peer.ts';
 import { CriError } from './cri-error.ts';
 import { joinStreams } from './join-streams.ts';
 import { type CommandStreams, translateChannels, unwrapSpdy } from './websocket-translation.ts';
@@ -22,6 +24,8 @@ export interface StreamRequest {
   readonly headers: IncomingHttpHeaders;
   /** The same streams as in the call of `CriClient`. Port forwarding has none. */
   readonly streams?: CommandStreams;
+  /** Counts the memory of incomplete messages. */
+  readonly hold?: Hold | undefined;
   /** Opens a connection to the stream server. Default: TCP. */
   readonly connect?: (url: URL) => Duplex;
 }
@@ -91,7 +95,7 @@ async function translate(
       [protocolHeader]: protocol,
     },
     body: [],
-    takeOver: (client) => join(client, server, request.streams ?? {}),
+    takeOver: (client) => join(client, server, request.hold, request.streams ?? {}),
   };
 }
 

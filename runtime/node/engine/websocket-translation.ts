@@ -2,8 +2,10 @@
  * Connects WebSocket clients with containerd's stream server, which speaks SPDY. containerd speaks WebSocket
  * too, but only older protocols, in which a client cannot end its input.
  */
+
 import { type Duplex, Transform } from 'node:stream';
-import { closeFrame, dataFrame, pongFrame, WebSocketReader } from '../../encoding/websocket.ts';
+import { closeFrame, dataFrame } from '../../encoding/websocket.ts';
+import { type Hold, readMessagesOf } from '../../encoding/websocket-peer.ts';
 import { joinStreams } from './join-streams.ts';
 import { openSpdyStreams, SpdyReader, spdyData, spdyStream } from './spdy.ts';
 
@@ -21,7 +23,12 @@ const channels = { stdin: 0, stdout: 1, stderr: 2, error: 3, resize: 4 } as cons
 const closingChannel = 255;
 
 /** Translates `v5.channel.k8s.io`: each channel becomes an SPDY stream. */
-export function translateChannels(client: Duplex, server: Duplex, wanted: CommandStreams): void {
+export function translateChannels(
+  client: Duplex,
+  server: Duplex,
+  hold: Hold | undefined,
+  wanted: CommandStreams,
+): void {
   const { stdin = false, stdout = false, stderr = false, tty = false } = wanted;
   const isWanted = { error: true, stdin, stdout, stderr: stderr && !tty, resize: tty };
   const names = (['error', 'stdin', 'stdout', 'stderr', 'resize'] as const).filter((name) => isWanted[name]);
@@ -31,7 +38,7 @@ export function translateChannels(client: Duplex, server: Duplex, wanted: Comman
     const index = names.findIndex((name) => channels[name] === channel);
     return index < 0 ? null : spdyStream(index);
   };
-  connect(client, server, {
+  connect(client, server, hold, {
     toServer(message) {
       const isClosing = message[0] === closingChannel;
       const stream = streamOf(message[isClosing ? 1 : 0]);
@@ -45,8 +52,8 @@ export function translateChannels(client: Duplex, server: Duplex, wanted: Comman
 }
 
 /** Translates `SPDY/3.1+portforward.k8s.io`, whose WebSocket messages contain SPDY frames. */
-export function unwrapSpdy(client: Duplex, server: Duplex): void {
-  connect(client, server, { toServer: (message) => message, toClient: (chunk) => [dataFrame(chunk)] });
+export function unwrapSpdy(client: Duplex, server: Duplex, hold: Hold | undefined): void {
+  connect(client, server, hold, { toServer: (message) => message, toClient: (chunk) => [dataFrame(chunk)] });
 }
 
 function spdyToClient(
@@ -70,14 +77,18 @@ interface Translation {
 }
 
 /** Translates in both directions until one side closes. */
-function connect(client: Duplex, server: Duplex, { toServer, toClient }: Translation): void {
-  const reader = new WebSocketReader();
+function connect(
+  client: Duplex,
+  server: Duplex,
+  hold: Hold | undefined,
+  { toServer, toClient }: Translation,
+): void {
+  const read = readMessagesOf(client, hold);
   const incoming = new Transform({
     transform(chunk: Buffer, _encoding, done) {
       try {
-        for (const message of reader.read(chunk)) {
-          if (message.kind === 'ping') client.write(pongFrame(message.bytes));
-          else if (message.kind === 'close') this.push(null);
+        for (const message of read(chunk)) {
+          if (message.kind === 'close') this.push(null);
           else {
             const bytes = toServer(message.bytes);
             if (bytes !== null) this.push(bytes);

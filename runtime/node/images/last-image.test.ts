@@ -5,7 +5,7 @@ import { fakeClock } from '../../controllers/testing/fake-clock.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { Images } from './provide-image.ts';
 
-type Call = () => Promise<unknown>;
+type Call = (request: unknown, options: { signal: AbortSignal }) => Promise<unknown>;
 const hangs: Call = () => new Promise(() => {});
 const fails =
   (text: string): Call =>
@@ -13,13 +13,24 @@ const fails =
     Promise.reject(new Error(text));
 
 /** Returns the ID of the provided image, or `error`. */
-async function provide(pullImage: Call, get = fails('no Secret'), lastId = 'last'): Promise<string> {
+async function provide(
+  pullImage: Call,
+  get = fails('no Secret'),
+  lastId = 'last',
+  fullAtMs = 1e9,
+): Promise<string> {
   const clock = fakeClock();
   const imageStatus = async ({ image }: { image: { image: string } }) => ({
     image: { id: image.image, repoDigests: [] },
   });
   const engine = { pullImage, imageStatus } as unknown as CriClient;
-  const images = new Images({ engine, api: { get } as unknown as ApiClient, tell: () => {}, clock });
+  const images = new Images({
+    engine,
+    api: { get } as unknown as ApiClient,
+    tell: () => {},
+    clock,
+    isDiskFull: () => clock.now() >= fullAtMs,
+  });
   const pod = { spec: { containers: [], imagePullSecrets: [{ name: 'login' }] } };
   const result = images
     .provide(pod, { name: 'a', image: 'new', imagePullPolicy: 'Always' }, async () => {}, lastId)
@@ -50,3 +61,10 @@ t.test(
     );
   },
 );
+
+t.test('a pull neither begins nor continues on a full disk', async (t) => {
+  t.equal(await provide(async () => ({}), undefined, 'last', 0), 'last');
+  const untilAborted: Call = (_, { signal }) =>
+    new Promise((_, reject) => signal.addEventListener('abort', reject));
+  t.equal(await provide(untilAborted, undefined, '', 3_000), 'error');
+});

@@ -1,6 +1,7 @@
 /**
  * Provides the image of a container, according to the container's `imagePullPolicy`. (pkg/kubelet/images)
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Container, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { Registry } from '../../config/registries-schema.ts';
@@ -19,6 +20,7 @@ import { isOutage } from '../status/status-writer.ts';
 import { explainPull, isRefusal } from './explain-pull.ts';
 import type { LastImages } from './last-images.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
+import { untilDiskFull } from './until-disk-full.ts';
 import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
 
 export type Image = CriMessage<'Image'>;
@@ -32,6 +34,8 @@ export interface ImagesOptions {
   readonly pulls?: PullSupport | undefined;
   /** Default: only a container's own earlier run counts. */
   readonly lastImages?: LastImages;
+  /** Default: never. */
+  readonly isDiskFull?: () => boolean;
   /** Called after each pull, before the image is used. Must not reject. */
   readonly onPulled?: (() => Promise<void>) | undefined;
 }
@@ -230,7 +234,7 @@ export class Images {
 
   /** Tries the credentials one by one. Returns null after the first success, otherwise the errors. */
   async #tryAll(pull: Pull): Promise<string | null> {
-    const { api, pulls } = this.#options;
+    const { api, pulls, clock, isDiskFull = () => false } = this.#options;
     const registries = pulls?.registries() ?? [];
     if (pulls !== undefined) writeHostsFiles(pulls.directory, registries);
     const warn = (message: string, cause: unknown): void => {
@@ -242,15 +246,14 @@ export class Images {
     const errors = new Set<string>();
     for (const auth of credentials.length === 0 ? [undefined] : credentials) {
       const done = new AbortController();
+      const signal = AbortSignal.any([pull.ending.signal, untilDiskFull(isDiskFull, clock, done.signal)]);
       try {
+        signal.throwIfAborted();
         this.#watch(pull, registries, done.signal);
-        await this.#options.engine.pullImage(
-          { image: { image: pull.image }, auth },
-          { signal: pull.ending.signal },
-        );
+        await this.#options.engine.pullImage({ image: { image: pull.image }, auth }, { signal });
         return null;
       } catch (error) {
-        if (pull.ending.signal.aborted) return pull.ending.signal.reason;
+        if (signal.aborted) return signal.reason;
         errors.add(explainPull(messageOf(error), Boolean(process.env.HTTPS_PROXY ?? process.env.HTTP_PROXY)));
       } finally {
         done.abort();

@@ -37,6 +37,11 @@ export async function memoryOfPods(
   return used;
 }
 
+/** Returns the memory of the pods that are not in `used`, such as the volumes of a pod that has ended. */
+export function memoryOfOthers({ read }: MeasureOptions, used: ReadonlyMap<string, number>): number {
+  return (readGroupMemory('/kubepods', read)?.workingBytes ?? 0) - sumOf(used);
+}
+
 export function processesOfPods({ read }: MeasureOptions, pods: readonly Pod[]): ReadonlyMap<string, number> {
   return byCgroup(pods, (group) => readGroupNumber(group, 'pids.current', read));
 }

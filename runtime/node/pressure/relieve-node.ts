@@ -13,7 +13,7 @@ import { chooseVictim } from './choose-victim.ts';
 import { explainDisk } from './explain-disk.ts';
 import type { LargeClaimsOptions } from './large-claims.ts';
 import type { MachineState } from './machine-state.ts';
-import { diskOfPods, freeableDisk, memoryOfPods, processesOfPods } from './measure-pods.ts';
+import { diskOfPods, freeableDisk, memoryOfOthers, memoryOfPods, processesOfPods } from './measure-pods.ts';
 import { exceededDiskLimit, hasDiskLimit } from './pod-disk-limits.ts';
 import type { PodEnds } from './pod-ends.ts';
 import {
@@ -46,12 +46,15 @@ const leastMeasuringMilliseconds = 30_000;
 const tidyMilliseconds = 3_000;
 /** The time that the files of an evicted pod get to disappear. */
 const settleMilliseconds = 30_000;
+/** If ended pods hold more memory than any running pod, their clean-up gets this much time. */
+const cleanUpMilliseconds = 120_000;
 const explainMilliseconds = 300_000;
 /** When inodes are short, each file counts as this large. */
 const inodeBytes = 4096;
 
-/** The earliest times for the next steps against a full disk. */
-interface DiskSchedule {
+/** The earliest times for the next steps against a full disk, and the start of a shortage of memory. */
+interface Schedule {
+  shortSinceMs: number | null;
   evictAtMs: number;
   explainAtMs: number;
 }
@@ -66,7 +69,7 @@ export async function relieveNode(
 ): Promise<void> {
   const { clock, log, signal } = options;
   let measureAtMs = clock.now();
-  const schedule = { evictAtMs: 0, explainAtMs: 0 };
+  const schedule = { shortSinceMs: null, evictAtMs: 0, explainAtMs: 0 };
   while (!signal.aborted) {
     const round = beginRound();
     try {
@@ -84,13 +87,13 @@ export async function relieveNode(
   }
 }
 
-async function relievePressure(options: RelieveNodeOptions, schedule: DiskSchedule): Promise<void> {
+async function relievePressure(options: RelieveNodeOptions, schedule: Schedule): Promise<void> {
   const { readState, pods, podEnds, clock } = options;
   // If a pod is already ending, wait for what it will free. The wait is limited, because the pod's status
   // never changes without a quorum.
   let isFreeing = pods().some((pod) => podEnds.sinceEvictionMs(pod) < settleMilliseconds);
-  if (!isFreeing && memoryShortage(readState()) !== null)
-    isFreeing = endOne(options, memoryShortage, await memoryOfPods(options, pods()));
+  if (memoryShortage(readState()) === null) schedule.shortSinceMs = null;
+  else if (!isFreeing) isFreeing = await relieveMemory(options, schedule);
   if (!isFreeing && processShortage(readState()) !== null)
     isFreeing = endOne(options, processShortage, processesOfPods(options, pods()));
   if (isFreeing) schedule.evictAtMs = clock.now() + settleMilliseconds;
@@ -99,7 +102,16 @@ async function relievePressure(options: RelieveNodeOptions, schedule: DiskSchedu
   options.onWarnings([]);
 }
 
-async function relieveDisk(options: RelieveNodeOptions, schedule: DiskSchedule): Promise<void> {
+/** Returns whether memory is about to become free. */
+async function relieveMemory(options: RelieveNodeOptions, schedule: Schedule): Promise<boolean> {
+  const used = await memoryOfPods(options, evictable(options));
+  schedule.shortSinceMs ??= options.clock.now();
+  const isPatient = options.clock.now() - schedule.shortSinceMs < cleanUpMilliseconds;
+  if (isPatient && memoryOfOthers(options, used) > Math.max(0, ...used.values())) return true;
+  return endOne(options, memoryShortage, used);
+}
+
+async function relieveDisk(options: RelieveNodeOptions, schedule: Schedule): Promise<void> {
   const { readState, tidyDisk, pods, clock, log, signal } = options;
   await tidyDisk().catch((error: unknown) =>
     log.debug({ error: messageOf(error) }, 'the disk could not be tidied'),

@@ -20,7 +20,7 @@ const directory = t.testdir();
 async function evictions(
   short: Partial<MachineState>,
   sizes: readonly number[],
-  { endsWhileMeasuring = false, hasQuorum = true, seconds = 25 } = {},
+  { endsWhileMeasuring = false, hasQuorum = true, seconds = 25, allPodsBytes = 0 } = {},
 ) {
   const clock = fakeClock();
   const evicted: number[] = [];
@@ -43,7 +43,10 @@ async function evictions(
     directories: { pods: directory, logs: directory, kubelet: directory },
     ask: () => Promise.reject(new Error('there are no volumes')),
     volumeReader: { find: async () => null },
-    read: (file) => /pod(\d+)\/pids.current/.exec(file)?.[1] ?? '',
+    read: (file) =>
+      file.includes('kubepods/memory.')
+        ? String(allPodsBytes)
+        : (/pod(\d+)\/pids.current/.exec(file)?.[1] ?? ''),
     readState: () => state,
     tidyDisk: async () => {},
     podEnds: new PodEnds(clock),
@@ -81,4 +84,9 @@ t.test('relieveNode goes on if the status of an evicted pod cannot be written', 
 t.test('relieveNode evicts pods that together take all processes', async (t) => {
   t.same(await evictions({ processes: { used: 990, max: 1000 } }, [3, 320, 330]), [330, 320]);
   t.same(await evictions({ processes: { used: 653, max: 1000 } }, [3, 320, 330]), []);
+});
+
+t.test('relieveNode waits for the memory that an ended pod still holds, but not for ever', async (t) => {
+  t.same(await evictions({ availableMemoryBytes: 0 }, [50], { allPodsBytes: 450e6, seconds: 100 }), []);
+  t.same(await evictions({ availableMemoryBytes: 0 }, [50], { allPodsBytes: 450e6, seconds: 150 }), [50]);
 });
