@@ -6,10 +6,12 @@ import {
   apiCodec,
   commitContent,
 } from './containerd-messages.ts';
-import { GrpcSocket, type Method } from './grpc-socket.ts';
+import { unless } from './cri-error.ts';
+import { type CallOptions, GrpcSocket, type Method } from './grpc-socket.ts';
 
 /** The namespace in which containerd keeps the data of CRI. */
 const namespace = 'k8s.io';
+export const snapshotter = 'overlayfs';
 const limitMilliseconds = 60_000;
 
 const methods = {
@@ -26,6 +28,7 @@ const methods = {
   commitSnapshot: method('snapshots.v1.Snapshots/Commit', 'CommitSnapshotRequest', 'Empty'),
   removeSnapshot: method('snapshots.v1.Snapshots/Remove', 'SnapshotKey', 'Empty'),
   statSnapshot: method('snapshots.v1.Snapshots/Stat', 'SnapshotKey', 'StatSnapshotResponse'),
+  applyDiff: method('diff.v1.Diff/Apply', 'ApplyRequest', 'Empty'),
   createLease: method('leases.v1.Leases/Create', 'CreateLeaseRequest', 'Empty'),
   deleteLease: method('leases.v1.Leases/Delete', 'DeleteLeaseRequest', 'Empty'),
   listLeases: method('leases.v1.Leases/List', 'Empty', 'ListLeasesResponse'),
@@ -54,6 +57,22 @@ type Methods = typeof methods;
 type Request<M> = M extends Method<infer Q, infer _> ? Q : never;
 type Response<M> = M extends Method<infer _, infer R> ? R : never;
 
+type Use<Result> = (api: ContainerdApi) => Promise<Result>;
+
+export async function withClient<Result>(socket: string, use: Use<Result>, lease = ''): Promise<Result> {
+  const api = new ContainerdApi(socket, lease);
+  return await use(api).finally(() => api.close());
+}
+
+/** Protects the objects that `use` creates while it runs. Then containerd deletes all unused data. */
+export function withLease<Result>(socket: string, id: string, use: Use<Result>): Promise<Result> {
+  const leased: Use<Result> = async (api) => {
+    await unless('alreadyExists', api.call('createLease', { id }));
+    return await use(api).finally(() => unless('notFound', api.call('deleteLease', { id, sync: true })));
+  };
+  return withClient(socket, leased, id);
+}
+
 export class ContainerdApi {
   readonly #connection: GrpcSocket;
   readonly #lease: string;
@@ -67,9 +86,13 @@ export class ContainerdApi {
     this.#lease = lease;
   }
 
-  call<N extends keyof Methods>(name: N, request: Request<Methods[N]>): Promise<Response<Methods[N]>> {
+  call<N extends keyof Methods>(
+    name: N,
+    request: Request<Methods[N]>,
+    options: CallOptions = {},
+  ): Promise<Response<Methods[N]>> {
     const to = methods[name] as unknown as Method<Request<Methods[N]>, Response<Methods[N]>>;
-    return this.#connection.call(to, request, this.#options());
+    return this.#connection.call(to, request, { ...this.#options(), ...options });
   }
 
   /** Stores a document, in one request. */
@@ -83,6 +106,12 @@ export class ContainerdApi {
       labels,
     };
     // The method accepts a stream of requests, but one request is enough for a small document.
+    for await (const _ of this.#connection.responses(methods.writeContent, request, this.#options()));
+  }
+
+  /** Adds a blob to the database whose file is already in containerd's directory. */
+  async adopt(digest: string, size: number): Promise<void> {
+    const request = { action: commitContent, ref: digest, expected: digest, total: size, offset: size };
     for await (const _ of this.#connection.responses(methods.writeContent, request, this.#options()));
   }
 

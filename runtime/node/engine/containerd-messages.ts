@@ -33,7 +33,8 @@ const table = {
 
   PrepareSnapshotRequest: { snapshotter: 'string 1', key: 'string 2', parent: 'string 3' },
   PrepareSnapshotResponse: { mounts: 'repeated SnapshotMount 1' },
-  SnapshotMount: { type: 'string 1', source: 'string 2' },
+  SnapshotMount: { type: 'string 1', source: 'string 2', options: 'repeated string 4' },
+  ApplyRequest: { diff: 'Descriptor 1', mounts: 'repeated SnapshotMount 2', syncFs: 'bool 4' },
   CommitSnapshotRequest: {
     snapshotter: 'string 1',
     name: 'string 2',

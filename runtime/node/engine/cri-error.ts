@@ -44,3 +44,13 @@ export function toCriError(method: string, error: unknown, server = 'containerd'
   const text = (details || message).replace(/rpc error: code = \w+ desc = /g, '');
   return new CriError(name ?? 'unknown', `${server}, ${method}: ${text}`, { cause: error });
 }
+
+/** Resolves with null if the call fails with this code. */
+export async function unless<Result>(code: CriErrorCode, call: Promise<Result>): Promise<Result | null> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof CriError && error.code === code) return null;
+    throw error;
+  }
+}

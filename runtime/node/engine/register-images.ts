@@ -7,22 +7,21 @@ import { readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { syncDirectory } from '../../files/durable.ts';
-import { ContainerdApi } from './containerd-api.ts';
+import { ContainerdApi, snapshotter } from './containerd-api.ts';
 import { openCriClient } from './cri-client.ts';
-import { CriError, type CriErrorCode } from './cri-error.ts';
+import { unless } from './cri-error.ts';
 import type { RootImage } from './root-images.ts';
 
-const snapshotter = 'overlayfs';
 const leaseId = 'trivet-root-images';
 const manifestType = 'application/vnd.oci.image.manifest.v1+json';
 /** The label of the images that `registerImages` has registered. */
-const ownLabel = 'trivet/root-image';
+export const rootImageLabel = 'trivet/root-image';
 /** This label of a snapshot contains the path of its symbolic link. */
 const linkLabel = 'trivet/link';
 const pollMilliseconds = 10;
 const maxPolls = 500;
 const labels = {
-  [ownLabel]: 'true',
+  [rootImageLabel]: 'true',
   // Because of this label, CRI does not add its own reference to the image.
   'io.cri-containerd.image': 'managed',
   // No garbage collector may delete the image, because it cannot be pulled again.
@@ -51,10 +50,10 @@ export async function registerImages(
     const present = (await api.call('listImages', {})).images;
     const changed = images.filter(({ name, manifest }) => {
       const known = present.find((other) => other.name === name);
-      return known?.target?.digest !== manifest.digest || known.labels[ownLabel] === undefined;
+      return known?.target?.digest !== manifest.digest || known.labels[rootImageLabel] === undefined;
     });
     const removed = present
-      .filter((known) => known.labels[ownLabel] !== undefined)
+      .filter((known) => known.labels[rootImageLabel] !== undefined)
       .map(({ name }) => name)
       .filter((name) => !images.some((image) => image.name === name));
     await unless('alreadyExists', api.call('createLease', { id: leaseId }));
@@ -129,7 +128,7 @@ async function storeImage(api: ContainerdApi, { name, layer, config, manifest }:
 type Expected = readonly [string, string | null];
 
 /** Waits until CRI knows the changed images. Until then, a new container would still get the old image. */
-async function untilKnown(socket: string, images: readonly Expected[]): Promise<void> {
+export async function untilKnown(socket: string, images: readonly Expected[]): Promise<void> {
   const client = openCriClient(socket);
   try {
     for (const [image, id] of images) {
@@ -141,15 +140,5 @@ async function untilKnown(socket: string, images: readonly Expected[]): Promise<
     }
   } finally {
     client.close();
-  }
-}
-
-/** Resolves with null if the call fails with this code. */
-async function unless<Result>(code: CriErrorCode, call: Promise<Result>): Promise<Result | null> {
-  try {
-    return await call;
-  } catch (error) {
-    if (error instanceof CriError && error.code === code) return null;
-    throw error;
   }
 }
