@@ -35,7 +35,7 @@ export async function addInstaller(options: InstallerOptions): Promise<void> {
   if (image === undefined) throw new Error('makeImages did not return the pause image');
   const sources = [
     ...unitNames.map((name) => [name, path.join(checkout, 'image/units/system', name)] as const),
-    ...['containerd.toml', 'containers.sysctl'].map(
+    ...['containerd.toml', 'containers.sysctl', 'run-engine'].map(
       (name) => [name, path.join(checkout, 'image/root/files/usr/lib/trivet', name)] as const,
     ),
     ...[imageFiles.config, imageFiles.manifest, imageFiles.description].map(

@@ -25,7 +25,7 @@ const commands = {
     'rm -f /run/trivet/helper.sock; exec /usr/lib/trivet/helper --directory /var/lib/trivet/pods --kubelet /var/lib/kubelet --listen /run/trivet/helper.sock',
   // Containers inherit the limit of open files. The machine may not allow as many as the image has.
   containerd:
-    'ulimit -n 1048576 2>/dev/null || ulimit -n $(ulimit -Hn); exec containerd --config /usr/lib/trivet/containerd.toml',
+    'ulimit -n 1048576 2>/dev/null || ulimit -n $(ulimit -Hn); exec /usr/lib/trivet/run-engine /usr/bin/containerd /usr/lib/trivet/containerd.toml',
   // The agent has no capabilities, as in the image.
   agent: `umask 077; exec /usr/bin/setpriv --bounding-set=-all --no-new-privs node /${agentDirectory}/trivet.cjs agent --config /var/trivet.json`,
 } as const;

@@ -39,7 +39,7 @@ export async function placeNodeSystem(system: string, options: SystemOptions): P
     adaptEngine(await readFile(path.join(imageFiles, engineSettings), 'utf8')),
   );
   await placeExpectedFiles(system);
-  for (const file of ['etc/passwd', 'etc/group', 'etc/hosts'])
+  for (const file of ['etc/passwd', 'etc/group', 'etc/hosts', 'usr/lib/trivet/run-engine'])
     await placeCopy(system, file, path.join(imageFiles, file));
   await placeText(system, 'etc/os-release', image.osRelease);
   // Nodes trust the same authorities as this machine, because they use its network and its proxy.

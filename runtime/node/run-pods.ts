@@ -57,6 +57,7 @@ import { MemoryCeilings } from './pressure/memory-ceilings.ts';
 import { PodEnds } from './pressure/pod-ends.ts';
 import type { UseReports } from './pressure/resource-use.ts';
 import { Probes } from './probes/run-probes.ts';
+import type { EngineGuard } from './repair/engine-guard.ts';
 import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, longestRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
@@ -77,6 +78,8 @@ export interface RunPodsOptions {
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer;
   readonly engine: CriClient;
+  /** Default: the engine is not checked. */
+  readonly guard?: Pick<EngineGuard, 'usable' | 'recordImages'>;
   readonly directories: PodDirectories;
   readonly ask: AskHelper;
   readonly node: PodActorParts['node'];
@@ -179,7 +182,16 @@ export function runPods(options: RunPodsOptions): RunningPods {
       ({ metadata, status }) => metadata?.deletionTimestamp === undefined && !isFinal(status?.phase),
     );
   const lastImages = new LastImages(path.join(path.dirname(directories.pods), 'last-images.json'));
-  const images = new Images({ engine, lastImages, api: apiOrCopy, tell, clock, pulls: options.pulls });
+  const onPulled = async () => await options.guard?.recordImages();
+  const images = new Images({
+    engine,
+    onPulled,
+    lastImages,
+    api: apiOrCopy,
+    tell,
+    clock,
+    pulls: options.pulls,
+  });
   const ceilings = options.node().machine.hasUnifiedGroups
     ? new MemoryCeilings({ ...duties, pods: activePods, earlier, ask })
     : null;
@@ -209,6 +221,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const work = async (uid: string): Promise<void> => {
     await ready;
     while (!signal.aborted) {
+      await options.guard?.usable();
       if (findPod(uid) === null && held.holdsUnknown(uid)) return;
       const { state } = copy;
       const seen = await observePod(observer, uid);
