@@ -81,8 +81,8 @@ function changesOfEngine(engine: Engine | null): readonly Change[] {
     [/^#.*\nExecStartPre=-\S+systemd-sysctl\n/m, ''],
     ['/usr/sbin/modprobe', '/sbin/modprobe'],
     [
-      /^ExecStart=\/usr\/bin\/containerd /m,
-      `Environment=PATH=${engine.path}:/usr/sbin:/usr/bin:/sbin:/bin\nExecStart=${engine.containerd} `,
+      /^ExecStart=(\S+) \/usr\/bin\/containerd /m,
+      `Environment=PATH=${engine.path}:/usr/sbin:/usr/bin:/sbin:/bin\nExecStart=/bin/sh $1 ${engine.containerd} `,
     ],
   ];
 }

@@ -3,7 +3,7 @@
  * prepares the pod network, and then runs the pods that are assigned to the node.
  */
 
-import { mkdirSync, statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { Pod } from '../apiserver/schemas/generated/types/api-core-v1.ts';
@@ -23,8 +23,6 @@ import type { Machine } from './container/resources.ts';
 import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
-import { registerImages } from './engine/register-images.ts';
-import { readRootImages } from './engine/root-images.ts';
 import { followEngineHealth } from './engine-health.ts';
 import { askHelper } from './helper.ts';
 import { followObjects } from './local-copy/follow-objects.ts';
@@ -34,6 +32,7 @@ import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
 import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
+import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { removeDeletedClaims } from './volumes/remove-claims.ts';
 
@@ -122,8 +121,7 @@ interface NodeState {
   readonly quorum: Quorum;
   version: string;
   problem: string;
-  /** The run of containerd that has got the images of the root file system. */
-  registered: string;
+  readonly guard: EngineGuard;
   devices: NodeDevices | null;
   connected: Awaited<ReturnType<typeof connect>> | null;
 }
@@ -151,7 +149,16 @@ export function startNode(options: NodeOptions): RunningNode {
     quorum,
     version: '',
     problem: 'the container engine is starting',
-    registered: '',
+    guard: new EngineGuard({
+      cri: engine,
+      socket: places.engine,
+      state: path.dirname(places.engine),
+      images: places.images,
+      dataDirectory: path.dirname(places.pods),
+      clock,
+      log,
+      signal,
+    }),
     devices: null,
     connected: null,
   };
@@ -171,6 +178,7 @@ export function startNode(options: NodeOptions): RunningNode {
         void followEngineHealth({ engine, onChange: onHealth, clock, signal });
         return options.onChange();
       } catch (error) {
+        if (signal.aborted) return;
         if (state.problem !== messageOf(error))
           log.info({ error: messageOf(error) }, 'containers cannot run yet');
         state.problem = messageOf(error);
@@ -181,10 +189,11 @@ export function startNode(options: NodeOptions): RunningNode {
   void run();
   return {
     engineVersion: () => state.version,
-    problem: () => state.problem,
+    problem: () => (pods === null && state.guard.failure) || state.problem,
     warnings: () => {
       if (pods === null || state.problem === '')
         return [
+          ...state.guard.warnings(),
           ...kept.warnings(),
           ...(pods?.warnings() ?? []),
           ...(state.connected?.network.blocking.warnings() ?? []),
@@ -227,16 +236,9 @@ async function start(
   // Running pods need Services and DNS even while the engine is down. At boot, the network must wait, because
   // the engine's unit prepares the kernel.
   if (hasPodNetwork(places.network)) state.connected ??= await connect(options, state, signal);
+  await state.guard.usable();
+  signal.throwIfAborted();
   const { runtimeName, runtimeVersion } = await engine.version({});
-  // While the API is unavailable, the steps below fail, and this function is retried every second. To avoid
-  // needless disk writes, register the images only once for each run of containerd.
-  const run = runOf(places.engine);
-  if (state.registered !== run) {
-    const { images, problems } = readRootImages(places.images);
-    for (const problem of problems) log.error(`a container image of the system cannot be used: ${problem}`);
-    await registerImages(places.engine, images);
-    state.registered = run;
-  }
   makeKubeletDirectories(places.kubelet);
   state.connected ??= await connect(options, state, signal);
   const { own, api, volumes, master, ask, objects, network, dnsAddress } = state.connected;
@@ -252,7 +254,9 @@ async function start(
     signal,
   });
   state.devices.listen();
+  state.guard.reports.publishTo(api, own.name, signal);
   const pods = runPods({
+    guard: state.guard,
     nodeName: own.name,
     api,
     ...objects.forPods,
@@ -327,10 +331,4 @@ function savedNode({ state, records }: LocalCopy): ObservedNode | null {
   const saved = records.get(selfKey) as ObservedNode | undefined;
   if (state !== 'inUse' || saved === undefined) return null;
   return { ...saved, bootId: readTextIfPresent('/proc/sys/kernel/random/boot_id')?.trim() ?? '' };
-}
-
-/** Identifies a run of containerd by its socket, because containerd creates a new socket at each start. */
-function runOf(socket: string): string {
-  const { ino, ctimeMs } = statSync(socket);
-  return `${ino} ${ctimeMs}`;
 }

@@ -77,7 +77,7 @@ export function packedFilesOfCheckout(): PackedFiles {
   const read = (file: string): Uint8Array => readFileSync(path.join(image, file));
   return new Map<string, Uint8Array>([
     ...unitNames.map((name) => [name, read(`units/system/${name}`)] as const),
-    ...['containerd.toml', 'containers.sysctl'].map(
+    ...['containerd.toml', 'containers.sysctl', 'run-engine'].map(
       (name) => [name, read(`root/files/usr/lib/trivet/${name}`)] as const,
     ),
     ['native', Buffer.from('native')],

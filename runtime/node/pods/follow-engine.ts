@@ -19,12 +19,12 @@ export async function followEngine(
   { engine, podEngine, clock, signal }: FollowEngineOptions,
   onChange: (uid: string) => void,
 ): Promise<void> {
-  let before: ReadonlyMap<string, string> = new Map();
+  let before = new Map<string, string>();
   const compare = async (): Promise<void> => {
     const now = await podEngine.all().catch(() => before);
     for (const uid of new Set([...before.keys(), ...now.keys()]))
       if (before.get(uid) !== now.get(uid)) onChange(uid);
-    before = now;
+    before = new Map(now);
   };
   const compareRegularly = async (): Promise<void> => {
     while (!signal.aborted) {
@@ -37,7 +37,10 @@ export async function followEngine(
     if (news.kind === 'interrupted') await compare();
     else {
       const uid = news.event.podSandboxStatus?.labels[podUidLabel];
-      if (uid !== undefined) onChange(uid);
+      if (uid === undefined) continue;
+      // The next comparison must know this pod, because a repair may take it out of the engine.
+      before.set(uid, '');
+      onChange(uid);
     }
   }
 }

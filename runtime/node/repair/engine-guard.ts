@@ -52,6 +52,7 @@ export class EngineGuard {
   readonly #warned = new Set<string>();
   #checkedRun: string | null = null;
   #checking: Promise<void> | null = null;
+  #failure = '';
   #problem = '';
   #failingSince: { readonly starts: number; readonly ms: number } | null = null;
   /** The images from before the boot whose content has not been read yet. */
@@ -68,6 +69,11 @@ export class EngineGuard {
     this.#rootImages = images;
     void this.#repeat(watchMilliseconds, () => this.usable());
     void this.#repeat(upkeepMilliseconds, () => this.recordImages());
+  }
+
+  /** The error of the last check; '' after a successful one. */
+  get failure(): string {
+    return this.#failure;
   }
 
   /** Returns full sentences for `trivet status`. */
@@ -121,6 +127,7 @@ export class EngineGuard {
         .catch((error: unknown) => this.#warn('a repair of the engine failed', error));
       if (isUsable === true && run === this.#run()) {
         [this.#checkedRun, this.#failingSince, this.#problem] = [run, null, ''];
+        this.#failure = '';
         this.#warned.clear();
         return void this.recordImages().catch(() => {});
       }
@@ -153,6 +160,7 @@ export class EngineGuard {
     const { state, clock, restart = killEngine } = this.#options;
     const why = messageOf(error).replace(/\p{C}/gu, ' ').slice(0, maxReasonLength);
     const kind = kindOf(error);
+    this.#failure = why;
     this.#failingSince ??= engine === undefined ? null : { starts: engine.starts, ms: clock.now() };
     const restarts = (engine?.starts ?? 0) - (this.#failingSince?.starts ?? 0);
     if (kind !== 'absent' || restarts > 1)
