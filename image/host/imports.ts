@@ -126,6 +126,15 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   ],
   // Discovery only finds addresses. It knows nothing about clusters.
   'runtime/cluster/discovery': ['runtime/peers', 'runtime/raft', 'runtime/config', 'runtime/logging'],
+  // This benchmark runs both sides on the nodes of `trivet up`.
+  'runtime/benchmarks/pods': [
+    'runtime/benchmarks',
+    'runtime/apiserver',
+    'runtime/datastore',
+    'runtime/private-host',
+    'runtime/testing',
+    'image',
+  ],
   'runtime/benchmarks': [
     'runtime/agent',
     'runtime/admin',
@@ -311,6 +320,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
   'qemu-tests/lab': ['qemu-tests/machine', 'qemu-tests/switch', 'runtime/admin', 'runtime/updates', 'image'],
   // The seeded random numbers come from runtime/raft.
   'qemu-tests/powercut': [
+    'runtime/private-host',
     'qemu-tests/lab',
     'qemu-tests/machine',
     'qemu-tests',
@@ -318,6 +328,7 @@ const areas: Readonly<Record<string, readonly string[]>> = {
     'runtime/raft',
     'image',
   ],
+  'qemu-tests/powercut/pods': ['qemu-tests', 'image', 'runtime/apiserver', 'runtime/node', 'runtime/raft'],
   'qemu-tests/rollback': [
     'qemu-tests/lab',
     'qemu-tests/machine',
