@@ -3,7 +3,7 @@
  * `RESTARTS` sets the number of rounds, and `SEED` repeats the choices of an earlier run.
  */
 import { hash, randomInt } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
@@ -27,6 +27,9 @@ async function restart(node: LocalNode, program: ProgramName, downMilliseconds: 
   await pause(downMilliseconds);
   node.startProgram(program);
 }
+
+/** While this file exists, the Job's containers on the node do not end. */
+const holdFile = ({ disk }: LocalNode): string => path.join(disk, 'mnt/hold');
 
 t.test('restarts of agent and containerd disturb no container and no request', withNodes, async (t) => {
   t.comment(`SEED=${seed}`);
@@ -69,12 +72,18 @@ t.test('restarts of agent and containerd disturb no container and no request', w
       // The same agent may be killed again while it starts. Another one must wait, to keep the quorum.
       const next = nodes[random(nodes.length)]!;
       if (next !== node) await untilServing(node);
+      for (const one of nodes) if (one !== node) rmSync(holdFile(one), { force: true });
+      const engineNode = nodes[random(nodes.length)]!;
+      // An exit code is lost while both programs of a node are down (docs/limits.md).
+      if (engineNode === next) writeFileSync(holdFile(next), '');
       node = next;
-      t.comment(`${new Date().toISOString()} round ${round}: ${node.name}`);
+      t.comment(
+        `${new Date().toISOString()} round ${round}: agent of ${node.name}, engine of ${engineNode.name}`,
+      );
       // One agent stays away for longer than `cluster.evictAfterSeconds`, and one engine for several probes.
       await Promise.all([
         restart(node, 'agent', round === 3 ? 40_000 : random(2_000)),
-        restart(nodes[random(nodes.length)]!, 'containerd', round === 5 ? 15_000 : random(3_000)),
+        restart(engineNode, 'containerd', round === 5 ? 15_000 : random(3_000)),
       ]);
     }
     await untilServing(node);
@@ -83,9 +92,17 @@ t.test('restarts of agent and containerd disturb no container and no request', w
     await requesting;
   }
 
+  for (const node of nodes) rmSync(holdFile(node), { force: true });
   const started = lines('starts').length;
   await until('pods still start', async () => lines('starts').length > started, 120);
   t.comment(await kubectl(['get', 'pods', '-o', 'wide', '--field-selector=status.phase!=Succeeded']));
+  const counts = await kubectl([
+    'get',
+    'pods',
+    '-o',
+    'jsonpath={range ..containerStatuses[?(@.restartCount>0)]}{.lastState}{.restartCount}{end}',
+  ]);
+  t.equal(counts, '', 'no pod reports a restart');
   await t.resolves(
     kubectl(['delete', 'job', 'work', '--cascade=foreground', '--timeout=120s']),
     'no pod is stuck',

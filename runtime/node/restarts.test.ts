@@ -38,16 +38,16 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     const statuses = async () => [await statusOf('web'), (await statusOf('done')).containerStatuses];
     const before = await statuses();
     await containerd.kill();
-    // This container ends while the engine does not run. containerd 1.7 then loses its exit code.
+    // This container ends while the engine does not run. Only its shim knows the exit code.
     const { uid = '' } = (await node.api.get({ ...resources.pods, namespace: 'd', name: 'ending' })).metadata;
     const data = path.join(node.directories.pods, uid, 'volumes/data');
     writeFileSync(path.join(data, 'end'), '');
     await until('the container ends', () => existsSync(path.join(data, 'ended')), 20);
     await containerd.start();
     node.restartAgent();
-    await untilPhase('ending', 'Failed');
+    await untilPhase('ending', 'Succeeded');
     t.match(await statusOf('ending'), {
-      containerStatuses: [{ state: { terminated: { exitCode: 255, reason: 'Unknown' } } }],
+      containerStatuses: [{ state: { terminated: { exitCode: 0, reason: 'Completed' } } }],
     });
     t.same(await statuses(), before);
   });

@@ -37,6 +37,7 @@ import { isFinal } from './plan/phase.ts';
 import { planPod } from './plan/plan-pod.ts';
 import { actOnPlan } from './pods/act-on-plan.ts';
 import type { PodActorParts } from './pods/actor-parts.ts';
+import { ExitCodes } from './pods/exit-codes.ts';
 import { expireTokens } from './pods/expire-tokens.ts';
 import { followEngine } from './pods/follow-engine.ts';
 import { observePod } from './pods/observe-pod.ts';
@@ -47,6 +48,7 @@ import { PodTokens } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
 import { RunRecords } from './pods/run-records.ts';
 import { ShimGroups } from './pods/shim-groups.ts';
+import type { ShimPlaces } from './pods/shim-wait.ts';
 import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
 import { Turns } from './pods/turns.ts';
@@ -78,6 +80,7 @@ export interface RunPodsOptions {
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer;
   readonly engine: CriClient;
+  readonly shims: ShimPlaces;
   /** Default: the engine is not checked. */
   readonly guard?: Pick<EngineGuard, 'usable' | 'recordImages'>;
   readonly directories: PodDirectories;
@@ -138,6 +141,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     options.endpointSlices.lister.inNamespace(namespace) as unknown as readonly EndpointSlice[];
   const ends = new ContainerEnds({ ...duties, drains: new Drains({ ...duties, slicesIn }) });
   const startHooks = new StartHooks(duties);
+  const exits = new ExitCodes(options);
   const podEngine = openPodEngine(engine, clock.now);
   const sources = new VolumeSources({ ...duties, api });
   const tokens = new PodTokens(api, clock.now);
@@ -169,6 +173,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     podEngine,
     runs: new RunRecords(directories),
     directories,
+    exits,
     probes: new Probes(duties),
     startHooks,
     problems,
@@ -210,6 +215,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     pods: activePods,
     node: options.node,
     ends,
+    exits,
     startHooks,
     images,
     grantDevices: options.grantDevices,

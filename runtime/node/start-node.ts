@@ -261,6 +261,7 @@ async function start(
     api,
     ...objects.forPods,
     volumeReader: volumes,
+    shims: { state: path.dirname(places.engine), root: '/' },
     engine,
     ask,
     directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },

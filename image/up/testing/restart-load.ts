@@ -34,7 +34,9 @@ export function restartLoad(nodeNames: readonly string[]): string {
       },
     ];
   });
-  const template = { spec: { ...podSpec('sleep 3'), restartPolicy: 'OnFailure' } };
+  const template = {
+    spec: { ...podSpec('sleep 3; while [ -e /mnt/hold ]; do sleep 1; done'), restartPolicy: 'OnFailure' },
+  };
   const spec = { parallelism: 3, completions: 10_000, backoffLimit: 100, template };
   const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'work' }, spec };
   return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: [...items, job] });

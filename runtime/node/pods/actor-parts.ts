@@ -14,6 +14,7 @@ import type { Images } from '../images/provide-image.ts';
 import type { MemoryCeilings } from '../pressure/memory-ceilings.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
+import type { ExitCodes } from './exit-codes.ts';
 import type { PodDirectories } from './places.ts';
 import type { ShimGroups } from './shim-groups.ts';
 import type { StartSources } from './start-sources.ts';
@@ -21,6 +22,7 @@ import type { Turns } from './turns.ts';
 
 export interface PodActorParts {
   readonly engine: CriClient;
+  readonly exits: ExitCodes;
   readonly api: ApiClient;
   readonly startSources: StartSources;
   readonly sources: VolumeSources;

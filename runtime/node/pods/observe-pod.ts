@@ -12,6 +12,7 @@ import type { VolumeSources } from '../volumes/follow-sources.ts';
 import { isPublished } from '../volumes/kubelet-layout.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import { showsObjects } from '../volumes/source-names.ts';
+import type { ExitCodes } from './exit-codes.ts';
 import { type PodDirectories, placesOf } from './places.ts';
 import type { PodEngine } from './pod-engine.ts';
 import type { StartProblems } from './problems.ts';
@@ -26,6 +27,7 @@ export interface PodObserverParts {
   readonly admission: PodAdmission;
   readonly volumes: PodVolumes;
   readonly podEngine: PodEngine;
+  readonly exits: ExitCodes;
   readonly runs: RunRecords;
   readonly directories: PodDirectories;
   readonly probes: Probes;
@@ -45,7 +47,8 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   if (pod === null) return null;
   const places = placesOf(directories, pod);
   const declared = allContainersOf(pod);
-  const containers = (await parts.runs.complete(pod, found.containers)).map((one) => {
+  const corrected = found.containers.map((run) => parts.exits.complete(pod, run));
+  const containers = (await parts.runs.complete(pod, corrected)).map((one) => {
     const container = declared.find(({ name }) => name === one.name);
     if (one.state !== 'exited') return one;
     const mustRestart = existsSync(places.restartMark(one.name, one.restarts));

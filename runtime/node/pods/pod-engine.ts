@@ -28,6 +28,9 @@ const nanosecondsPerMillisecond = 1_000_000;
 /** The exit code for containers whose real exit code the engine has lost. */
 const unseenExitCode = 137;
 
+/** containerd's message if the agent has gone away during a start, before the container's program ran. */
+const abandonedStart = /^failed to (create|wait for) containerd task.*context canceled/s;
+
 /** @param now monotonic milliseconds */
 export function openPodEngine(client: CriClient, now: () => number): PodEngine {
   /** The final states of ended containers, and the times at which this agent first saw them. */
@@ -110,6 +113,9 @@ function ranMs({ startedAt, finishedAt }: CriMessage<'ContainerStatus'>): number
 
 function containerOf(status: CriMessage<'ContainerStatus'>, endedForMs: number): ObservedContainer {
   const isLost = status.state === cri.containerState.unknown;
+  const state = abandonedStart.test(status.message)
+    ? 'created'
+    : (['created', 'running', 'exited'] as const)[status.state];
   const millisecondsOf = (nanoseconds: number): number => Math.floor(nanoseconds / nanosecondsPerMillisecond);
   return {
     id: status.id,
@@ -117,7 +123,7 @@ function containerOf(status: CriMessage<'ContainerStatus'>, endedForMs: number):
     sandboxId: '',
     restarts: status.metadata?.attempt ?? 0,
     shortRuns: Number(status.annotations[shortRunsAnnotation] ?? 0),
-    state: isLost ? 'exited' : ((['created', 'running', 'exited'] as const)[status.state] ?? 'exited'),
+    state: isLost ? 'exited' : (state ?? 'exited'),
     exitCode: isLost ? unseenExitCode : status.exitCode,
     reason: isLost ? 'ContainerStatusUnknown' : status.reason,
     message: status.message,

@@ -134,6 +134,9 @@ async function run(
     // and its restart policy applies. In that case, only write an event. Rethrow all other errors.
     if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
     tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
+  } finally {
+    // The container may run even if the engine has died during the call.
+    parts.exits.follow(pod, name, containerId);
   }
 }
 

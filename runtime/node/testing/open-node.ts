@@ -95,6 +95,10 @@ export async function openNode(
       nodeName: 'n1',
       api: around(api),
       engine: engine.client,
+      shims: {
+        state: path.join(engine.containerd.directory, 'state'),
+        root: `/proc/${engine.containerd.host.pid}/root`,
+      },
       copy,
       pods: copy.follow('pods', podsOfNode(informers, 'n1')),
       services: informers.of(resources.services),
