@@ -172,7 +172,13 @@ t.test('if the boot partition is missing, confirmUpdate fails only during a tria
   const { device, directory } = makeDevice({ slot: 'b', version: '2.0' });
   t.teardown(() => rmSync(directory, { recursive: true }));
   rmSync(device.paths.bootPartition, { recursive: true });
-  const options = { look: async () => lookOf({}), now: () => 0, pause: async () => {}, tell: () => {} };
+  const options = {
+    look: async () => lookOf({}),
+    checkContainers: async () => noEngine,
+    now: () => 0,
+    pause: async () => {},
+    tell: () => {},
+  };
   t.equal(await confirmUpdate(device, options), false);
   writeFileSync(path.join(device.paths.efiVariables, 'LoaderBootCountPath-4a67b082'), '');
   await t.rejects(confirmUpdate(device, options), {

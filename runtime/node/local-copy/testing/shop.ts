@@ -83,7 +83,7 @@ spec: { type: NodePort, selector: { app: web }, ports: [{ port: 80, nodePort: 30
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: { name: db }
-spec:${template('db', '[ -s /www/sales ] || cat /proc/sys/kernel/random/uuid >/www/sales; fsync /www/sales', 'volumeMounts: [{ name: data, mountPath: /www }]')}
+spec:${template('db', '[ -s /www/sales ] || cat /proc/sys/kernel/random/uuid >/www/sales; sync /www/sales /www', 'volumeMounts: [{ name: data, mountPath: /www }]')}
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
