@@ -3,6 +3,7 @@
  * worker observes its state, plans the next steps and carries them out. The worker repeats this until nothing
  * is left to do. (pkg/kubelet: syncLoop)
  */
+
 import path from 'node:path';
 import type { Pod, Service } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../apiserver/schemas/generated/types/api-discovery-v1.ts';
@@ -27,6 +28,7 @@ import { StartHooks } from './hooks/start-hooks.ts';
 import { ImageCollector } from './images/collect-images.ts';
 import { LastImages } from './images/last-images.ts';
 import { Images, type PullSupport } from './images/provide-image.ts';
+import { isFullForPods } from './images/until-disk-full.ts';
 import { HeldPods } from './local-copy/held-pods.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import { linkLogs } from './logs/log-links.ts';
@@ -189,6 +191,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const lastImages = new LastImages(path.join(path.dirname(directories.pods), 'last-images.json'));
   const onPulled = async () => await options.guard?.recordImages();
   const images = new Images({
+    isDiskFull: () => isFullForPods(directories.logs),
     engine,
     onPulled,
     lastImages,
