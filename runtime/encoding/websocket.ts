@@ -92,9 +92,19 @@ function readFrame(buffer: Buffer): Frame | null {
     throw new Error(`a WebSocket control frame has more than ${maxControlBytes} bytes`);
   const start = maskAt + 4;
   if (buffer.length < start + length) return null;
-  const bytes = Buffer.from(buffer.subarray(start, start + length));
-  for (let index = 0; index < length; index += 1) bytes[index]! ^= buffer[maskAt + (index & 3)]!;
+  const bytes = unmask(buffer.subarray(maskAt, start + length));
   return { kind: buffer[0]! & 0x0f, isLast: (buffer[0]! & 0x80) !== 0, bytes, end: start + length };
+}
+
+/** Takes the mask and the payload. Works on four bytes at a time, in a copy that Node aligns. */
+function unmask(masked: Buffer): Buffer {
+  const count = Math.ceil(masked.length / 4);
+  const bytes = Buffer.allocUnsafe(4 * count);
+  bytes.set(masked);
+  const words = new Int32Array(bytes.buffer, bytes.byteOffset, count);
+  const mask = words[0]!;
+  for (let index = 1; index < count; index += 1) words[index]! ^= mask;
+  return bytes.subarray(4, masked.length);
 }
 
 export function dataFrame(...parts: readonly Uint8Array[]): Buffer {

@@ -19,6 +19,16 @@ export class SpdyReader {
 
   /** Returns the complete frames, except those that a client can ignore. */
   read(chunk: Buffer): readonly SpdyFrame[] {
+    // Copy only the bytes that complete the begun frame.
+    const missing =
+      this.#rest.length < headerBytes
+        ? chunk.length
+        : headerBytes + this.#rest.readUIntBE(5, 3) - this.#rest.length;
+    if (missing >= chunk.length) return this.#append(chunk);
+    return [...this.#append(chunk.subarray(0, missing)), ...this.#append(chunk.subarray(missing))];
+  }
+
+  #append(chunk: Buffer): readonly SpdyFrame[] {
     this.#rest = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk]);
     const frames: SpdyFrame[] = [];
     while (this.#rest.length >= headerBytes) {

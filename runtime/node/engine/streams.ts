@@ -128,7 +128,7 @@ function upgrade(
 }
 
 function connectByTcp({ hostname, port }: URL): Duplex {
-  return net.connect(Number(port), hostname);
+  return net.connect({ port: Number(port), host: hostname, noDelay: true });
 }
 
 async function refusal(response: IncomingMessage): Promise<StreamAnswer> {

@@ -102,7 +102,10 @@ function connect(
   });
   const outgoing = new Transform({
     transform(chunk: Buffer, _encoding, done) {
+      // Send all frames of a chunk in one write.
+      client.cork();
       for (const frame of toClient(chunk)) this.push(frame);
+      client.uncork();
       done();
     },
     flush(done) {
