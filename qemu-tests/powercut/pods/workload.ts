@@ -53,7 +53,9 @@ export const damages = [
   ['io.containerd.snapshotter.v1.overlayfs/metadata.db', 65_536],
 ] as const;
 
-/** A Job that replaces the file. containerd keeps using the old one, so the damage shows at its next start. */
+/**
+ * A Job that replaces the file. containerd keeps using the old one, so the damage shows at its next start.
+ */
 export function damageManifest(
   registry: string,
   round: number,
