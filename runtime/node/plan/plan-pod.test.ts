@@ -202,3 +202,13 @@ t.test('an eviction frees the volumes before the API has the final status', asyn
   const end = { reason: 'Evicted', message: '', graceSeconds: 0 };
   t.strictSame(planPod({ ...makePod({}).seen, end, hasVolumes: true }).actions, [{ kind: 'removeVolumes' }]);
 });
+
+t.test('a start that was interrupted is repeated, and does not count as a restart', async (t) => {
+  const pod = makePod({ restartPolicy: 'Never' });
+  pod.settle();
+  const containers = pod.seen.containers.map((run) => ({ ...run, state: 'created' as const }));
+  t.match(planPod({ ...pod.seen, containers }).actions, [
+    { kind: 'removeContainer', containerId: containers[0]?.id },
+    { kind: 'startContainer', restarts: 0 },
+  ]);
+});

@@ -124,6 +124,12 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
   // If there is a new sandbox, the container probably ended because the old sandbox stopped. So start the
   // container without a back-off.
   const isNewSandbox = before !== null && before.sandboxId !== sandboxId;
+  // A restart of the agent or the engine has interrupted the start. The container has not run yet.
+  if (before?.state === 'created' && !isNewSandbox) {
+    const { id: containerId, restarts, shortRuns } = before;
+    const start = { kind: 'startContainer', container, sandboxId, restarts, shortRuns } as const;
+    return { actions: [{ kind: 'removeContainer', containerId }, start], againInMs: null };
+  }
   return {
     actions: [
       {
