@@ -9,6 +9,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
 import { runScript } from '../../runtime/private-host/private-host.ts';
 import { until } from '../../runtime/testing/until.ts';
+import { pathsOf } from './cluster-plan.ts';
 import type { LocalNode, ProgramName } from './local-node.ts';
 import { nodePortOf, restartLoad } from './testing/restart-load.ts';
 import { upCluster, withNodes } from './testing/up-cluster.ts';
@@ -118,4 +119,29 @@ t.test('restarts of agent and containerd disturb no container and no request', w
     'no container has started twice',
   );
   t.equal(await steadyPods(), before, 'the same containers were ready all the time');
+  const [first, second, third] = nodes as readonly [LocalNode, LocalNode, LocalNode];
+  const { logs } = pathsOf(path.resolve(first.disk, '../..'));
+  for (const { name } of nodes)
+    t.notOk(
+      readFileSync(path.join(logs, `${name}-agent.log`), 'utf8').includes('cannot listen'),
+      `DNS starts on ${name}`,
+    );
+
+  await t.test('a machine that stops answering still leaves its Services', async (t) => {
+    const address = await kubectl(['get', 'pod', `web-${third.name}`, '-o', 'jsonpath={.status.podIP}']);
+    const isUsed = async () =>
+      (await runScript(first.host, 'nft list map ip trivet-services endpoints')).includes(`${address} `);
+    t.ok(await isUsed());
+    await third.cutOff();
+    const beganMs = performance.now();
+    await t.resolves(until('the endpoint is dropped', async () => !(await isUsed()), 30));
+    t.comment(`dropped after ${Math.round(performance.now() - beganMs)} ms`);
+  });
+
+  await t.test('a new cluster blocks the peer port, also after a start without a quorum', async (t) => {
+    await Promise.all(nodes.map((node) => node.stop()));
+    await second.start();
+    const rules = () => runScript(second.host, 'nft list table inet trivet-blocked');
+    t.match(await until('the rules exist', rules, 120), /dport 7443/);
+  });
 });
