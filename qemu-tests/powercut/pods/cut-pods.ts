@@ -2,8 +2,12 @@
  * Cuts a machine's power while it pulls an image, starts pods and stops others. After each cut, the test only
  * watches: all applications must return by themselves.
  */
+
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
+import http from 'node:http';
 import path from 'node:path';
+import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { pagePath, pagePattern, shopManifest } from '../../../runtime/node/local-copy/testing/shop.ts';
 import { seededRandom } from '../../../runtime/raft/testing/seeded-random.ts';
@@ -96,14 +100,14 @@ async function apply(site: Site, manifest: string): Promise<void> {
 /** Returns the shop's page. */
 function untilInOrder(site: Site, round: number, sinceMs: number): Promise<string> {
   return waitUntil({ ...site, what: 'all applications run' }, async () => {
-    const answer = await fetch(`http://127.0.0.1:${site.pagePort}${pagePath}`, {
-      signal: AbortSignal.timeout(5 * site.pauseMilliseconds),
-    })
-      .then((response) => response.text())
-      .catch(() => '');
     const missing = whatIsMissing(await list(site, 'pods,jobs'), round, sinceMs);
-    if (missing === '' && pagePattern.test(answer.trim())) return answer;
-    throw new Error(missing || `the page is ${JSON.stringify(answer)}`);
+    if (missing !== '') throw new Error(missing);
+    // Busybox sends the headers of a script without carriage returns.
+    const options = { insecureHTTPParser: true, signal: AbortSignal.timeout(15_000) };
+    const request = http.get(`http://127.0.0.1:${site.pagePort}${pagePath}`, options).on('error', () => {});
+    const page = (await text((await once(request, 'response'))[0])).trim();
+    if (pagePattern.test(page)) return page;
+    throw new Error(`the page is ${JSON.stringify(page)}`);
   });
 }
 

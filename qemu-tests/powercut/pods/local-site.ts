@@ -48,7 +48,7 @@ export async function openLocalSite(directory: string, server: Server): Promise<
     kubeconfig,
     registry,
     pagePort: cluster.ports[0]!.port,
-    pauseMilliseconds: 400,
+    pauseMilliseconds: 800,
     limitSeconds,
     cutPower: async () => {
       // The disk goes first, because the end of the containers' mounts would sync it.
