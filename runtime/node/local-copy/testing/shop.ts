@@ -63,7 +63,7 @@ export function shopManifest(registry: string, nodeName: string): string {
           readinessProbe: { tcpSocket: { port: 80 }, periodSeconds: 3, timeoutSeconds: 10 }
           ${more}`;
   const page =
-    '#!/bin/sh\\necho Content-Type: text/plain; echo; echo $WORD `timeout 8 wget -qO- http://db/sales`';
+    '#!/bin/sh\\necho Content-Type: text/plain\\r; echo \\r; echo $WORD `timeout 8 wget -qO- http://db/sales`';
   return `---
 { apiVersion: v1, kind: Secret, metadata: { name: shop }, stringData: { WORD: sesame } }
 ---
