@@ -11,7 +11,7 @@ import { writeFileDurably } from '../files/durable.ts';
 const recordSchema = z.object({
   bootId: z.string(),
   isStopped: z.boolean(),
-  /** What is known about the end of the boot before `bootId`; null after a shutdown. */
+  /** Facts about the end of the boot before `bootId`; null after a shutdown. */
   crash: z.object({ lastWriteMs: z.number(), byWatchdog: z.boolean() }).nullable(),
 });
 type BootRecord = z.infer<typeof recordSchema>;

@@ -1,4 +1,4 @@
-/** Ends pulls on a full disk, because containerd may write into the space that is reserved for the datastore. */
+/** Ends pulls on a full disk, because containerd may write into the datastore's reserve. */
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
 import { readDiskSpace } from '../../files/disk-space.ts';
 

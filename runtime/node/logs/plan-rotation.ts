@@ -56,7 +56,7 @@ export function planRotation(files: readonly LogFile[], limits: LogLimits): Rota
     const kept = limits.files - (isGrowing ? 2 : 1);
     return old.toSorted((a, b) => (b.number ?? 0) - (a.number ?? 0)).slice(kept);
   });
-  // A flood must not push out the logs of other pods. Its file counts once it is rotated, and then goes first.
+  // A flood must not push out the logs of other pods. Its file counts once it is rotated, and goes first.
   const isFlood = ({ bytes }: LogFile): boolean => bytes > 2 * limits.fileBytes;
   let excess = sizeOf(files) - sizeOf(current.filter(isFlood)) - sizeOf(tooMany) - limits.totalBytes;
   const takeUntilEnough = (candidates: readonly LogFile[]): readonly LogFile[] =>
