@@ -4,6 +4,7 @@
  * is left to do. (pkg/kubelet: syncLoop)
  */
 
+import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import type { Pod, Service } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../apiserver/schemas/generated/types/api-discovery-v1.ts';
@@ -43,6 +44,7 @@ import { ExitCodes } from './pods/exit-codes.ts';
 import { expireTokens } from './pods/expire-tokens.ts';
 import { followEngine } from './pods/follow-engine.ts';
 import { observePod } from './pods/observe-pod.ts';
+import { pacer } from './pods/pace.ts';
 import type { PodDirectories } from './pods/places.ts';
 import { openPodEngine } from './pods/pod-engine.ts';
 import { StartProblems } from './pods/problems.ts';
@@ -111,7 +113,7 @@ const workers = 200;
 /**
  * The number of containers that start at the same time. A higher number would only make each start slower.
  */
-const startsAtOnce = 8;
+const startsAtOnce = availableParallelism() > 2 ? 8 : 4;
 /** With many more sandboxes, containerd exceeds its own time limits, and repeats the work. */
 const stopsAtOnce = 12;
 
@@ -227,10 +229,12 @@ export function runPods(options: RunPodsOptions): RunningPods {
     turns: new Turns(startsAtOnce),
   };
 
+  const pace = pacer();
   const work = async (uid: string): Promise<void> => {
     await ready;
     while (!signal.aborted) {
       await options.guard?.usable();
+      await pace();
       if (findPod(uid) === null && held.holdsUnknown(uid)) return;
       const { state } = copy;
       const seen = await observePod(observer, uid);

@@ -1,6 +1,5 @@
 /** Measures the memory and processor time of a node's programs, without those of its pods. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
-import { processorUseOf } from '../api/process-use.ts';
 import type { BenchNode } from './bench-node.ts';
 
 const commandsOf = { Kubernetes: /trivet\.cjs|^\S*trivet\/helper |^kube|\/etcd /, engine: /^\S*containerd/ };
@@ -9,7 +8,7 @@ export type Group = keyof typeof commandsOf;
 /** The proportional set size, in which a shared page counts only once. */
 export function mebibytesOf(bench: BenchNode, group: Group): number {
   const sizes = processesOf(bench, group).map((pid) =>
-    Number(/^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8'))?.[1]),
+    Number(/^Pss: +(\d+)/m.exec(readProcess(pid, 'smaps_rollup'))?.[1] ?? 0),
   );
   return sizes.reduce((sum, size) => sum + size, 0) / 1024;
 }
@@ -17,8 +16,24 @@ export function mebibytesOf(bench: BenchNode, group: Group): number {
 /** Returns a function that tells the processor seconds since this call. */
 export function processorMeter(bench: BenchNode, group: Group): () => number {
   const pids = processesOf(bench, group);
-  const before = processorUseOf(pids).milliseconds;
-  return () => (processorUseOf(pids).milliseconds - before) / 1000;
+  const total = (): number => pids.reduce((sum, pid) => sum + processorSecondsOf(pid), 0);
+  const before = total();
+  return () => total() - before;
+}
+
+/** Includes the threads that have ended. The kernel counts in hundredths of a second. */
+function processorSecondsOf(pid: number): number {
+  const fields = readProcess(pid, 'stat').split(') ')[1]?.split(' ') ?? [];
+  return (Number(fields[11] ?? 0) + Number(fields[12] ?? 0)) / 100;
+}
+
+/** Returns '' if the process has ended. */
+function readProcess(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  } catch {
+    return '';
+  }
 }
 
 function processesOf({ node }: BenchNode, group: Group): readonly number[] {

@@ -41,8 +41,8 @@ export interface PodMaker {
   readonly forgetFailure: (key: string) => void;
 }
 
-/** Batches do not grow further, because more requests at a time are not faster. */
-const maxBatch = 32;
+/** Batches do not grow further, because a batch runs on the API's thread, and other clients wait for it. */
+const maxBatch = 8;
 
 export interface PodMakerOptions {
   readonly writes: OwnWrites;

@@ -3,6 +3,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import type { CriClient } from '../engine/cri-client.ts';
 import { cri } from '../engine/cri-messages.ts';
 import { podUidLabel } from './labels.ts';
+import { pacer } from './pace.ts';
 import { groupAnnotation, ShimGroups } from './shim-groups.ts';
 import { Turns } from './turns.ts';
 
@@ -32,6 +33,16 @@ t.test('ShimGroups fills one shim after the other, beginning with those that run
 t.test('ShimGroups avoids a shim that is about to exit', async (t) => {
   const shims = new ShimGroups(engine, () => [podOf('old', { deletionTimestamp: '2026-01-01T00:00:00Z' })]);
   t.not(await shims.join(podOf('new')), 'pods');
+});
+
+t.test('pacer lets other work run between the steps of many pods', async (t) => {
+  const pace = pacer();
+  let steps = 0;
+  const all = Array.from({ length: 100 }, () => pace().then(() => (steps += 1)));
+  await all[0];
+  await new Promise(setImmediate);
+  t.ok(steps <= 2);
+  t.equal((await Promise.all(all)).at(-1), 100);
 });
 
 t.test('Turns lets urgent operations overtake the waiting ones', async (t) => {
