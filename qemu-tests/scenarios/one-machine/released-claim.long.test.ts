@@ -12,14 +12,17 @@ import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from '../te
 t.setTimeout(3_600_000);
 
 const recipe = 'qemu-tests/scenarios/testing/till.yaml';
-const startLine = /node agent started/;
+/** Makes the kernel announce its start. */
+const firmwareStrings = ['io.systemd.stub.kernel-cmdline-extra=loglevel=6'];
+const startLine = /Linux version|node agent started/;
 
 t.test('the claim keeps its data under both versions', needsHistory, async (t) => {
   const out = path.dirname((await stageImage(recipe)).file);
   const update = path.join(out, readBuildReport(out).files.update);
   const lab = stageLab(t, await buildSecondRelease(recipe), { memoryMebibytes: 768 });
   const { peerPort, pagePort } = (await lab.addGateway(1)).forwards[0]!;
-  const machine = (await lab.startMachines(1))[0]!;
+  const machine = await lab.addMachine({ firmwareStrings });
+  await machine.powerOn();
   const server = ['--server', `127.0.0.1:${peerPort}`, '--keys', copyOperatorKey(lab.directory)];
   const expectStart = async (count: number, system: object): Promise<void> => {
     const what = `the pod has started ${count} times`;
