@@ -19,13 +19,19 @@ import {
 import type { LocalNetwork } from './local-network.ts';
 import { SupervisedProgram } from './supervised-program.ts';
 
+/**
+ * Gives containerd a cgroup of its own, as systemd does. Otherwise, its processes for a hundred pods would
+ * leave the agent a hundredth of the processor.
+ */
+const joinEngineGroup =
+  'top=/sys/fs/cgroup; [ -e $top/cgroup.procs ] || top=$top/cpu; mkdir -p $top/engine && echo 0 >$top/engine/cgroup.procs';
+
 /** The shell commands that take the place of the image's units. */
 const commands = {
   helper:
     'rm -f /run/trivet/helper.sock; exec /usr/lib/trivet/helper --directory /var/lib/trivet/pods --kubelet /var/lib/kubelet --listen /run/trivet/helper.sock',
   // Containers inherit the limit of open files. The machine may not allow as many as the image has.
-  containerd:
-    'ulimit -n 1048576 2>/dev/null || ulimit -n $(ulimit -Hn); exec /usr/lib/trivet/run-engine /usr/bin/containerd /usr/lib/trivet/containerd.toml',
+  containerd: `${joinEngineGroup}; ulimit -n 1048576 2>/dev/null || ulimit -n $(ulimit -Hn); exec /usr/lib/trivet/run-engine /usr/bin/containerd /usr/lib/trivet/containerd.toml`,
   // The agent has no capabilities, as in the image.
   agent: `umask 077; exec /usr/bin/setpriv --bounding-set=-all --no-new-privs node /${agentDirectory}/trivet.cjs agent --config /var/trivet.json`,
 } as const;

@@ -133,6 +133,8 @@ const maxRetryMilliseconds = 1_000;
 const shutdownMilliseconds = 20_000;
 /** Until its own probes run, a node assumes for this long that the other machines answer. */
 const firstProbeMilliseconds = 30_000;
+/** Observing the machine reads many files, and each step of each pod needs the result. So it is reused. */
+const maxObservationMilliseconds = 1_000;
 const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
@@ -255,6 +257,7 @@ async function start(
   });
   state.devices.listen();
   state.guard.reports.publishTo(api, own.name, signal);
+  let observed = { node: own, atMs: Number.NEGATIVE_INFINITY };
   const pods = runPods({
     guard: state.guard,
     nodeName: own.name,
@@ -270,7 +273,9 @@ async function start(
     tokenKeyIds: options.tokenKeyIds,
     pulls: { socket: places.engine, directory: places.registries, registries, logins: master },
     node: () => {
-      const { addresses, allocatable } = observe() ?? own;
+      if (clock.now() - observed.atMs > maxObservationMilliseconds)
+        observed = { node: observe() ?? own, atMs: clock.now() };
+      const { addresses, allocatable } = observed.node;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress };
     },
     clock,
