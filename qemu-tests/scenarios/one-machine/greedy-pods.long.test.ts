@@ -2,13 +2,15 @@
  * Tests that no pod can take a machine with 768 MiB. Greedy pods run one after the other, while the datastore
  * must accept writes, and a small web pod must keep running.
  */
+
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import { putKey, readStatus, waitForCluster } from '../../lab/observe.ts';
+import { readStatus, waitForCluster } from '../../lab/observe.ts';
 import { waitUntil } from '../../lab/wait.ts';
+import { OwnTime } from '../../machine/own-time.ts';
 import { trivet } from '../../trivet-command.ts';
 import { fillDisk, greedyPod, smallClaim, webPage } from '../testing/greedy-pods.ts';
 import {
@@ -29,13 +31,19 @@ const machine = await lab.addMachine({
 const keys = copyOperatorKey(lab.directory);
 const kubeconfig = path.join(lab.directory, 'kubeconfig');
 
+/** A write or visit that takes longer counts as a stall. Time that a busy host withholds is not counted. */
+const stallSeconds = 30;
+const patienceMilliseconds = 300_000;
+
+const write = (key: string, bytes: number) =>
+  machine.request('kv.put', { key, value: 'x'.repeat(bytes) }, patienceMilliseconds);
 const run = (...words: string[]) => kubectl(kubeconfig, ['--request-timeout=60s', ...words]);
 const rowOf = (pod: string) => run('get', 'pod', pod, '--no-headers');
 const readBootId = () => run('get', 'nodes', '-o', 'jsonpath={.items[0].status.nodeInfo.bootID}');
 const readWarnings = async () => (await readStatus(machine)).warnings.join('\n');
 
 async function readPage(): Promise<string> {
-  const signal = AbortSignal.timeout(30_000);
+  const signal = AbortSignal.timeout(patienceMilliseconds);
   return await (await fetch(`http://127.0.0.1:${forward.pagePort}/`, { signal })).text();
 }
 
@@ -56,18 +64,23 @@ function untilMatch(read: () => Promise<string>, pattern: RegExp): Promise<strin
 
 /** Writes to the datastore and visits the page until `read` matches. Then checks that nothing was harmed. */
 async function survive(t: Test, read: () => Promise<string>, pattern: RegExp): Promise<string> {
-  let slowestMs = 0;
+  let slowest = 0;
   const use = async (): Promise<string> => {
     const text = await read().catch(String);
-    const beganMs = performance.now();
-    await Promise.all([putKey(machine, `key-${beganMs}`, 'x'.repeat(10_000)), readPage()]).catch(t.error);
-    slowestMs = Math.max(slowestMs, performance.now() - beganMs);
+    const time = new OwnTime();
+    await Promise.all([write(`key-${performance.now()}`, 10_000), readPage()]).catch(t.error);
+    slowest = Math.max(slowest, time.seconds());
     return text;
   };
   const text = await untilMatch(use, pattern);
-  t.comment(`${text.trim()}\nthe slowest write or visit took ${Math.round(slowestMs)} ms`);
-  t.match(await rowOf('web'), /1\/1 +Running +0 /, 'the web pod was neither evicted nor restarted');
-  t.equal(await readBootId(), bootId, 'the machine has not restarted');
+  t.comment(text.trim());
+  t.ok(slowest < stallSeconds, `the slowest write or visit took ${slowest.toFixed(1)} s`);
+  t.match(
+    await untilMatch(() => rowOf('web'), /web/),
+    /1\/1 +Running +0 /,
+    'the web pod was neither evicted nor restarted',
+  );
+  t.equal(await untilMatch(readBootId, /./), bootId, 'the machine has not restarted');
   return text;
 }
 
@@ -107,7 +120,7 @@ await t.test('a claim that fills the disk is named, and leaves the datastore its
   );
   await survive(t, readWarnings, /The claim default\/big uses \d{4}Mi/);
   await untilMatch(() => run('logs', 'claim', '--tail=5'), /No space left/);
-  for (let index = 0; index < 10; index += 1) await putKey(machine, `large-${index}`, 'x'.repeat(500_000));
+  for (let index = 0; index < 10; index += 1) await write(`large-${index}`, 500_000);
   t.match(await rowOf('claim'), /Running/, 'an eviction would free nothing');
 
   const file = path.join(lab.directory, 'support.tar.gz');
