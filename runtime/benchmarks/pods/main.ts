@@ -34,25 +34,34 @@ function readOptions(): { readonly rounds: number; readonly sides: readonly Side
 
 async function measureSide(side: Side, results: Results): Promise<void> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-bench-'));
+  let hasFailed = false;
+  const onFailure = (error: unknown): void => {
+    process.stderr.write(`${side}: ${messageOf(error)}\nThe logs are in ${directory}/logs\n`);
+    [hasFailed, process.exitCode] = [true, 1];
+  };
   try {
     await using bench = await starts[side](directory);
-    await measurePods(bench, (row, value) => {
-      process.stderr.write(`${side}: ${row}: ${shown(value)}\n`);
-      results.set(row, results.get(row) ?? { trivet: [], kubernetes: [] });
-      results.get(row)?.[side].push(value);
-    });
-  } catch (cause) {
-    throw new Error(`${messageOf(cause)}\nThe logs are in ${directory}/logs`, { cause });
+    await measurePods(
+      bench,
+      (row, value) => {
+        process.stderr.write(`${side}: ${row}: ${shown(value)}\n`);
+        results.set(row, results.get(row) ?? { trivet: [], kubernetes: [] });
+        results.get(row)?.[side].push(value);
+      },
+      onFailure,
+    );
+  } catch (error) {
+    onFailure(error);
   }
-  rmSync(directory, { recursive: true });
+  if (!hasFailed) rmSync(directory, { recursive: true });
 }
 
 function formatTable(results: Results): string {
   const sum = (values: readonly number[]): number => values.reduce((all, value) => all + value, 0);
   const rows = [...results].map(([row, { trivet, kubernetes }]) => [
     row,
-    ...[trivet, kubernetes].map((values) => values.map(shown).join(', ')),
-    trivet.length === kubernetes.length ? (sum(trivet) / sum(kubernetes)).toFixed(2) : '',
+    ...[trivet, kubernetes].map((values) => values.map(shown).join(', ') || '-'),
+    trivet.length === kubernetes.length ? (sum(trivet) / sum(kubernetes)).toFixed(2) : '-',
   ]);
   const head = ['Less is better', 'Trivet', 'Kubernetes', 'Ratio'];
   const widths = head.map((_, column) => Math.max(...[head, ...rows].map((cells) => cells[column]!.length)));

@@ -19,9 +19,15 @@ interface Context {
 const manyPods = 100;
 const [settleSeconds, idleSeconds] = [5, 10];
 const streamBytes = 100_000_000;
-const logLines = 90_000;
+/** The kubelet would rotate a larger log away. */
+const logLines = 60_000;
 
-export async function measurePods(bench: BenchNode, record: Context['record']): Promise<void> {
+/** @param onFailure called for a failed measurement on which no later one depends */
+export async function measurePods(
+  bench: BenchNode,
+  record: Context['record'],
+  onFailure: (error: unknown) => void,
+): Promise<void> {
   using client = new PodClient(bench.target);
   const context = { bench, client, record };
   await client.run('first');
@@ -31,9 +37,8 @@ export async function measurePods(bench: BenchNode, record: Context['record']): 
   await measureManyStarts(context);
   await measureIdle(context, `${manyPods} pods`, ['Kubernetes', 'engine']);
   await measureManyEnds(context);
-  await measureSinglePods(context);
-  await measureStreams(context);
-  await measureProbes(context);
+  for (const measure of [measureSinglePods, measureStreams, measureProbes])
+    await measure(context).catch(onFailure);
 }
 
 async function measureIdle(
@@ -118,7 +123,7 @@ async function measureStreams({ bench, client, record }: Context): Promise<void>
   const zeros = `head -c ${streamBytes} /dev/zero`;
   const rows = [
     ['kubectl exec, ms', 'kubectl exec streams -- /usr/bin/busybox echo 1', 1],
-    ['kubectl logs of 9 MB, ms', logs, logLines],
+    ['kubectl logs of 6 MB, ms', logs, logLines],
     [
       '100 MB out of a pod, ms',
       `kubectl exec streams -- /usr/bin/busybox dd if=/dev/zero bs=100000 count=1000 | wc -c`,

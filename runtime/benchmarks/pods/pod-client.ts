@@ -4,6 +4,7 @@ import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { busyboxImage } from '../../../image/up/testing/up-cluster.ts';
 import type { Container, Pod, PodTemplateSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
+import { messageOf } from '../../message-of.ts';
 import type { ApiTarget } from '../api/api-client.ts';
 import { openTransport, type Transport } from '../api/transport.ts';
 
@@ -106,7 +107,8 @@ export function askOnce(target: ApiTarget, path: string): Promise<string> {
 
 async function send(transport: Transport, method: string, path: string, body?: object): Promise<string> {
   const { code, content } = await transport.send(method, path, body && Buffer.from(JSON.stringify(body)));
-  const answer = await text(content);
+  // The status decides, and the body only explains an error.
+  const answer = await text(content).catch(messageOf);
   if (!(code < 300)) throw new Error(`${method} ${path}: ${code} ${answer}`);
   return answer;
 }

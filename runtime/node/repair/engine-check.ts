@@ -40,7 +40,9 @@ export async function checkEngine(context: CheckContext): Promise<'usable' | 're
   const isAfterBoot = existsSync(engine.uncheckedMark);
   const isNewCatalog = !catalog.exists;
   if (discardReason !== null) {
-    report(`Its data was damaged, and was discarded (${discardReason}). Volumes were not changed.`);
+    report(
+      `Its data was damaged, and was discarded (${discardReason || 'cause unknown'}). Volumes were not changed.`,
+    );
     for (const image of catalog.all()) await catalog.change(image, { awaitsImport: true });
   }
   await withClient(socket, (api) => checkLeases(api, isNewCatalog || discardReason !== null, isAfterBoot));

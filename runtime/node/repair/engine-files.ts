@@ -2,6 +2,7 @@
  * The files by which the agent and the script `run-engine` work together. Only a containerd that this script
  * has started is Trivet's own, and may be repaired.
  */
+import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent } from '../../files/durable.ts';
 import { namesIn } from '../logs/log-files.ts';
@@ -47,6 +48,15 @@ export function keptBlobFile({ keptBlobs }: OwnEngine, digest: string): string {
 
 export function hasRunningContainers(state: string): boolean {
   return namesIn(path.join(state, 'io.containerd.runtime.v2.task/k8s.io')).length > 0;
+}
+
+export function requestDiscard({ discardRequest }: OwnEngine, reason: string): void {
+  try {
+    writeFileSync(discardRequest, reason, { flush: true });
+  } catch (error) {
+    // A full disk still takes the empty file, which is enough.
+    if (!existsSync(discardRequest)) throw error;
+  }
 }
 
 /** Kills containerd, which systemd then starts again. Containers keep running. */

@@ -2,7 +2,7 @@
  * Keeps pods away from each run of containerd until it is checked, and carries out the steps of
  * `plan-repair.ts` if it fails. Needs neither the API nor a registry.
  */
-import { existsSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, statfsSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { type Clock, pause } from '../../controllers/machinery/clock.ts';
 import type { Log } from '../../logging/log.ts';
@@ -14,7 +14,13 @@ import { registerImages } from '../engine/register-images.ts';
 import { type RootImage, readRootImages } from '../engine/root-images.ts';
 import { Turns } from '../pods/turns.ts';
 import { type CheckContext, checkEngine, dropLayers, importAwaited, readLayers } from './engine-check.ts';
-import { hasRunningContainers, killEngine, type OwnEngine, readOwnEngine } from './engine-files.ts';
+import {
+  hasRunningContainers,
+  killEngine,
+  type OwnEngine,
+  readOwnEngine,
+  requestDiscard,
+} from './engine-files.ts';
 import { ImageCatalog } from './image-catalog.ts';
 import type { ImageRecord } from './image-record.ts';
 import { type EngineFailure, planRepair } from './plan-repair.ts';
@@ -184,9 +190,7 @@ export class EngineGuard {
       return true;
     }
     if (step === 'discard')
-      writeFileSync(engine.discardRequest, kind === 'absent' ? 'containerd crashed at each start' : why, {
-        flush: true,
-      });
+      requestDiscard(engine, kind === 'absent' ? 'containerd crashed at each start' : why);
     if (kind !== 'absent') await restart(engine);
     return false;
   }
