@@ -39,6 +39,12 @@ spec:
 
 const sleep = (seconds: number) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
 
+/** Flushes first, because a host may delay the writes of the first save until the measurement. */
+function flushedBytes(disk: SmallDisk): number {
+  execFileSync('sync', ['--file-system', disk.directory]);
+  return disk.writtenBytes();
+}
+
 t.test('an idle cluster writes less than 100 MB a day to the disk of each node', withNodes, async (t) => {
   t.setTimeout(2_400_000);
   const disks: SmallDisk[] = [];
@@ -60,10 +66,10 @@ t.test('an idle cluster writes less than 100 MB a day to the disk of each node',
   await until('the pods run', () => kubectl(['rollout', 'status', 'deployment/idle']), 300);
   await kubectl(['expose', 'deployment/idle', '--port=80']);
   await sleep(settleSeconds);
-  const before = disks.map((disk) => disk.writtenBytes());
+  const before = disks.map(flushedBytes);
   await sleep(measuredSeconds);
   const days = measuredSeconds / 86_400;
-  const written = disks.map((disk, index) => (disk.writtenBytes() - (before[index] ?? 0)) / 1e6 / days);
+  const written = disks.map((disk, index) => (flushedBytes(disk) - (before[index] ?? 0)) / 1e6 / days);
   for (const { disk } of nodes) t.ok(readdirSync(path.join(disk, 'lib/trivet/local-copy')).length > 1);
   for (const megabytes of written)
     t.ok(megabytes < maxMegabytesPerDay, `a node writes ${megabytes.toFixed(1)} MB a day`);
