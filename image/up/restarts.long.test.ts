@@ -3,7 +3,7 @@
  * `RESTARTS` sets the number of rounds, and `SEED` repeats the choices of an earlier run.
  */
 import { hash, randomInt } from 'node:crypto';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
@@ -28,9 +28,6 @@ async function restart(node: LocalNode, program: ProgramName, downMilliseconds: 
   await pause(downMilliseconds);
   node.startProgram(program);
 }
-
-/** While this file exists, the Job's containers on the node do not end. */
-const holdFile = ({ disk }: LocalNode): string => path.join(disk, 'mnt/hold');
 
 t.test('restarts of agent and containerd disturb no container and no request', withNodes, async (t) => {
   t.comment(`SEED=${seed}`);
@@ -73,10 +70,7 @@ t.test('restarts of agent and containerd disturb no container and no request', w
       // The same agent may be killed again while it starts. Another one must wait, to keep the quorum.
       const next = nodes[random(nodes.length)]!;
       if (next !== node) await untilServing(node);
-      for (const one of nodes) if (one !== node) rmSync(holdFile(one), { force: true });
       const engineNode = nodes[random(nodes.length)]!;
-      // An exit code is lost while both programs of a node are down (docs/limits.md).
-      if (engineNode === next) writeFileSync(holdFile(next), '');
       node = next;
       t.comment(
         `${new Date().toISOString()} round ${round}: agent of ${node.name}, engine of ${engineNode.name}`,
@@ -93,7 +87,6 @@ t.test('restarts of agent and containerd disturb no container and no request', w
     await requesting;
   }
 
-  for (const node of nodes) rmSync(holdFile(node), { force: true });
   const started = lines('starts').length;
   await until('pods still start', async () => lines('starts').length > started, 120);
   t.comment(await kubectl(['get', 'pods', '-o', 'wide', '--field-selector=status.phase!=Succeeded']));
@@ -123,8 +116,10 @@ t.test('restarts of agent and containerd disturb no container and no request', w
   const { logs } = pathsOf(path.resolve(first.disk, '../..'));
   for (const { name } of nodes)
     t.notOk(
-      readFileSync(path.join(logs, `${name}-agent.log`), 'utf8').includes('cannot listen'),
-      `DNS starts on ${name}`,
+      readFileSync(path.join(logs, `${name}-agent.log`), 'utf8').match(
+        /cannot listen|exit code .* will be lost/,
+      ),
+      `${name} starts DNS and reaches its shims`,
     );
 
   await t.test('a machine that stops answering still leaves its Services', async (t) => {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cni/plugin.h"
+#include "exits/save-exits.h"
 #include "helper/server.h"
 
 int main(int count, char **arguments) {
@@ -12,6 +13,7 @@ int main(int count, char **arguments) {
   if (strcmp(name, "trivet") == 0) return run_plugin(&pod_plugin);
   if (strcmp(name, "loopback") == 0) return run_plugin(&loopback_plugin);
   if (strcmp(name, "helper") == 0) return run_helper(count, arguments);
+  if (count == 4 && strcmp(arguments[1], "save-exits") == 0) return save_exits(arguments[2], arguments[3]);
   fprintf(stderr,
           "This program has no job under the name \"%s\". Start it through a link named trivet or loopback"
           " (CNI plugins), or helper.\n",

@@ -35,7 +35,7 @@ export function restartLoad(nodeNames: readonly string[]): string {
     ];
   });
   const template = {
-    spec: { ...podSpec('sleep 3; while [ -e /mnt/hold ]; do sleep 1; done'), restartPolicy: 'OnFailure' },
+    spec: { ...podSpec('sleep 3'), restartPolicy: 'OnFailure' },
   };
   const spec = { parallelism: 3, completions: 10_000, backoffLimit: 100, template };
   const job = { apiVersion: 'batch/v1', kind: 'Job', metadata: { name: 'work' }, spec };

@@ -1,25 +1,29 @@
 /**
  * Saves exit codes that containerd would lose. If a container ends while containerd is down, containerd
  * later reports 255, and a Job that has succeeded would run again. Only containers whose restart depends on
- * their exit code are followed.
+ * their exit code are followed. For the time in which the agent is down too, `run-engine` saves the codes.
  */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { readTextIfPresent } from '../../files/durable.ts';
+import type { Log } from '../../logging/log.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
 import { restartPolicyOf } from '../plan/restarts.ts';
 import { type PodDirectories, placesOf } from './places.ts';
-import { type ShimPlaces, waitAtShim } from './shim-wait.ts';
+import { type ShimPlaces, savedExitCode, waitAtShim } from './shim-wait.ts';
 
 export interface ExitCodesOptions {
   readonly shims: ShimPlaces;
   readonly directories: PodDirectories;
+  readonly log: Log;
   readonly signal: AbortSignal;
 }
 
 /** containerd kills a container whose start it has not finished. That container has never run. */
 const killedCode = 137;
+/** These errors mean that the shim, the pod or the agent has ended. */
+const goneCodes = ['ENOENT', 'ECONNREFUSED', 'ECONNRESET', 'EPIPE', 'ABORT_ERR'];
 
 export class ExitCodes {
   readonly #options: ExitCodesOptions;
@@ -37,8 +41,13 @@ export class ExitCodes {
         // The file outlasts a restart of the agent. It is not synced: `run-records.ts` covers power cuts.
         if (code !== null) writeFileSync(this.#fileOf(pod, name), `${id} ${code}\n`);
       })
-      // Without the shim or the file, containerd's own report counts.
-      .catch(() => {})
+      .catch(({ code = '', message }: NodeJS.ErrnoException) => {
+        if (!goneCodes.includes(code))
+          this.#options.log.warn(
+            { error: message },
+            'the exit code of a container will be lost if containerd restarts',
+          );
+      })
       .finally(() => this.#followed.delete(id));
   }
 
@@ -47,8 +56,8 @@ export class ExitCodes {
     if (run.state === 'running') this.follow(pod, run.name, run.id);
     if (run.state !== 'created' && !run.reason.endsWith('Unknown')) return run;
     const [, id, code] = /^(\w+) (\d+)\n$/.exec(readTextIfPresent(this.#fileOf(pod, run.name)) ?? '') ?? [];
-    const exitCode = Number(code);
-    if (id !== run.id || exitCode === killedCode) return run;
+    const exitCode = id === run.id ? Number(code) : savedExitCode(this.#options.shims, run.id);
+    if (exitCode === null || exitCode === killedCode) return run;
     return { ...run, state: 'exited', exitCode, reason: exitCode === 0 ? 'Completed' : 'Error' };
   }
 

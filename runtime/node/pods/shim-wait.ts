@@ -2,6 +2,8 @@
  * Waits at a container's shim for its exit code. A shim is the parent of containers, and outlives containerd.
  * It speaks ttrpc: protobuf messages behind a header with length, stream and type.
  */
+
+import { existsSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { plainMessages } from '../../encoding/message-table.ts';
@@ -51,12 +53,26 @@ export async function waitAtShim(
   let received = Buffer.alloc(0);
   for await (const bytes of socket) {
     received = Buffer.concat([received, bytes as Buffer]);
-    const body = received.subarray(header.sizeBytes);
-    if (body.length === 0 || body.length < received.readUInt32BE(header.length)) continue;
-    const { status, payload } = codec('Response').decode(body);
-    return status?.code ? null : (payload?.exitStatus ?? null);
+    if (isComplete(received)) break;
   }
-  return null;
+  return exitCodeIn(received);
+}
+
+/** Returns the exit code that was saved before containerd started (`image/native/source/exits/`), or null. */
+export function savedExitCode({ state }: ShimPlaces, id: string): number | null {
+  const file = path.join(state, 'trivet-exits', id);
+  return existsSync(file) ? exitCodeIn(readFileSync(file)) : null;
+}
+
+function isComplete(answer: Buffer): boolean {
+  const bodyBytes = answer.length - header.sizeBytes;
+  return bodyBytes >= 0 && bodyBytes >= answer.readUInt32BE(header.length);
+}
+
+function exitCodeIn(answer: Buffer): number | null {
+  if (!isComplete(answer)) return null;
+  const { status, payload } = codec('Response').decode(answer.subarray(header.sizeBytes));
+  return status?.code ? null : (payload?.exitStatus ?? null);
 }
 
 /** containerd 2 describes the shim in `bootstrap.json`, and containerd 1 in `address`. */
