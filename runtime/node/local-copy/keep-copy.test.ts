@@ -71,3 +71,10 @@ t.test('recordOf leaves out heartbeats, and pods that have ended', async (t) => 
   t.equal(of('pods', { metadata: { deletionTimestamp: 'now' } }), null);
   t.equal(of('pods', { metadata: {}, status: { phase: 'Succeeded' } }), null);
 });
+
+t.test('a new node does not advise a setting that is in force', async (t) => {
+  const { state, clock, warnings } = open(t, []);
+  state.isLost = true;
+  await clock.advance(20_000);
+  t.match(warnings().join(), /no local copy.*quorum\.$/);
+});

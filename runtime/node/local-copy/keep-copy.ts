@@ -58,7 +58,8 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
     problem = next;
   });
   const warnings = (): readonly string[] => {
-    if (copy.state === 'waiting') return isMissing && quorum.isLost ? [withoutCopy] : [];
+    if (copy.state === 'waiting')
+      return isMissing && quorum.isLost ? [isWanted() ? withoutCopy : `${withoutCopy} ${advice}`] : [];
     if (copy.state === 'inUse' || quorum.isLost) return [withCopy];
     if (problem === '') return [];
     return [
@@ -70,8 +71,8 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
 
 const withCopy =
   'This node reaches no quorum, so it runs its pods from its local copy. Crashed containers restart, and Services and DNS work, but nothing can be changed.';
-const withoutCopy =
-  'This node has no local copy, so it starts no pods until it reaches a quorum. To keep a copy on every node, then run: trivet config set cluster.localCopy all';
+const withoutCopy = 'This node has no local copy, so it starts no pods until it reaches a quorum.';
+const advice = 'When the quorum is back, let every node keep a copy: trivet config set cluster.localCopy all';
 
 /** Resolves with false if the API has answered in time. */
 async function untilApiIsLate({ quorum, clock, signal }: KeepCopyOptions, copy: LocalCopy): Promise<boolean> {
