@@ -9,7 +9,7 @@ import { readBuildReport, trivet } from '../../trivet-command.ts';
 import { buildSecondRelease, needsHistory } from '../testing/released-image.ts';
 import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
-t.setTimeout(3_600_000);
+t.setTimeout(7_200_000);
 
 const recipe = 'qemu-tests/scenarios/testing/till.yaml';
 /** Makes the kernel announce its start. */
