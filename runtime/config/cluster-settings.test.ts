@@ -23,6 +23,8 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
       .split('.')
       .reduce((value: unknown, step) => (value as Record<string, unknown> | undefined)?.[step], base);
   const optional = [
+    'cluster.localCopy',
+    'cluster.blockedForPods',
     'cluster.enrolment.nodes',
     'cluster.enrolment.hours',
     'cluster.enrolment.serials',
