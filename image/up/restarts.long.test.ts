@@ -27,6 +27,13 @@ async function restart(node: LocalNode, program: ProgramName, downMilliseconds: 
   await node.killProgram(program);
   await pause(downMilliseconds);
   node.startProgram(program);
+  // The next round can kill the program only after it has entered its node.
+  const name = program === 'agent' ? 'trivet[.]cjs agent' : 'containerd [-]-config';
+  await until(
+    `${program} runs`,
+    () => runScript(node.host, `cat /proc/[0-9]*/cmdline | tr '\\0' ' ' | grep -c '${name}'`),
+    60,
+  );
 }
 
 t.test('restarts of agent and containerd disturb no container and no request', withNodes, async (t) => {
