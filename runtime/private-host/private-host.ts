@@ -115,8 +115,15 @@ export async function runScript(host: PrivateHost, lines: string): Promise<strin
 
 /** Kills the program that `spawn` started, as if it had crashed. */
 export async function killInside(helper: ChildProcess): Promise<void> {
-  const children = readFileSync(`/proc/${helper.pid}/task/${helper.pid}/children`, 'utf8');
   const ended = once(helper, 'close');
-  process.kill(Number.parseInt(children, 10), 'SIGKILL');
+  // Just after `spawn`, the helper has not started the program yet.
+  while (helper.exitCode === null && helper.signalCode === null) {
+    const children = readFileSync(`/proc/${helper.pid}/task/${helper.pid}/children`, 'utf8');
+    if (children !== '') {
+      process.kill(Number.parseInt(children, 10), 'SIGKILL');
+      break;
+    }
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  }
   await ended;
 }
