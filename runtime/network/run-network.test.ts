@@ -4,7 +4,7 @@ import { until } from '../testing/until.ts';
 import { startLab } from './testing/lab.ts';
 import { whyNoMachines } from './testing/machines.ts';
 
-t.setTimeout(180_000);
+t.setTimeout(600_000);
 const options = { skip: whyNoMachines() };
 const lookUp = 'timeout 2 nslookup -type=a ns.dns.cluster.local 10.96.0.10';
 

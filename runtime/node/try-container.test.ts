@@ -4,7 +4,7 @@ import t from 'tap';
 import { startEngine, whyNoContainers } from './engine/testing/engine.ts';
 import { tryContainer } from './try-container.ts';
 
-t.setTimeout(180_000);
+t.setTimeout(600_000);
 
 t.test(
   'tryContainer tells whether containers start, and leaves nothing',

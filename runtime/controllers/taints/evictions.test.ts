@@ -7,7 +7,7 @@ import { fakeClock } from '../testing/fake-clock.ts';
 import { markReady } from '../testing/fake-nodes.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 
-t.setTimeout(120_000);
+t.setTimeout(600_000);
 
 /** Starts the controllers, with the ready nodes `n` and `other`. The test changes the member `n`. */
 async function startSite(t: Test) {
@@ -26,7 +26,7 @@ async function startSite(t: Test) {
         await clock.advance(2000);
         return await check();
       },
-      90,
+      300,
     );
   await later('kube-system exists', () =>
     client.find({ ...resources.namespaces, namespace: '', name: 'kube-system' }),

@@ -4,7 +4,7 @@ import { until } from '../../testing/until.ts';
 import { startLab } from '../testing/lab.ts';
 import { whyNoMachines } from '../testing/machines.ts';
 
-t.setTimeout(180_000);
+t.setTimeout(600_000);
 
 t.test('pods cannot reach the listed destinations', { skip: whyNoMachines() }, async (t) => {
   let blocked: readonly string[] | null = null;

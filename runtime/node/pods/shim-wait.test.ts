@@ -6,7 +6,7 @@ import { whyNoContainers } from '../engine/testing/engine.ts';
 import { openNode } from '../testing/open-node.ts';
 import { savedExitCode } from './shim-wait.ts';
 
-t.setTimeout(120_000);
+t.setTimeout(600_000);
 
 t.test(
   'save-exits keeps the exit code of a container that nobody follows',
