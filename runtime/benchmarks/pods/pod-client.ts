@@ -107,8 +107,10 @@ export function askOnce(target: ApiTarget, path: string): Promise<string> {
 
 async function send(transport: Transport, method: string, path: string, body?: object): Promise<string> {
   const { code, content } = await transport.send(method, path, body && Buffer.from(JSON.stringify(body)));
-  // The status decides, and the body only explains an error.
-  const answer = await text(content).catch(messageOf);
+  const answer = await text(content).catch((error: unknown) => {
+    console.error(`${method} ${path}: the answer broke off: ${messageOf(error)}`);
+    return '';
+  });
   if (!(code < 300)) throw new Error(`${method} ${path}: ${code} ${answer}`);
   return answer;
 }
