@@ -1,5 +1,6 @@
 import t, { type Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import type { Informer } from '../../controllers/machinery/informer.ts';
 import { fakeClock } from '../../controllers/testing/fake-clock.ts';
 import { createLog } from '../../logging/log.ts';
 import { keepCopy } from './keep-copy.ts';
@@ -36,7 +37,9 @@ t.test('a node prefers the API to its copy while it has a quorum', async (t) => 
   state.isLost = true;
   await clock.advance(1_000);
   t.equal(copy.state, 'inUse');
-  t.match(warnings().join(), /runs its pods from its local copy/);
+  t.match(warnings().join(), /no quorum, so it runs its pods from its local copy/);
+  state.isLost = false;
+  t.match(warnings().join(), /still waits for its Kubernetes API/);
 });
 
 t.test('a node that may have no copy erases it, and says why nothing starts', async (t) => {
@@ -48,16 +51,21 @@ t.test('a node that may have no copy erases it, and says why nothing starts', as
 });
 
 t.test('the disk has only the Secrets of current pods, also after it was full', async (t) => {
-  const { copy, state, clock } = open(t, []);
+  const { copy, state, clock, warnings } = open(t, []);
+  const listed = { synced: Promise.resolve(), listen: () => {}, lister: { all: () => [] } };
+  copy.follow('pods', listed as unknown as Informer);
+  await copy.confirmed;
   const spec = { containers: [{ envFrom: [{ secretRef: { name: 'own' } }] }] };
   copy.put('pods/d/p', { metadata: { namespace: 'd' }, spec, status: { podIP: '10.42.0.2' } });
   for (const name of ['d/own', 'd/other', 'e/own']) copy.put(`secrets/${name}`, {});
   state.isFull = true;
   await clock.advance(5_000);
+  t.match(warnings().join(), /cannot write its local copy \(no space left\)/);
   state.isFull = false;
   await clock.advance(60_000);
   t.strictSame([...state.disk.keys()], ['pods/d/p', 'secrets/d/own']);
   t.equal(state.saves, 1);
+  t.strictSame(warnings(), []);
   copy.put('pods/d/p', undefined);
   await clock.advance(1_000);
   t.equal(state.disk.size, 0);

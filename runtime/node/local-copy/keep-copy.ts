@@ -42,16 +42,17 @@ const tokensMilliseconds = 12 * 3_600_000;
 export function keepCopy(options: KeepCopyOptions): KeptCopy {
   const { files, isWanted, quorum, log } = options;
   const copy = new LocalCopy(isWanted() === false ? new Map() : files.load());
+  const cause = () => (quorum.isLost ? 'reaches no quorum' : 'still waits for its Kubernetes API');
   let problem = '';
   let isMissing = false;
   void untilApiIsLate(options, copy).then(async (isLate) => {
     if (!isLate) return;
     isMissing = isWanted() === false || ![...copy.records.keys()].some((key) => resourceOf(key) === 'nodes');
     if (isMissing) return;
-    log.warn('this node reaches no quorum, so it starts its pods, Services and DNS from its local copy');
+    log.warn(`this node ${cause()}, so it starts its pods, Services and DNS from its local copy`);
     copy.use();
     await copy.confirmed;
-    log.info('the quorum is back: this node follows the API again');
+    log.info('the API answers: this node no longer works from its local copy');
   });
   const closed = saveChanges(options, copy, (next) => {
     if (next !== '' && next !== problem) log.warn({ error: next }, 'the local copy could not be written');
@@ -60,7 +61,7 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
   const warnings = (): readonly string[] => {
     if (copy.state === 'waiting')
       return isMissing && quorum.isLost ? [isWanted() ? withoutCopy : `${withoutCopy} ${advice}`] : [];
-    if (copy.state === 'inUse' || quorum.isLost) return [withCopy];
+    if (copy.state === 'inUse' || quorum.isLost) return [`This node ${cause()}, so ${withCopy}`];
     if (problem === '') return [];
     return [
       `This node cannot write its local copy (${problem}), so new pods would not start without a quorum. Free space on the data partition, or replace the disk.`,
@@ -70,7 +71,7 @@ export function keepCopy(options: KeepCopyOptions): KeptCopy {
 }
 
 const withCopy =
-  'This node reaches no quorum, so it runs its pods from its local copy. Crashed containers restart, and Services and DNS work, but nothing can be changed.';
+  'it runs its pods from its local copy. Crashed containers restart, and Services and DNS work, but nothing can be changed.';
 const withoutCopy = 'This node has no local copy, so it starts no pods until it reaches a quorum.';
 const advice = 'When the quorum is back, let every node keep a copy: trivet config set cluster.localCopy all';
 
