@@ -132,7 +132,7 @@ function copyFilesOf({ config, credentials }: ContainersOptions): CopyFiles {
 }
 
 /** Returns null if the answer depends on a role that is unknown now. */
-export function isCopyWanted(
+function isCopyWanted(
   setting: ApiSettings['localCopy'],
   role: ReturnType<FollowedMembers['ownRole']>,
 ): boolean | null {

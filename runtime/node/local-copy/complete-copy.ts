@@ -3,16 +3,16 @@
  * RuntimeClasses of pods that already run.
  */
 import { stringAt } from '../../apiserver/objects/read-path.ts';
-import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import type { Clock } from '../../controllers/machinery/clock.ts';
 import type { Informer } from '../../controllers/machinery/informer.ts';
+import { controllerOf } from '../../controllers/machinery/ownership.ts';
 import { openWorkQueue } from '../../controllers/machinery/work-queue.ts';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import type { LocalCopy } from './local-copy.ts';
-import { controllerOf, runtimeClassKey, strategyKey } from './records.ts';
+import { runtimeClassKey, strategyKey } from './records.ts';
 
 export interface CompleteCopyOptions {
   readonly copy: LocalCopy;
@@ -57,9 +57,9 @@ export function completeCopy({ copy, pods, api, clock, log, signal }: CompleteCo
 async function readStrategy(api: ApiClient, namespace: string, name: string): Promise<string> {
   const set = await api.find({ ...resources.replicaSets, namespace, name });
   if (set === null) return '';
-  const owner = controllerOf(set as Pick<Pod, 'metadata'>);
+  const owner = controllerOf(set);
   // Like a rolling update, a ReplicaSet alone starts a replacement before the old pod has ended.
-  if (owner === undefined) return 'RollingUpdate';
+  if (owner === null) return 'RollingUpdate';
   if (owner.kind !== 'Deployment') return '';
   const deployment = await api.find({ ...resources.deployments, namespace, name: owner.name });
   return stringAt(deployment, 'spec', 'strategy', 'type');

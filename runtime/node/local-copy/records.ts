@@ -2,7 +2,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import type { OwnerReference } from '../../apiserver/schemas/generated/types/meta-v1.ts';
+import { controllerOf } from '../../controllers/machinery/ownership.ts';
 import { isFinal } from '../plan/phase.ts';
 import type { TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
@@ -38,17 +38,13 @@ export function tokenKey({ metadata }: Pod, { audience = '', path }: TokenProjec
 
 /** The key of the strategy by which the pod's ReplicaSet is replaced; null for other pods. */
 export function strategyKey(pod: Pod): string | null {
-  const { kind, apiVersion, name } = controllerOf(pod) ?? {};
+  const { kind, apiVersion, name } = controllerOf(pod as ApiObject) ?? {};
   const isReplica = kind === 'ReplicaSet' && apiVersion === 'apps/v1';
   return isReplica ? `strategies/${pod.metadata?.namespace}/${name}` : null;
 }
 
 export function runtimeClassKey({ spec }: Pod): string | null {
   return spec?.runtimeClassName ? `runtimeclasses//${spec.runtimeClassName}` : null;
-}
-
-export function controllerOf({ metadata }: Pick<Pod, 'metadata'>): OwnerReference | undefined {
-  return metadata?.ownerReferences?.find(({ controller }) => controller);
 }
 
 /** Returns the key of the PersistentVolume to which a claim of the pod is bound. */

@@ -3,8 +3,11 @@
  * and may have replaced the pod. So a pod starts only if it cannot have moved, or if a second one does no
  * harm. Pure.
  */
+
+import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { PersistentVolume, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { controllerOf, type Records, strategyKey, volumeKey } from './records.ts';
+import { controllerOf } from '../../controllers/machinery/ownership.ts';
+import { type Records, strategyKey, volumeKey } from './records.ts';
 
 export const startAnnotation = 'trivet/start-without-quorum';
 
@@ -12,7 +15,7 @@ export const startAnnotation = 'trivet/start-without-quorum';
 export function whyPodWaits(pod: Pod, records: Records): string | null {
   const wanted = pod.metadata?.annotations?.[startAnnotation];
   if (wanted !== undefined) return wanted === 'true' ? null : 'its annotation';
-  const { kind = null } = controllerOf(pod) ?? {};
+  const { kind = null } = controllerOf(pod as ApiObject) ?? {};
   if (kind === null || kind === 'DaemonSet' || kind === 'ReplicationController') return null;
   if (hasLocalClaim(pod, records)) return null;
   const strategy = records.get(strategyKey(pod) ?? '');
