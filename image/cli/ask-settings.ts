@@ -50,8 +50,8 @@ export async function askSettings(
   say: (line: string) => void,
   mayHaveWifi: boolean,
 ): Promise<AskedSettings> {
-  const wish = await ask('Settings for this machine? [y/N] ');
-  if (!/^y(es)?$/i.test(wish)) return unchanged;
+  const wanted = await ask('Settings for this machine? [y/N] ');
+  if (!/^y(es)?$/i.test(wanted)) return unchanged;
   say('An empty answer keeps the setting of the image.');
   let values: MachineValues = {};
   for (const { name, text, isHidden, isFor = () => true } of questions) {

@@ -8,7 +8,7 @@ import { minDataBytes } from '../disk/data-partition.ts';
 import { provideBootConfig } from '../flash/boot-config.ts';
 import type { BootFiles } from '../flash/boot-files.ts';
 import { type CheckedImage, checkImage } from '../flash/check-image.ts';
-import { choosePlace, type Place } from '../flash/choose-place.ts';
+import { chooseDestination, type Destination } from '../flash/choose-place.ts';
 import { readMachineFacts } from '../flash/disk-facts.ts';
 import { candidates, type Disk, findDisks } from '../flash/disks.ts';
 import { type FlashResult, flashImage } from '../flash/flash.ts';
@@ -43,7 +43,7 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
   const source = await openImage(options.image);
   const device = options.device ?? (await chooseDisk(options, signal));
   if (device === null) return;
-  const place = await choosePlace({ ...options, device, imageFile: source.file });
+  const place = await chooseDestination({ ...options, device, imageFile: source.file });
   const boot = await collectBootFiles(options, source.file, signal);
   for (const warning of boot.warnings) process.stderr.write(`warning: ${warning}\n`);
   const config =
@@ -110,7 +110,7 @@ function describeDisk({ path, bus, model, sizeBytes }: Disk): string {
 
 async function confirm(
   source: ImageSource,
-  place: Place,
+  place: Destination,
   checked: CheckedImage | null,
   signal: AbortSignal,
 ): Promise<void> {
@@ -123,7 +123,7 @@ async function confirm(
 
 function report(
   options: FlashCommandOptions,
-  place: Place,
+  place: Destination,
   checked: CheckedImage | null,
   { files }: BootFiles,
   result: FlashResult,

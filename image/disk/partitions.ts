@@ -28,7 +28,7 @@ const alignmentSectors = 2048;
  * The fraction of a slot that the first version of an image must leave free. The slots of a device keep their
  * size, and later versions of the same packages usually grow.
  */
-const leastFreeShare = 0.15;
+const minFreeShare = 0.15;
 const mebibyte = 1024 * 1024;
 
 /**
@@ -88,13 +88,13 @@ function guidOf(hex: string): string {
 
 function checkSlot(slotBytes: number, rootBytes: number): void {
   const free = slotBytes - rootBytes;
-  if (free >= slotBytes * leastFreeShare) return;
+  if (free >= slotBytes * minFreeShare) return;
   const [root, slot] = [Math.ceil(rootBytes / mebibyte), slotBytes / mebibyte];
   const left = free < 0 ? 'does not fit in' : `leaves only ${Math.floor((free / slotBytes) * 100)} % free of`;
-  const wanted = Math.ceil(rootBytes / (1 - leastFreeShare) / mebibyte);
+  const wanted = Math.ceil(rootBytes / (1 - minFreeShare) / mebibyte);
   throw new BuildError(
     'does-not-fit',
-    `The root file system has ${root} MiB and ${left} a slot of ${slot} MiB. ${leastFreeShare * 100} % must stay free for later versions: leave out packages or images, or set sizes.slot in the recipe to at least ${wanted}M. Existing devices keep the slot size of their first image.`,
+    `The root file system has ${root} MiB and ${left} a slot of ${slot} MiB. ${minFreeShare * 100} % must stay free for later versions: leave out packages or images, or set sizes.slot in the recipe to at least ${wanted}M. Existing devices keep the slot size of their first image.`,
   );
 }
 

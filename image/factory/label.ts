@@ -12,7 +12,7 @@ const margin = 1.5;
 /** The width of a monospaced character, as a fraction of the font size. */
 const characterWidth = 0.6;
 /** The smallest font size that people can read, in millimetres. */
-const smallestSize = 2;
+const minSize = 2;
 /**
  * The width of the light border that readers need around the code (ISO/IEC 18004). The unit is a module,
  * which is one square of a QR code.
@@ -67,12 +67,12 @@ interface Line {
 /** Reduces the font size until the line fits. Wraps the line if the font would become too small to read. */
 function fit({ text, size }: Line, lineWidth: number): readonly Line[] {
   const fitting = lineWidth / (text.length * characterWidth);
-  if (fitting >= smallestSize) return [{ text, size: round(Math.min(size, fitting)) }];
-  const most = Math.floor(lineWidth / (smallestSize * characterWidth));
+  if (fitting >= minSize) return [{ text, size: round(Math.min(size, fitting)) }];
+  const most = Math.floor(lineWidth / (minSize * characterWidth));
   const parts = Math.ceil(text.length / most);
   return Array.from({ length: parts }, (_, part) => ({
     text: text.slice(part * most, (part + 1) * most),
-    size: smallestSize,
+    size: minSize,
   }));
 }
 

@@ -1,6 +1,6 @@
 /** Plans the names, serial numbers and settings of a batch's devices, and refuses invalid ones. Pure. */
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
-import { mostDevices } from '../../runtime/vouchers/manifest.ts';
+import { maxDevices } from '../../runtime/vouchers/manifest.ts';
 import { BuildError } from '../build-error.ts';
 import { machineFields } from '../flash/machine-values.ts';
 import { type ListedMachine, readMachines } from './read-machines.ts';
@@ -13,7 +13,7 @@ export interface PlannedDevice {
   readonly settings: Readonly<Record<string, unknown>> | null;
 }
 
-export interface BatchWish {
+export interface BatchOptions {
   /** The number of devices. Default: one for each serial number. */
   readonly count: number | undefined;
   /**
@@ -37,19 +37,19 @@ interface ListFile {
 const minDigits = 4;
 
 /** @throws BuildError `usage`, or `factory` if a list has a fault. */
-export function planDevices(wish: BatchWish): PlannedDevice[] {
+export function planDevices(wish: BatchOptions): PlannedDevice[] {
   const { count, prefix, first } = wish;
   const listed = readList(wish);
   const wanted = count ?? listed?.length;
   const file = (wish.serials ?? wish.machines)?.file;
   if (wanted === undefined)
     throw new BuildError('usage', 'How many devices? Give --count N, --serials FILE, or --machines FILE.');
-  if (wanted < 1 || wanted > mostDevices)
+  if (wanted < 1 || wanted > maxDevices)
     throw new BuildError(
       'usage',
       count === undefined
-        ? `${file} has ${wanted} devices: a batch has 1 to ${mostDevices}.`
-        : `--count ${count}: a batch has 1 to ${mostDevices} devices.`,
+        ? `${file} has ${wanted} devices: a batch has 1 to ${maxDevices}.`
+        : `--count ${count}: a batch has 1 to ${maxDevices} devices.`,
     );
   if (listed !== null && listed.length !== wanted)
     throw new BuildError(
@@ -68,7 +68,7 @@ export function planDevices(wish: BatchWish): PlannedDevice[] {
 }
 
 /** Returns null if the user gives no list. */
-function readList({ serials, machines }: BatchWish): readonly ListedMachine[] | null {
+function readList({ serials, machines }: BatchOptions): readonly ListedMachine[] | null {
   if (serials !== null && machines !== null)
     throw new BuildError(
       'usage',

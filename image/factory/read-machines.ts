@@ -30,7 +30,7 @@ const headings: Readonly<Record<MachineValueName, readonly string[]>> = {
 };
 const valueNames = Object.keys(headings) as readonly MachineValueName[];
 /** Shorter headings get no "did you mean", because they are similar to too many other words. */
-const shortestSimilar = 5;
+const minSimilar = 5;
 
 type Refuse = (line: number, why: string) => BuildError;
 
@@ -75,8 +75,8 @@ function columnOf(cell: string, line: number, refuse: Refuse): Column {
   if (found !== undefined) return found;
   const long = Object.values(headings)
     .flat()
-    .filter(({ length }) => length >= shortestSimilar);
-  const nearest = word.length < shortestSimilar ? undefined : nearestWord(word, long);
+    .filter(({ length }) => length >= minSimilar);
+  const nearest = word.length < minSimilar ? undefined : nearestWord(word, long);
   if (nearest !== undefined)
     throw refuse(line, `there is no column ${JSON.stringify(cell)}; did you mean "${nearest}"?`);
   return null;

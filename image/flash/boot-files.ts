@@ -14,7 +14,7 @@ import { readInput } from '../recipe/read-input.ts';
 import type { BootFile } from './boot-config.ts';
 import { findValueFault, type MachineValues, machineFields } from './machine-values.ts';
 
-export interface BootWishes {
+export interface BootFileOptions {
   /** The path of a configuration, or of a folder with `trivet.yaml` and perhaps `machine.yaml`. */
   readonly config: string | undefined;
   /** The path of a file with the settings of the machine. `values` override it. */
@@ -36,11 +36,11 @@ const configName = 'trivet.yaml';
  * @param imageFile the image's path; null for an image from a pipe
  * @throws BuildError if a file has a fault, or if the image cannot use the settings
  */
-export async function readBootFiles(wishes: BootWishes, imageFile: string | null): Promise<BootFiles> {
-  const { config, machine, isBundle } = findFiles(wishes);
+export async function readBootFiles(options: BootFileOptions, imageFile: string | null): Promise<BootFiles> {
+  const { config, machine, isBundle } = findFiles(options);
   const recipe = readRecipeBeside(imageFile);
-  const configFile = wishes.cluster === null ? await readConfig(config) : clusterFile(wishes.cluster, recipe);
-  const machineFile = await readMachine(machine, wishes.values, recipe);
+  const configFile = options.cluster === null ? await readConfig(config) : clusterFile(options.cluster, recipe);
+  const machineFile = await readMachine(machine, options.values, recipe);
   const beside = config === undefined ? '' : path.join(path.dirname(config), machineFileName);
   const isForgotten = machineFile === null && !isBundle && path.basename(config ?? '') === configName;
   const found = [configFile, machineFile].filter((one) => one !== null);
@@ -57,7 +57,7 @@ export async function readBootFiles(wishes: BootWishes, imageFile: string | null
   };
 }
 
-function findFiles({ config, machine }: BootWishes): Pick<BootWishes, 'config' | 'machine'> & {
+function findFiles({ config, machine }: BootFileOptions): Pick<BootFileOptions, 'config' | 'machine'> & {
   readonly isBundle: boolean;
 } {
   if (config === undefined || !statSync(config, { throwIfNoEntry: false })?.isDirectory())

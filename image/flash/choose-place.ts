@@ -9,7 +9,7 @@ import { BuildError } from '../build-error.ts';
 import { readMachineFacts } from './disk-facts.ts';
 import { diskOfPartition, findDisks, type MachineFacts, refusalOf } from './disks.ts';
 
-export interface Place {
+export interface Destination {
   readonly path: string;
   /** A description for the question to the user. */
   readonly description: string;
@@ -18,7 +18,7 @@ export interface Place {
   readonly isNew: boolean;
 }
 
-export interface PlaceOptions {
+export interface DestinationOptions {
   /** The target as the user named it. */
   readonly device: string;
   /** The image's own file, which must not be the target. */
@@ -31,7 +31,7 @@ export interface PlaceOptions {
  * @throws BuildError if the image must not be written to `device`. The message gives the reason and the
  * remedy.
  */
-export async function choosePlace(options: PlaceOptions): Promise<Place> {
+export async function chooseDestination(options: DestinationOptions): Promise<Destination> {
   const { device, create, imageFile } = options;
   const found = await stat(device).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return null;
@@ -48,7 +48,7 @@ export async function choosePlace(options: PlaceOptions): Promise<Place> {
 }
 
 /** Pure. @param devicePath the path with symbolic links resolved. */
-export function chooseDisk(devicePath: string, facts: MachineFacts, force: boolean): Place {
+export function chooseDisk(devicePath: string, facts: MachineFacts, force: boolean): Destination {
   const name = path.basename(devicePath);
   const whole = diskOfPartition(facts, name);
   if (whole !== null)
@@ -64,7 +64,7 @@ export function chooseDisk(devicePath: string, facts: MachineFacts, force: boole
 }
 
 /** Refuses to create files under /dev: a missing name there is an unplugged disk or a typing error. */
-function newFile(device: string, create: boolean): Place {
+function newFile(device: string, create: boolean): Destination {
   if (path.resolve(device).startsWith('/dev/'))
     throw refusal(`There is no ${device}. Plug the disk in, and see its name with: trivet flash IMAGE`);
   if (!create) throw refusal(`There is no ${device}. For a new file, give --create.`);

@@ -3,7 +3,7 @@ import type { ChannelIndex, VersionEntry } from '../../runtime/fleet/channel-ind
 import { compareVersions } from '../../runtime/updates/version-order.ts';
 
 /** The changes that the user requests, apart from new versions. Null leaves a value as it is. */
-export interface Wishes {
+export interface IndexOptions {
   /** The fraction of all clusters that may install a version, from 0 to 1 (the version's "share"). */
   readonly share: number | null;
   readonly paused: boolean | null;
@@ -12,7 +12,7 @@ export interface Wishes {
   readonly prune: boolean;
 }
 
-export const noWishes: Wishes = { share: null, paused: null, withdraw: [], prune: false };
+export const noIndexOptions: IndexOptions = { share: null, paused: null, withdraw: [], prune: false };
 
 /** The fields that identify an image. Machines install only updates for their own image. */
 export type Image = Pick<VersionEntry, 'name' | 'architecture' | 'target'>;
@@ -42,19 +42,19 @@ export function emptyIndex(channel: string): ChannelIndex {
 export function changeIndex(
   index: ChannelIndex,
   entries: readonly VersionEntry[],
-  wishes: Wishes,
+  options: IndexOptions,
   now: Date,
 ): ChannelIndex {
   const others = index.versions.filter((one) => !entries.some((entry) => isSameVersion(one, entry)));
-  const withdrawn = [...new Set([...index.withdrawn, ...wishes.withdraw])].slice(-maxWithdrawn);
+  const withdrawn = [...new Set([...index.withdrawn, ...options.withdraw])].slice(-maxWithdrawn);
   const versions = [...others, ...entries];
   return {
     ...index,
     number: nextNumber(index.number, now),
     date: now.toISOString(),
-    paused: wishes.paused ?? index.paused,
+    paused: options.paused ?? index.paused,
     withdrawn,
-    versions: wishes.prune ? keepNewest(versions, withdrawn) : versions,
+    versions: options.prune ? keepNewest(versions, withdrawn) : versions,
   };
 }
 

@@ -15,9 +15,9 @@ import {
   emptyIndex,
   isSameVersion,
   newestVersions,
-  noWishes,
+  noIndexOptions,
   shareOf,
-  type Wishes,
+  type IndexOptions,
 } from './change-index.ts';
 import { checkUpdates, checkWithdrawn } from './check-changes.ts';
 import { findUpdates } from './find-updates.ts';
@@ -41,7 +41,7 @@ export interface PublishOptions {
   readonly images: readonly string[];
   readonly channel: string;
   readonly keys: SourceKeys;
-  readonly wishes: Wishes;
+  readonly wishes: IndexOptions;
   /** Prints a sentence for the user. */
   readonly say: (text: string) => void;
 }
@@ -147,7 +147,7 @@ async function renewOthers(
     if (index.channel === channel) continue;
     const kept = await removeReplaced(directory, index, keys, say);
     if (isCurrent && kept === index) unchanged.push(index);
-    else changed.push(changeIndex(kept, [], noWishes, new Date()));
+    else changed.push(changeIndex(kept, [], noIndexOptions, new Date()));
   }
   return { changed, unchanged };
 }

@@ -27,7 +27,7 @@ function written(object: JsonObject): JsonObject {
 }
 
 t.test(
-  'fillIn changes nothing in a second call, check and warn never throw, and errors have a field and a message',
+  'setDefaults changes nothing in a second call, check and warn never throw, and errors have a field and a message',
   async (t) => {
     let count = 0;
     for (const resource of stored) {
@@ -37,10 +37,10 @@ t.test(
       count += 1;
       const strategy = strategyOf(resource);
       const golden = JSON.parse(readFileSync(path.join(directory, file), 'utf8')) as JsonObject;
-      const fillIn = (object: JsonObject): JsonObject =>
-        written((strategy.fillIn?.(object as ApiObject) ?? object) as JsonObject);
-      const filled = fillIn(golden);
-      t.same(fillIn(filled), filled, file);
+      const setDefaults = (object: JsonObject): JsonObject =>
+        written((strategy.setDefaults?.(object as ApiObject) ?? object) as JsonObject);
+      const filled = setDefaults(golden);
+      t.same(setDefaults(filled), filled, file);
       const object = (strategy.prepareCreate?.(filled as ApiObject, golden as ApiObject) ??
         filled) as ApiObject;
       // Golden objects have made-up values, so `check` may refuse them.

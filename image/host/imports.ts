@@ -440,7 +440,7 @@ export function checkImports(sources: readonly SourceFile[]): string[] {
     // The compiler reports imports of missing files.
     targets
       .filter((target) => graph.has(target))
-      .map((target) => judge(file, target))
+      .map((target) => decide(file, target))
       .filter((problem) => problem !== null),
   );
   return [...problems, ...findCircles(graph)];
@@ -451,7 +451,7 @@ function importsOf(file: SourceFile): string[] {
   return found.map((target) => path.posix.join(path.posix.dirname(file.path), target));
 }
 
-function judge(file: string, target: string): string | null {
+function decide(file: string, target: string): string | null {
   const from = areaOf(file);
   const to = areaOf(target);
   if (from === null) return `${file} is in no area of the table in image/host/imports.ts`;

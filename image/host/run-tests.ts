@@ -167,7 +167,7 @@ async function longTests(): Promise<void> {
   const files = [...testFiles(longFiles, []), ...partlyLongFiles()];
   console.log(`long tests: ${files.length} files`);
   await withImages([cloudRecipe, aloneRecipe], (environment) =>
-    runFiles([files], { ...environment, TRIVET_LONG_STORIES: '1' }),
+    runFiles([files], { ...environment, TRIVET_LONG_TESTS: '1' }),
   );
 }
 

@@ -7,8 +7,8 @@
 import { createHash } from 'node:crypto';
 import { stringify } from 'yaml';
 import {
-  imagePlace,
-  machinePlace,
+  imageSettingsPaths,
+  machineSettingsPaths,
   networkFiles,
   type SettingsFile,
   timeFiles,
@@ -178,7 +178,7 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
   }
   if (recipe.network.wifi !== undefined) {
     // The Wi-Fi networks in a machine's own settings replace those of the recipe.
-    const content = `[Service]\nBindReadOnlyPaths=-${machinePlace.wifi}:${imagePlace.wifi}\n`;
+    const content = `[Service]\nBindReadOnlyPaths=-${machineSettingsPaths.wifi}:${imageSettingsPaths.wifi}\n`;
     files.push({ path: wifiDropIn, content });
   }
   const preloaded = recipe.kernel.moduleSets.flatMap((name) => moduleSets[name].preload ?? []);

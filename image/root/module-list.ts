@@ -18,7 +18,7 @@ export interface ModuleList {
 }
 
 /** The kind of machine for which modules are selected. */
-export interface Place {
+export interface Platform {
   readonly target: Pick<Target, 'name'>;
   readonly architecture: Pick<Architecture, 'name'>;
   readonly kernelFlavour?: KernelFlavour;
@@ -27,14 +27,14 @@ export interface Place {
 }
 
 /** @param extra names of modules that the recipe adds to the root. */
-export async function readModuleList(place: Place, extra: readonly string[]): Promise<ModuleList> {
+export async function readModuleList(place: Platform, extra: readonly string[]): Promise<ModuleList> {
   const read = (name: string): Promise<string> => readFile(new URL(name, import.meta.url), 'utf8');
   return selectModuleNames(place, await read('modules.txt'), await read('initrd/modules.txt'), extra);
 }
 
 /** Selects the modules from the texts of the lists. */
 export function selectModuleNames(
-  place: Place,
+  place: Platform,
   rootText: string,
   initrdText: string,
   extra: readonly string[],
@@ -56,7 +56,7 @@ export function selectModuleNames(
  * `TARGET/ARCHITECTURE`. For encrypted data it can also be `encrypted`, `encrypted/ARCHITECTURE` or
  * `encrypted/TARGET/ARCHITECTURE`. `full` selects the full kernel.
  */
-function selects(selector: string, { target, architecture, kernelFlavour, dataEncryption }: Place): boolean {
+function selects(selector: string, { target, architecture, kernelFlavour, dataEncryption }: Platform): boolean {
   const place = `${target.name}/${architecture.name}`;
   const fitting = ['all', target.name, architecture.name, place];
   if (kernelFlavour === 'full') fitting.push('full');

@@ -191,14 +191,14 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
   );
   const at = (name: string): string => path.join(t.testdirName, name);
   t.testdir({ 'db.crt': keys.secureBoot.db.certificate.toString() });
-  const judge = async (bytes: Uint8Array): Promise<string> => {
+  const decide = async (bytes: Uint8Array): Promise<string> => {
     writeFileSync(at('program.efi'), bytes);
     return (await runTool(tools, 'sbverify', ['--cert', at('db.crt'), at('program.efi')])).stdout;
   };
-  t.match(await judge(signed), /Signature verification OK/);
+  t.match(await decide(signed), /Signature verification OK/);
   const arm = await bootLoader(architectureOf('arm64'));
   t.match(
-    await judge(signProgram(keys.secureBoot.db, 'it', arm)),
+    await decide(signProgram(keys.secureBoot.db, 'it', arm)),
     /verification OK/,
     'sbverify also accepts a signed program for arm64',
   );
@@ -206,7 +206,7 @@ t.test('sbverify accepts what signProgram signs, and reuseSignatures gives the s
   t.equal(readProgramSignature(program), null);
   const changed = Uint8Array.from(signed);
   changed[5000]! ^= 1;
-  await t.rejects(judge(changed), { message: /Hash doesn't match image/ });
+  await t.rejects(decide(changed), { message: /Hash doesn't match image/ });
   t.match(readProgramSignature(changed), { isValid: false });
   t.throws(() => signProgram(keys.secureBoot.db, 'the loader', Buffer.alloc(500)), {
     code: 'damaged-input',

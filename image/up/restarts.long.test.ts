@@ -135,9 +135,9 @@ t.test('restarts of agent and containerd disturb no container and no request', w
       (await runScript(first.host, 'nft list map ip trivet-services endpoints')).includes(`${address} `);
     t.ok(await isUsed());
     await third.cutOff();
-    const beganMs = performance.now();
+    const beganMilliseconds = performance.now();
     await t.resolves(until('the endpoint is dropped', async () => !(await isUsed()), 30));
-    t.comment(`dropped after ${Math.round(performance.now() - beganMs)} ms`);
+    t.comment(`dropped after ${Math.round(performance.now() - beganMilliseconds)} ms`);
   });
 
   await t.test('a new cluster blocks the peer port, also after a start without a quorum', async (t) => {

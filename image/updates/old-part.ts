@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
-import { longestRangeBytes } from '../../runtime/updates/patch-format.ts';
+import { maxRangeBytes } from '../../runtime/updates/patch-format.ts';
 import { pieces } from '../disk/write-disk.ts';
 
 /** The file system stores files in blocks of this size, so unchanged files have the same blocks. */
@@ -69,7 +69,7 @@ export class OldPart implements AsyncDisposable {
       equal.map(({ oldOffset }) => oldOffset),
       usual,
     );
-    return this.#read(middle - longestRangeBytes / 2, longestRangeBytes);
+    return this.#read(middle - maxRangeBytes / 2, maxRangeBytes);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -98,10 +98,10 @@ export class OldPart implements AsyncDisposable {
 function chooseMiddle(oldOffsets: readonly number[], usual: number): number {
   const sorted = oldOffsets.toSorted((a, b) => a - b);
   const countFrom = (start: number): number =>
-    sorted.filter((offset) => offset >= start && offset < start + longestRangeBytes).length;
-  let [best, bestCount] = [usual, countFrom(usual - longestRangeBytes / 2) + strayBlocks];
+    sorted.filter((offset) => offset >= start && offset < start + maxRangeBytes).length;
+  let [best, bestCount] = [usual, countFrom(usual - maxRangeBytes / 2) + strayBlocks];
   for (let first = 0, end = 0; first < sorted.length; first += 1) {
-    while (end < sorted.length && sorted[end]! < sorted[first]! + longestRangeBytes) end += 1;
+    while (end < sorted.length && sorted[end]! < sorted[first]! + maxRangeBytes) end += 1;
     if (end - first <= bestCount) continue;
     bestCount = end - first;
     best = (sorted[first]! + sorted[end - 1]! + blockBytes) / 2;

@@ -80,22 +80,22 @@ export async function measureOutage(
     const before = summarize(load.since(machines.map(({ name }) => name)));
     if (before.failures > 0)
       process.stdout.write(`${before.failures} of ${before.requests} requests failed before the power cut\n`);
-    const cutAtMs = performance.now();
+    const cutAtMilliseconds = performance.now();
     const tell = (text: string): void =>
       void process.stdout.write(
-        `${((performance.now() - cutAtMs) / 1_000).toFixed(1).padStart(6)} s  ${text}\n`,
+        `${((performance.now() - cutAtMilliseconds) / 1_000).toFixed(1).padStart(6)} s  ${text}\n`,
       );
     tell(await cut());
     const nodeNames = others.map(({ nodeName }) => nodeName);
     await untilReplicasReady(kubeconfig, nodeNames, tell);
-    const replicaSeconds = (performance.now() - cutAtMs) / 1_000;
+    const replicaSeconds = (performance.now() - cutAtMilliseconds) / 1_000;
     await load.stop();
     const requests = load.since(
       others.map(({ name }) => name),
-      cutAtMs,
+      cutAtMilliseconds,
     );
     const failed = requests.filter(({ page }) => page === null);
-    const seconds = new Set(failed.map(({ startedAtMs }) => Math.floor((startedAtMs - cutAtMs) / 1_000)));
+    const seconds = new Set(failed.map(({ startedAtMilliseconds }) => Math.floor((startedAtMilliseconds - cutAtMilliseconds) / 1_000)));
     if (failed.length > 0)
       process.stdout.write(`requests failed in these seconds after the cut: ${[...seconds].join(', ')}\n`);
     return { ...summarize(requests), replicaSeconds };

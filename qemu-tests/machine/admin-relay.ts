@@ -11,7 +11,7 @@ import { LineSplitter } from '../../runtime/admin/protocol.ts';
 import { MachineError } from './machine-error.ts';
 
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
-const longestSocketPathBytes = 107;
+const maxSocketPathBytes = 107;
 
 /** If more bytes than this are waiting to be read by a client, the relay closes that client's connection. */
 const fullQueueBytes = 32 * 1024 * 1024;
@@ -29,8 +29,8 @@ export class AdminRelay {
 
   /** Rejects with `MachineError`. */
   listen(): Promise<void> {
-    if (Buffer.byteLength(this.socketPath) > longestSocketPathBytes) {
-      const message = `The path of a socket can have at most ${longestSocketPathBytes} bytes, but ${this.socketPath} has more: use a shorter directory.`;
+    if (Buffer.byteLength(this.socketPath) > maxSocketPathBytes) {
+      const message = `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${this.socketPath} has more: use a shorter directory.`;
       return Promise.reject(new MachineError('pathTooLong', message));
     }
     return new Promise((resolve, reject) => {

@@ -9,7 +9,7 @@ import { readdirSync, readFileSync } from 'node:fs';
  * At least this fraction of the elapsed time always counts, so that a limit is eventually reached even on an
  * overloaded host.
  */
-const leastShare = 0.1;
+const minShare = 0.1;
 
 export class OwnTime {
   #seconds = 0;
@@ -24,7 +24,7 @@ export class OwnTime {
     const now = performance.now();
     const waited = readWaitingTimes();
     const passed = (now - this.#lookedAt) / 1000;
-    this.#seconds += countedTime(passed, longestWait(this.#waited, waited));
+    this.#seconds += countedTime(passed, maxWait(this.#waited, waited));
     this.#lookedAt = now;
     this.#waited = waited;
     return this.#seconds;
@@ -33,11 +33,11 @@ export class OwnTime {
 
 /** Returns the elapsed time minus the time in which programs waited for a processor. */
 export function countedTime(passed: number, waited: number): number {
-  return Math.max(leastShare * passed, passed - waited);
+  return Math.max(minShare * passed, passed - waited);
 }
 
 /** Returns the longest time in seconds that one thread has waited for a processor between two readings. */
-function longestWait(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number {
+function maxWait(before: ReadonlyMap<string, number>, after: ReadonlyMap<string, number>): number {
   const waits = [...after].map(([thread, seconds]) => seconds - (before.get(thread) ?? seconds));
   return Math.max(0, ...waits);
 }

@@ -57,8 +57,8 @@ export class LossError extends Error {
 
 const diskBytes = 1024 ** 3;
 const bootLimitSeconds = 600;
-const shortestLoadMilliseconds = 500;
-const longestLoadMilliseconds = 3_500;
+const minLoadMilliseconds = 500;
+const maxLoadMilliseconds = 3_500;
 /**
  * The fraction of cuts that may fall anywhere in the write log, even during the boot. The other cuts happen
  * under load.
@@ -187,7 +187,7 @@ export class Chain {
   async #putLoadOn(machine: Machine, record: Record, logLength: () => number): Promise<void> {
     const { random } = this.#options;
     const milliseconds =
-      shortestLoadMilliseconds + random() * (longestLoadMilliseconds - shortestLoadMilliseconds);
+      minLoadMilliseconds + random() * (maxLoadMilliseconds - minLoadMilliseconds);
     const load = new Load(machine.adminSocket, random, this.#lastCounter, {
       onTried: (key, counter) => record.tried(key, counter, logLength()),
       onAcknowledged: (key, counter) => record.acknowledged(key, counter, logLength()),

@@ -5,11 +5,11 @@
 import { createHash } from 'node:crypto';
 import type { Counter } from './expectation.ts';
 
-const longestTextCharacters = 3000;
+const maxTextCharacters = 3000;
 
 export function textOf(key: string, counter: Counter): string {
   const digest = createHash('sha256').update(`${key} ${counter}`).digest();
-  const length = digest.readUInt16LE(0) % longestTextCharacters;
+  const length = digest.readUInt16LE(0) % maxTextCharacters;
   return `${counter}:${digest
     .toString('hex')
     .repeat(Math.ceil(length / 64))

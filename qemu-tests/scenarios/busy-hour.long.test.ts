@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
-import { longestOutageSeconds, PageLoad, summarize } from '../../runtime/testing/page-load.ts';
+import { maxOutageSeconds, PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import { findForward } from '../lab/find-forward.ts';
@@ -86,7 +86,7 @@ await ask(
 await ask('apply', '-f', manifest, '-f', 'qemu-tests/scenarios/testing/site-objects.yaml');
 await waitForApplications();
 await waitForPage(pages);
-const startedAtMs = performance.now();
+const startedAtMilliseconds = performance.now();
 const visitors = new PageLoad(pages, visitorsPerSecond, requestLimitMilliseconds);
 const database = new DatabaseClient(kubeconfigs);
 t.teardown(() => Promise.all([visitors.stop(), database.stop()]));
@@ -139,15 +139,15 @@ await t.test('one command for each machine updates the system', async (t) => {
 });
 
 await t.test('after an hour, nothing is lost', async (t) => {
-  const leftMs = startedAtMs + hourMilliseconds - performance.now();
-  await new Promise((resolve) => setTimeout(resolve, Math.max(0, leftMs)));
+  const leftMilliseconds = startedAtMilliseconds + hourMilliseconds - performance.now();
+  await new Promise((resolve) => setTimeout(resolve, Math.max(0, leftMilliseconds)));
   await waitForApplications();
   await Promise.all([visitors.stop(), database.stop()]);
 
   await expectEntries(t as Test);
 
   const requests = visitors.since(pages.map(({ name }) => name));
-  const outageSeconds = longestOutageSeconds(requests);
+  const outageSeconds = maxOutageSeconds(requests);
   t.comment(`visitors: ${JSON.stringify(summarize(requests))}; nobody answered for ${outageSeconds} s`);
   t.ok(outageSeconds <= outageLimitSeconds, 'some machine always showed the page');
 

@@ -48,14 +48,14 @@ const four = await source.prepare(recipe, '4');
 const image = hasReleasedImage ? unpackReleasedImage(directory) : openImage(one.imageFile);
 const lab = stageLab(t, image, { memoryMebibytes: 640 });
 const gateway = await lab.addGateway(3, source.port);
-const startedAtMs = performance.now();
+const startedAtMilliseconds = performance.now();
 const machines = await lab.startMachines(3);
 const [first] = machines as [Machine];
 await waitForHa(machines, { limitSeconds: formingLimitSeconds });
 await putKey(first, 'first', 'written before all updates');
 
 function note(t: Test, text: string): void {
-  t.comment(`${Math.round((performance.now() - startedAtMs) / 1_000)} s: ${text}`);
+  t.comment(`${Math.round((performance.now() - startedAtMilliseconds) / 1_000)} s: ${text}`);
 }
 
 function readSystems(): Promise<readonly SystemStatus[]> {
@@ -164,7 +164,7 @@ let updateSeconds = 0;
 await t.test('the cluster updates itself, and every request succeeds by the second attempt', async (t) => {
   two.release();
   await follow(t as Test, ({ text }) => text.includes('installs version 2'));
-  const beganAtMs = performance.now();
+  const beganAtMilliseconds = performance.now();
   const availability = new AvailabilityWatch(machines);
   const writes = startWrites(machines, 'two');
   const visitors = new RetryingClient(pages.length, 700, async (index) => {
@@ -172,7 +172,7 @@ await t.test('the cluster updates itself, and every request succeeds by the seco
   });
   t.teardown(() => Promise.all([availability.stop(), writes.stop(), visitors.stop()]));
   await follow(t as Test, allRun('2'));
-  updateSeconds = (performance.now() - beganAtMs) / 1_000;
+  updateSeconds = (performance.now() - beganAtMilliseconds) / 1_000;
   const [written, visited] = await Promise.all([writes.stop(), visitors.stop()]);
   await expectWrites(t as Test, 'two', written);
   note(t as Test, `high availability was missing for ${availability.stop().join(', ')} s`);

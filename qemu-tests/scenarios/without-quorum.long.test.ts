@@ -65,10 +65,10 @@ t.test('a machine that returns alone serves its application', async (t) => {
 
   registry.close();
   await Promise.all(machines.map((machine) => machine.cutPower()));
-  const startMs = performance.now();
+  const startMilliseconds = performance.now();
   await own.powerOn();
   t.equal(await untilPage(), page, 'the page has its data');
-  t.comment(`${Math.round((performance.now() - startMs) / 1000)} s from power-on until the page was served`);
+  t.comment(`${Math.round((performance.now() - startMilliseconds) / 1000)} s from power-on until the page was served`);
   const { leader, warnings } = await readStatus(own);
   t.equal(leader, null);
   t.match(warnings.join(), /from its local copy.*wait for the quorum.*default\/till/);

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { addressesOf, encodeFrame, FrameReader, isGroupAddress, longestFrameBytes } from './frames.ts';
+import { addressesOf, encodeFrame, FrameReader, isGroupAddress, maxFrameBytes } from './frames.ts';
 
 const frame = Buffer.from('ffffffffffff5254000000010806cafe', 'hex');
 
@@ -25,7 +25,7 @@ t.test('FrameReader finds the frames of a stream that arrives in pieces of any s
 
 t.test('FrameReader refuses a length that no frame can have', async (t) => {
   const giant = Buffer.alloc(4);
-  giant.writeUInt32BE(longestFrameBytes + 1);
+  giant.writeUInt32BE(maxFrameBytes + 1);
   t.throws(() => new FrameReader().push(giant), { name: 'FrameError', code: 'badLength' });
   t.throws(() => new FrameReader().push(Buffer.from([0, 0, 0, 13])), { name: 'FrameError' });
 });

@@ -4,10 +4,10 @@
  */
 
 /** The size of an Ethernet header (destination, source and type). Shorter frames are invalid. */
-export const shortestFrameBytes = 14;
+export const minFrameBytes = 14;
 
 /** QEMU's own limit (NET_BUFSIZE): 64 KiB for segmentation offload, and room for headers. */
-export const longestFrameBytes = 4096 + 65_536;
+export const maxFrameBytes = 4096 + 65_536;
 
 const lengthBytes = 4;
 
@@ -35,7 +35,7 @@ export class FrameReader {
     const frames: Buffer[] = [];
     while (rest.length >= lengthBytes) {
       const length = rest.readUInt32BE();
-      if (length < shortestFrameBytes || length > longestFrameBytes) {
+      if (length < minFrameBytes || length > maxFrameBytes) {
         throw new FrameError(
           `a frame cannot have ${length} bytes: the stream does not come from QEMU, or is damaged`,
         );

@@ -12,7 +12,7 @@ import { addressesOf, type FrameError, FrameReader, isGroupAddress } from './fra
 const fullQueueBytes = 1024 * 1024;
 
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
-export const longestSocketPathBytes = 107;
+export const maxSocketPathBytes = 107;
 
 export class SwitchError extends Error {
   override readonly name = 'SwitchError';
@@ -73,10 +73,10 @@ export class VirtualSwitch {
    */
   async addPort(name: string): Promise<string> {
     const socketPath = path.join(this.#directory, `${name}.net`);
-    if (Buffer.byteLength(socketPath) > longestSocketPathBytes) {
+    if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
       throw new SwitchError(
         'pathTooLong',
-        `The path of a socket can have at most ${longestSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`,
+        `The path of a socket can have at most ${maxSocketPathBytes} bytes, but ${socketPath} has more: use a shorter directory.`,
       );
     }
     const server = net.createServer((socket) => this.#plugIn(port, socket));

@@ -23,7 +23,7 @@ export type AdminAnswer =
 export const operatorMethod = 'operator';
 
 /** The longest line that either side accepts. */
-export const longestLineCharacters = 8 * 1024 * 1024;
+export const maxLineCharacters = 8 * 1024 * 1024;
 
 export type NodeRole = 'voter' | 'standby' | 'spare';
 
@@ -327,7 +327,7 @@ export interface KeyValue {
 
 /**
  * Splits a stream of text into lines. `onLine` gets each line without its line end. Empty lines, and lines
- * that are longer than `longestLineCharacters`, are dropped.
+ * that are longer than `maxLineCharacters`, are dropped.
  */
 export class LineSplitter {
   #pending = '';
@@ -348,7 +348,7 @@ export class LineSplitter {
       this.#dropping = false;
       end = this.#pending.indexOf('\n');
     }
-    if (this.#pending.length > longestLineCharacters) {
+    if (this.#pending.length > maxLineCharacters) {
       this.#pending = '';
       this.#dropping = true;
     }

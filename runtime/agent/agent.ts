@@ -9,7 +9,7 @@ import path from 'node:path';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, type AdminServer, serveAdminConsole, serveAdminSocket } from '../admin/server.ts';
 import { isComplete } from '../config/layers.ts';
-import { type ConfigPlaces, type LoadedConfig, loadConfig } from '../config/load.ts';
+import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../files/durable.ts';
 import type { Saving } from '../journal/save-regularly.ts';
 import { createLog, isWarning, type Log } from '../logging/log.ts';
@@ -32,7 +32,7 @@ import { type Logging, pause, startNode, startWaiting, type Work } from './work.
  * configured also exits as soon as a configuration source provides one. The service manager then restarts the
  * agent. After `trivet join`, the machine becomes a node without a restart of the agent.
  */
-export async function runAgent(places: ConfigPlaces): Promise<void> {
+export async function runAgent(places: ConfigPaths): Promise<void> {
   let saving: Saving | null = null;
   const writeLine = (line: string): void => {
     process.stdout.write(line);
@@ -75,7 +75,7 @@ export async function runAgent(places: ConfigPlaces): Promise<void> {
  * cluster. `trivet join` replaces both.
  */
 class Running {
-  readonly #places: ConfigPlaces;
+  readonly #places: ConfigPaths;
   readonly #systemd: ServiceManager;
   readonly #logging: Logging;
   readonly #ended: PromiseWithResolvers<void>;
@@ -86,7 +86,7 @@ class Running {
   #work: Work;
 
   static async start(
-    places: ConfigPlaces,
+    places: ConfigPaths,
     systemd: ServiceManager,
     logging: Logging,
     ended: PromiseWithResolvers<void>,
@@ -98,7 +98,7 @@ class Running {
   }
 
   private constructor(
-    places: ConfigPlaces,
+    places: ConfigPaths,
     systemd: ServiceManager,
     logging: Logging,
     ended: PromiseWithResolvers<void>,

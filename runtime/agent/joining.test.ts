@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { type ConfigPlaces, loadConfig } from '../config/load.ts';
+import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { joinFile, memberFile } from '../config/member-file.ts';
 import { createLog } from '../logging/log.ts';
 import type { Formation } from './administration/admin-methods.ts';
@@ -19,11 +19,11 @@ const bootFile = (home: string): string => path.join(home, 'trivet.yaml');
  * @param steps the core's successive answers about the progress of joining
  * @param meanwhile called while the node stops
  */
-function desk(t: Test, steps: readonly Formation[], meanwhile: (home: string) => void = () => {}) {
+function handler(t: Test, steps: readonly Formation[], meanwhile: (home: string) => void = () => {}) {
   const home = t.testdir({});
   const image = path.join(home, 'config.yaml');
   writeFileSync(image, JSON.stringify({ dataDirectory: home, discovery: { addresses: ['192.0.2.9'] } }));
-  const places: ConfigPlaces = { image, bootPartition: bootFile(home), collected: null, credentials: null };
+  const places: ConfigPaths = { image, bootPartition: bootFile(home), collected: null, credentials: null };
   let loaded = loadConfig(places);
   let [step, restarts] = [0, 0];
   const joining = new Joining({
@@ -51,7 +51,7 @@ const notYet = (reason: string): Formation => ({ isMember: false, reason, isRefu
 const member: Formation = { isMember: true, reason: '', isRefused: false };
 
 t.test('Joining writes the configuration with all known addresses, and reports each step once', async (t) => {
-  const { home, told, join, config } = desk(t, [notYet('Looking.'), notYet('Looking.'), member]);
+  const { home, told, join, config } = handler(t, [notYet('Looking.'), notYet('Looking.'), member]);
   t.match(await join(), { clusterName: 'edge', clusterId: '0'.repeat(16), already: false });
   t.match(config(), {
     cluster: { name: 'edge', token },
@@ -66,7 +66,7 @@ t.test('Joining writes the configuration with all known addresses, and reports e
 
 t.test('Joining removes its configuration again if the cluster refuses the machine', async (t) => {
   const refusal = { isMember: false, reason: 'This token was used by node 1.', isRefused: true };
-  const { home, join, restarts, config } = desk(t, [notYet('Looking.'), refusal]);
+  const { home, join, restarts, config } = handler(t, [notYet('Looking.'), refusal]);
   await t.rejects(join(), {
     code: 'refused',
     message: 'This token was used by node 1. This machine waits as before.',
@@ -78,7 +78,7 @@ t.test('Joining removes its configuration again if the cluster refuses the machi
 
 t.test('Joining removes its configuration again if another source contradicts it', async (t) => {
   const over = 'cluster: { name: late, secret: 0123456789abcdef }\n';
-  const { home, join } = desk(t, [member], (directory) => writeFileSync(bootFile(directory), over));
+  const { home, join } = handler(t, [member], (directory) => writeFileSync(bootFile(directory), over));
   await t.rejects(join(), {
     code: 'configured',
     message: /contradicts this request: .*cluster\.secret: cannot be set together with cluster\.token/,
@@ -88,7 +88,7 @@ t.test('Joining removes its configuration again if another source contradicts it
 
 t.test('Joining refuses if the machine has become a member of another cluster meanwhile', async (t) => {
   const own = { clusterName: 'other', clusterId: '1'.repeat(16) };
-  const { home, join, config } = desk(t, [member], (directory) =>
+  const { home, join, config } = handler(t, [member], (directory) =>
     writeFileSync(memberFile(directory), JSON.stringify(own)),
   );
   await t.rejects(join(), {
@@ -100,7 +100,7 @@ t.test('Joining refuses if the machine has become a member of another cluster me
 });
 
 t.test('Joining refuses invalid parameters, and a second request while one runs', async (t) => {
-  const { join } = desk(t, [notYet('Looking.'), member]);
+  const { join } = handler(t, [notYet('Looking.'), member]);
   const first = join();
   await t.rejects(join(), { code: 'busy' });
   await first;

@@ -16,7 +16,7 @@ import { loadIdentity } from '../cluster/identity.ts';
 import { loadAuthorities, loadOwnCluster, type OwnCluster } from '../cluster/members/membership.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { joinFile } from '../config/member-file.ts';
-import { addressSchema, mostAddresses, tokenSchema } from '../config/schema.ts';
+import { addressSchema, maxAddresses, tokenSchema } from '../config/schema.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../files/durable.ts';
 import type { Log } from '../logging/log.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
@@ -150,7 +150,7 @@ export class Joining {
     const { clusterName, clusterId } = introduction;
     const { restart, loaded, log } = this.#options;
     const { home, config } = loaded();
-    const known = [...new Set([...addresses, ...config.discovery.addresses])].slice(0, mostAddresses);
+    const known = [...new Set([...addresses, ...config.discovery.addresses])].slice(0, maxAddresses);
     const text = stringify({ cluster: { name: clusterName, token }, discovery: { addresses: known } });
     log.warn({ cluster: clusterName }, 'this machine was told to join a cluster, and starts to do so');
     await restart(() => {

@@ -8,9 +8,9 @@ import { explainRestart, recordStart, recordStop } from './unplanned-restart.ts'
 t.test('explainRestart reports only a boot that followed no shutdown', async (t) => {
   const directory = t.testdir({ 'boot.json': '\0\0', log: { '1.log': '' } });
   utimesSync(`${directory}/log/1.log`, 0, new Date('2090-01-01T10:00Z'));
-  const start = (id: string, byWatchdog = false, uptimeMs = 60_000): string => {
-    recordStart(directory, { id, byWatchdog, uptimeMs });
-    return explainRestart(directory, { id, byWatchdog, uptimeMs }, Date.parse('2090-01-01T12:01Z')).join();
+  const start = (id: string, byWatchdog = false, uptimeMilliseconds = 60_000): string => {
+    recordStart(directory, { id, byWatchdog, uptimeMilliseconds });
+    return explainRestart(directory, { id, byWatchdog, uptimeMilliseconds }, Date.parse('2090-01-01T12:01Z')).join();
   };
   t.equal(start('a'), '', 'a damaged record');
   t.equal(start('a'), '', 'only the agent has crashed');

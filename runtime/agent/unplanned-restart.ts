@@ -19,7 +19,7 @@ type BootRecord = z.infer<typeof recordSchema>;
 export interface Boot {
   readonly id: string;
   readonly byWatchdog: boolean;
-  readonly uptimeMs: number;
+  readonly uptimeMilliseconds: number;
 }
 
 /** `WDIOF_CARDRESET` in linux/watchdog.h. Not every driver reports it. */
@@ -32,7 +32,7 @@ export function readBoot(): Boot {
   return {
     id: text('/proc/sys/kernel/random/boot_id'),
     byWatchdog: (Number(text('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
-    uptimeMs: os.uptime() * 1000,
+    uptimeMilliseconds: os.uptime() * 1000,
   };
 }
 
@@ -55,15 +55,15 @@ export function recordStop(dataDirectory: string): void {
 export function explainRestart(
   dataDirectory: string,
   boot = readBoot(),
-  nowMs = Date.now(),
+  nowMilliseconds = Date.now(),
 ): readonly string[] {
   const { bootId, crash = null } = readRecord(dataDirectory) ?? {};
-  if (bootId !== boot.id || crash === null || boot.uptimeMs > shownMilliseconds) return [];
+  if (bootId !== boot.id || crash === null || boot.uptimeMilliseconds > shownMilliseconds) return [];
   const cause = crash.byWatchdog
     ? 'it hung, and its watchdog reset it'
     : 'it lost power, was reset by a person or its watchdog, or its kernel crashed';
   return [
-    `This machine started at ${minuteOf(nowMs - boot.uptimeMs)} without a shutdown: ${cause}. It last stored data at about ${minuteOf(crash.lastWriteMs)}. For its last messages: trivet logs --previous`,
+    `This machine started at ${minuteOf(nowMilliseconds - boot.uptimeMilliseconds)} without a shutdown: ${cause}. It last stored data at about ${minuteOf(crash.lastWriteMs)}. For its last messages: trivet logs --previous`,
   ];
 }
 

@@ -12,7 +12,7 @@ import { plainAddress } from '../peers/address-book.ts';
 import { openPeerPort } from '../peers/listener.ts';
 import { RpcError } from '../peers/rpc.ts';
 import { fingerprintOf } from '../peers/trust.ts';
-import { openOperatorDoor } from './administration/operator-door.ts';
+import { openOperatorListener } from './administration/operator-door.ts';
 import { startWorker } from './core/start-worker.ts';
 import { RefusalLog } from './member/refusal-log.ts';
 
@@ -56,7 +56,7 @@ export async function openWaitingPort(
       onRaft: (socket) => void socket.destroy(),
       onRpc: (socket) => void socket.destroy(),
       onEnrolment: (socket) => void socket.destroy(),
-      ...openOperatorDoor(config, {
+      ...openOperatorListener(config, {
         hello: async () => {
           const { clusterName, self } = await status();
           return { clusterName, clusterId: null, name: self.name, ca: '', history: '' };

@@ -80,7 +80,7 @@ t.test('openBackup refuses damaged, foreign and missing files with different err
   const file = path.join(directory, 'b');
   await writeBackup(file, header, pieces, quiet);
   const good = readFileSync(file);
-  const judge = async (bytes: Uint8Array): Promise<string> => {
+  const decide = async (bytes: Uint8Array): Promise<string> => {
     writeFileSync(file, bytes);
     return openBackup(file).then(
       async (backup) => {
@@ -90,21 +90,21 @@ t.test('openBackup refuses damaged, foreign and missing files with different err
       (error: { code?: string }) => error.code ?? String(error),
     );
   };
-  t.equal(await judge(good), 'good');
-  t.equal(await judge(Buffer.from('something else')), 'noBackup');
-  t.equal(await judge(Buffer.alloc(0)), 'noBackup');
+  t.equal(await decide(good), 'good');
+  t.equal(await decide(Buffer.from('something else')), 'noBackup');
+  t.equal(await decide(Buffer.alloc(0)), 'noBackup');
   t.equal(
-    await judge(Buffer.from(good.toString('latin1').replace('trivet backup 1', 'trivet backup 9'), 'latin1')),
+    await decide(Buffer.from(good.toString('latin1').replace('trivet backup 1', 'trivet backup 9'), 'latin1')),
     'version',
   );
-  t.equal(await judge(good.subarray(0, good.length - 1)), 'damaged');
-  t.equal(await judge(Buffer.concat([good, Buffer.from('x')])), 'damaged');
-  t.equal(await judge(good.subarray(0, 40)), 'damaged');
+  t.equal(await decide(good.subarray(0, good.length - 1)), 'damaged');
+  t.equal(await decide(Buffer.concat([good, Buffer.from('x')])), 'damaged');
+  t.equal(await decide(good.subarray(0, 40)), 'damaged');
   for (let at = 0; at < good.length; at += at < 700 ? 7 : 9973) {
     const flipped = Buffer.from(good);
     flipped[at] = flipped[at]! ^ 1;
     t.notOk(existsSync(`${file}.part`));
-    t.not(await judge(flipped), 'good', `a bit flipped at ${at}`);
+    t.not(await decide(flipped), 'good', `a bit flipped at ${at}`);
   }
   await t.rejects(openBackup(path.join(directory, 'missing')), { code: 'io' });
 });

@@ -27,7 +27,7 @@ const waitLimitMilliseconds = 60_000;
 export async function statusOf(member: Member): Promise<StoreStatus> {
   const store = new EtcdStore({
     endpoints: [member.endpoint],
-    surroundings: { clock: realClock, random: Math.random },
+    dependencies: { clock: realClock, random: Math.random },
     limitMilliseconds: 2_000,
   });
   try {

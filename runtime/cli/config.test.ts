@@ -14,7 +14,7 @@ import { startMetadataServer } from '../config/collect/testing/metadata-server.t
 import { commonMachine, simulatedClouds, writeDmi } from '../config/collect/testing/simulated-clouds.ts';
 import { startWireServer } from '../config/collect/testing/wire-server.ts';
 import { mainFile } from '../testing/program.ts';
-import { devicePlaces } from './config.ts';
+import { deviceConfigPaths } from './config.ts';
 
 const mark = 'TRIVET_CONFIG_TEST_INSIDE';
 const collectedFile = '/run/trivet/config/platform.json';
@@ -283,7 +283,7 @@ function testUnits(): void {
   t.test('the image’s systemd units use the paths and options of the command', async (t) => {
     const units = path.resolve(import.meta.dirname, '../../image/units');
     const read = (name: string): string => readFileSync(path.join(units, name), 'utf8');
-    const { image, bootPartition, collected } = devicePlaces;
+    const { image, bootPartition, collected } = deviceConfigPaths;
     const agent = `/usr/bin/trivet agent --config ${image} --over ${bootPartition} --collected ${collected} --credentials %d`;
     t.match(read('system/trivet.service'), new RegExp(`^ExecStart=${agent}$`, 'm'));
     t.match(

@@ -9,13 +9,13 @@ import { existsSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
 import { forgetIn, unableMessage } from '../agent/forget-secrets.ts';
-import { collectConfig, collectPlaces, reportStart, writeCollected } from '../config/collect/collect.ts';
+import { collectConfig, collectPaths, reportStart, writeCollected } from '../config/collect/collect.ts';
 import { type ConfigReport, explainConfig } from '../config/explain.ts';
 import type { Sight } from '../config/layers.ts';
-import { type ConfigPlaces, loadConfig } from '../config/load.ts';
-import { machinePlaces, setUpMachine } from '../config/machine/set-up-machine.ts';
+import { type ConfigPaths, loadConfig } from '../config/load.ts';
+import { machinePaths, setUpMachine } from '../config/machine/set-up-machine.ts';
 import { memberFile } from '../config/member-file.ts';
-import { places } from '../install/places.ts';
+import { installPaths } from '../install/places.ts';
 import { withWritableBootPartition } from '../updates/boot-partition.ts';
 import { readDevice } from '../updates/device.ts';
 import { formatExplained, valuesTree } from './config-lines.ts';
@@ -35,9 +35,9 @@ export interface ConfigOptions {
  * what the units use: the agent's unit has a directory of its own (`%d`), whereas this command reads the
  * system's credentials.
  */
-export const devicePlaces: ConfigPlaces & { readonly collected: string; readonly bootPartition: string } = {
+export const deviceConfigPaths: ConfigPaths & { readonly collected: string; readonly bootPartition: string } = {
   image: '/etc/trivet/config.yaml',
-  bootPartition: existsSync(places.record) ? places.config : '/efi/trivet.yaml',
+  bootPartition: existsSync(installPaths.record) ? installPaths.config : '/efi/trivet.yaml',
   collected: '/run/trivet/config/platform.json',
   credentials: '/run/credentials/@system',
 };
@@ -70,7 +70,7 @@ async function fetchReport(agent: AgentAddress): Promise<ConfigReport> {
     if (typeof agent !== 'string' || !isAdminError(error) || error.code !== 'unreachable') throw error;
     process.stderr.write(`${error.message} This is the configuration in the machine's files:\n`);
     try {
-      return explainConfig(loadConfig(devicePlaces));
+      return explainConfig(loadConfig(deviceConfigPaths));
     } catch (cause) {
       throw new CommandError((cause as Error).message);
     }
@@ -84,8 +84,8 @@ function formatReport(report: ConfigReport, { explain, json }: ConfigOptions): s
 
 /** Implements `trivet config collect`. Fails if the platform does not answer, so that systemd tries again. */
 async function collect(seconds: number): Promise<void> {
-  const collected = await collectConfig(collectPlaces, seconds * 1000);
-  writeCollected(devicePlaces.collected, collected);
+  const collected = await collectConfig(collectPaths, seconds * 1000);
+  writeCollected(deviceConfigPaths.collected, collected);
   if (collected.sight.kind === 'unreadable') throw new CommandError(collected.sight.problem);
   process.stdout.write(`${tellSight(collected.place, collected.sight)}\n`);
 }
@@ -98,7 +98,7 @@ const dataLimitMilliseconds = 600_000;
  * settings have problems, the agent later reports them again in its status.
  */
 async function machine(): Promise<void> {
-  const { place, serves, problem, remarks } = await setUpMachine(machinePlaces, dataLimitMilliseconds);
+  const { place, serves, problem, remarks } = await setUpMachine(machinePaths, dataLimitMilliseconds);
   const outcomes = {
     now: `The machine uses the settings in ${place}.`,
     kept: `The machine uses the last valid version of ${place}.`,
@@ -112,7 +112,7 @@ async function machine(): Promise<void> {
  * arrive.
  */
 async function reportReady(seconds: number): Promise<void> {
-  const problem = await reportStart(collectPlaces, seconds * 1000);
+  const problem = await reportStart(collectPaths, seconds * 1000);
   if (problem !== null) throw new CommandError(problem);
 }
 
@@ -121,11 +121,11 @@ async function reportReady(seconds: number): Promise<void> {
  * boot partition is mounted read-only.
  */
 async function forget(): Promise<void> {
-  if (!existsSync(memberFile(loadConfig(devicePlaces).home)))
+  if (!existsSync(memberFile(loadConfig(deviceConfigPaths).home)))
     throw new CommandError(
       'This machine is not a member of a cluster, so it still needs its secret. Nothing was done.',
     );
-  const file = devicePlaces.bootPartition;
+  const file = deviceConfigPaths.bootPartition;
   const outcome = await withWritableBootPartition(readDevice(), () => forgetIn(file));
   if (outcome === 'unable') throw new CommandError(unableMessage(file));
   const what = outcome === 'taken' ? 'was taken out of' : 'is not in';

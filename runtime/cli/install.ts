@@ -8,11 +8,11 @@ import { askAgent } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { checkPartialConfig } from '../config/partial.ts';
 import { checkEngine, chooseEngine } from '../install/engine.ts';
-import { judgeMachine } from '../install/judge-machine.ts';
+import { validateMachine } from '../install/judge-machine.ts';
 import { readConfigFacts, writeConfig } from '../install/machine-config.ts';
 import { observeMachine } from '../install/observe-machine.ts';
 import { readPackedFiles } from '../install/packed-files.ts';
-import { places } from '../install/places.ts';
+import { installPaths } from '../install/places.ts';
 import { planFiles } from '../install/plan-files.ts';
 import { thisMachine } from '../install/this-machine.ts';
 import { startUnits, writeInstallation } from '../install/write-installation.ts';
@@ -45,7 +45,7 @@ export interface InstallOptions {
   readonly json: boolean;
 }
 
-const socket = `${places.runtime}/trivet.sock`;
+const socket = `${installPaths.runtime}/trivet.sock`;
 const pauseMilliseconds = 1_000;
 
 export async function installCommand(given: InstallOptions): Promise<void> {
@@ -57,12 +57,12 @@ export async function installCommand(given: InstallOptions): Promise<void> {
     );
   const facts = observeMachine(machine);
   // Check the machine before the person has to answer questions.
-  refuse(judgeMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
-  const options = await completeOptions(given, existsSync(machine.at(places.config)));
+  refuse(validateMachine(facts, { ports: [], containers: false, hasEngine: true }).refusals);
+  const options = await completeOptions(given, existsSync(machine.at(installPaths.config)));
   const config = chooseConfig(options);
-  const settings = readConfigFacts(config ?? readFileSync(machine.at(places.config), 'utf8'));
-  const hasEngine = options.engine !== undefined || existsSync(machine.at(places.engine));
-  const { refusals, withoutContainers, hints } = judgeMachine(facts, { ...settings, hasEngine });
+  const settings = readConfigFacts(config ?? readFileSync(machine.at(installPaths.config), 'utf8'));
+  const hasEngine = options.engine !== undefined || existsSync(machine.at(installPaths.engine));
+  const { refusals, withoutContainers, hints } = validateMachine(facts, { ...settings, hasEngine });
   refuse(refusals);
 
   const say = (line: string): void => void process.stderr.write(`${line}\n`);
@@ -70,7 +70,7 @@ export async function installCommand(given: InstallOptions): Promise<void> {
   if (engineArchive !== null) checkEngine(machine, engineArchive);
   const engine = withoutContainers === null ? chooseEngine(hasEngine, facts.programs) : null;
   const plan = planFiles(packed, engine, config);
-  say(`Installing Trivet ${version} in ${places.library}`);
+  say(`Installing Trivet ${version} in ${installPaths.library}`);
   const executable = process.execPath;
   const hasChanged = writeInstallation(machine, { plan, version, executable, engineArchive });
   startUnits(machine, plan, hasChanged);
@@ -194,7 +194,7 @@ function report(
     `This machine (${self.name}) is a member of ${clusterName} (${clusterId}).`,
     ...(withoutContainers === null ? [] : [`It runs no containers: ${withoutContainers}.`]),
     ...hints,
-    `Next: "trivet status" shows the cluster, and "trivet uninstall" removes Trivet. The configuration is in ${places.config}.`,
+    `Next: "trivet status" shows the cluster, and "trivet uninstall" removes Trivet. The configuration is in ${installPaths.config}.`,
   ];
   process.stdout.write(`${lines.join('\n')}\n`);
 }

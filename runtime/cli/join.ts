@@ -18,7 +18,7 @@ export interface JoinOptions {
 }
 
 const maxAddresses = 16;
-const longestSeconds = 3_600;
+const maxSeconds = 3_600;
 /** Additional time for the agent to clean up after its time limit. */
 const marginMilliseconds = 30_000;
 
@@ -66,7 +66,7 @@ export function readParams(
   }
   if (given === undefined)
     throw usageError('join needs --token TOKEN: make one on a member (trivet token create).');
-  if (timeout > longestSeconds) throw usageError(`--timeout must be at most ${longestSeconds}.`);
+  if (timeout > maxSeconds) throw usageError(`--timeout must be at most ${maxSeconds}.`);
   const token = given === '-' ? readFileSync(0, 'utf8').trim() : given;
   // Do not show the token, because it admits machines to a cluster.
   if (parseToken(token) === null)

@@ -7,7 +7,7 @@ import { parse, stringify } from 'yaml';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
 import { requireText } from '../config/checked-yaml.ts';
-import { explainUnknown, longestPartCharacters, settableFields, treeOf } from '../config/cluster-settings.ts';
+import { explainUnknown, maxPartCharacters, settableFields, treeOf } from '../config/cluster-settings.ts';
 import { checkPartialConfig } from '../config/partial.ts';
 import { isCaFile } from '../config/registries-schema.ts';
 import { refuseText, YamlFaultsError } from '../config/yaml-faults.ts';
@@ -80,7 +80,7 @@ function withCaText(registry: { readonly ca?: unknown } | null): unknown {
   const file = registry.ca;
   try {
     const found = statSync(file);
-    if (found.isFile() && found.size <= longestPartCharacters.registries)
+    if (found.isFile() && found.size <= maxPartCharacters.registries)
       return { ...registry, ca: requireText(readFileSync(file), file) };
   } catch {
     // The message below covers a missing, unreadable or binary file.

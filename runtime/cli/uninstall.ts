@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs';
 import { askAgent, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { places } from '../install/places.ts';
+import { installPaths } from '../install/places.ts';
 import { readRecord } from '../install/record.ts';
 import { removeInstallation } from '../install/remove-installation.ts';
 import { thisMachine } from '../install/this-machine.ts';
@@ -23,19 +23,19 @@ export interface UninstallOptions {
   readonly json: boolean;
 }
 
-const socket = `${places.runtime}/trivet.sock`;
+const socket = `${installPaths.runtime}/trivet.sock`;
 
 export async function uninstallCommand(options: UninstallOptions): Promise<void> {
   const { json } = options;
   const machine = thisMachine();
-  if (existsSync(machine.at(places.imageFacts)))
+  if (existsSync(machine.at(installPaths.imageFacts)))
     throw new CommandError('This machine runs an image of Trivet. For a factory reset: trivet reset');
   if (!machine.isRoot) throw new CommandError('Only root can remove Trivet: repeat the command with sudo.');
   const record = readRecord(machine);
   if (record === null)
-    throw new CommandError(`Trivet is not installed on this machine: there is no ${places.record}.`);
+    throw new CommandError(`Trivet is not installed on this machine: there is no ${installPaths.record}.`);
   const status = (await askAgent(socket, 'status').catch(() => null)) as ClusterStatus | null;
-  const deleteData = await decideData(options, existsSync(machine.at(places.data)));
+  const deleteData = await decideData(options, existsSync(machine.at(installPaths.data)));
   const isMember = status?.self.state === 'member' && status.nodes.length > 1;
   const leaves = isMember && (await decideLeaving(options, status));
   if (leaves) await leaveCluster();
@@ -43,7 +43,7 @@ export async function uninstallCommand(options: UninstallOptions): Promise<void>
   if (problems.length > 0)
     throw new CommandError(`${problems.join('\n')}\nRepeat the command to remove the rest.`);
   const advice = isMember && !leaves ? adviseRemoval(status) : null;
-  const kept = deleteData || !existsSync(machine.at(places.data)) ? null : places.data;
+  const kept = deleteData || !existsSync(machine.at(installPaths.data)) ? null : installPaths.data;
   if (json) process.stdout.write(`${JSON.stringify({ removed: true, kept, advice }, null, 2)}\n`);
   else process.stdout.write(format(kept, advice));
 }
@@ -73,10 +73,10 @@ async function decideData(
   if (deleteData || keepData || !hasData) return deleteData;
   if (yes || !canAsk())
     throw usageError(
-      `Add --delete-data or --keep-data: ${places.data} has this node's data. Nothing was removed.`,
+      `Add --delete-data or --keep-data: ${installPaths.data} has this node's data. Nothing was removed.`,
     );
   return await confirm(
-    `Delete the node's identity, its copy of the cluster's data, and the volumes of its pods (${places.data})?`,
+    `Delete the node's identity, its copy of the cluster's data, and the volumes of its pods (${installPaths.data})?`,
   );
 }
 

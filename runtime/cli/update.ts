@@ -139,7 +139,7 @@ function acceptedKeys(
 }
 
 /**
- * Saves the machine's current condition. During the trial of the new version, `judgeHealth` compares the new
+ * Saves the machine's current condition. During the trial of the new version, `decideHealth` compares the new
  * condition with the saved one. If saving fails, for example because the data partition is full, the trial
  * has fewer checks.
  */

@@ -7,7 +7,7 @@ import { hash } from 'node:crypto';
 import {
   type ConfigInForce,
   joinParts,
-  judgeSettings,
+  validateSettings,
   overlaySettings,
   parseSettings,
   type Settings,
@@ -88,7 +88,7 @@ export function openSettingsKeeper(
       apply();
       // The certificates of registries would fill the console.
       log.info(part === 'settings' ? { settings: heard } : {}, `the cluster’s ${part} have changed`);
-      for (const problem of judgeSettings(heard).problems) log.warn(`a setting of the cluster: ${problem}`);
+      for (const problem of validateSettings(heard).problems) log.warn(`a setting of the cluster: ${problem}`);
       save(part, text);
     },
     hearEdition: (heard) => {

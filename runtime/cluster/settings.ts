@@ -10,7 +10,7 @@ import {
   encodeSettings,
   explainUnknown,
   joinParts,
-  longestPartCharacters,
+  maxPartCharacters,
   parseSettings,
   partOf,
   type Settings,
@@ -87,10 +87,10 @@ async function change(
   for (let attempts = 0; attempts < maxAttempts; attempts += 1) {
     const { text: before, revision } = readSettings(context.replica.machine.view, part);
     const after = encodeSettings(changed(parseSettings(before, part) ?? {}, params));
-    if (after.length > longestPartCharacters[part])
+    if (after.length > maxPartCharacters[part])
       throw new RpcError(
         'invalid',
-        `${params.key} is too long: all ${part} together can have ${longestPartCharacters[part]} characters.`,
+        `${params.key} is too long: all ${part} together can have ${maxPartCharacters[part]} characters.`,
       );
     const { succeeded } = await context.store.transact({
       compare: [{ target: 'modifyRevision', key: settingsKey, is: revision }],

@@ -3,8 +3,8 @@ import t from 'tap';
 import {
   encodeSettings,
   explainUnknown,
-  judgeSettings,
-  longestPartCharacters,
+  validateSettings,
+  maxPartCharacters,
   overlaySettings,
   parseSettings,
   settableFields,
@@ -35,7 +35,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     t.equal(valueAt(key) === undefined, optional.includes(key), key);
 });
 
-t.test('judgeSettings checks each setting separately', async (t) => {
+t.test('validateSettings checks each setting separately', async (t) => {
   const settings = {
     'roles.voters': 5,
     'roles.standbys': 99,
@@ -44,7 +44,7 @@ t.test('judgeSettings checks each setting separately', async (t) => {
     'of.a.newer\u001bversion': [1],
     __proto__x: 1,
   };
-  const { accepted, tree, problems } = judgeSettings(settings);
+  const { accepted, tree, problems } = validateSettings(settings);
   t.same(accepted, { 'roles.voters': 5, 'cluster.enrolment.nodes': 7 });
   t.same(tree, { roles: { voters: 5 }, cluster: { enrolment: { nodes: 7 } } });
   t.match(problems, [
@@ -108,7 +108,7 @@ t.test('explainUnknown suggests the nearest setting, or lists all settings', asy
 });
 
 t.test('parseSettings never throws, and its result can be applied and encoded again', async (t) => {
-  t.equal(parseSettings(`{"a":"${'x'.repeat(longestPartCharacters.settings)}"}`), null);
+  t.equal(parseSettings(`{"a":"${'x'.repeat(maxPartCharacters.settings)}"}`), null);
   t.same(parseSettings('{"b":1,"a":2}'), { a: 2, b: 1 });
   t.equal(encodeSettings({ b: 1, a: 2 }), '{"a":2,"b":1}');
   const key = fc.oneof(

@@ -56,7 +56,7 @@ export const settingsParts = ['settings', 'registries'] as const;
 export type SettingsPart = (typeof settingsParts)[number];
 
 /** The maximum length of each part, as encoded text. */
-export const longestPartCharacters = { settings: 16 * 1024, registries: 64 * 1024 } as const;
+export const maxPartCharacters = { settings: 16 * 1024, registries: 64 * 1024 } as const;
 
 export function partOf(key: string): SettingsPart {
   return key === 'registries' ? 'registries' : 'settings';
@@ -71,7 +71,7 @@ export function joinParts(textOf: (part: SettingsPart) => string): Settings {
 
 /** Returns null if the text is not a map of settings. */
 export function parseSettings(text: string, part: SettingsPart = 'settings'): Settings | null {
-  if (text.length > longestPartCharacters[part]) return null;
+  if (text.length > maxPartCharacters[part]) return null;
   try {
     const value: unknown = JSON.parse(text);
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : null;
@@ -85,7 +85,7 @@ export function encodeSettings(settings: Settings): string {
   return JSON.stringify(Object.fromEntries(Object.entries(settings).sort(([a], [b]) => (a < b ? -1 : 1))));
 }
 
-export interface JudgedSettings {
+export interface ValidatedSettings {
   readonly accepted: Settings;
   /** The accepted settings, as nested objects like those of a configuration. */
   readonly tree: Readonly<Record<string, unknown>>;
@@ -94,13 +94,13 @@ export interface JudgedSettings {
 }
 
 /** Checks each setting separately, so that an invalid or unknown one does not affect the others. */
-export function judgeSettings(settings: Settings): JudgedSettings {
-  const judged = Object.entries(settings).map(([key, value]) => ({ key, value, problem: judge(key, value) }));
-  const accepted = judged.filter(({ problem }) => problem === null);
+export function validateSettings(settings: Settings): ValidatedSettings {
+  const verdict = Object.entries(settings).map(([key, value]) => ({ key, value, problem: decide(key, value) }));
+  const accepted = verdict.filter(({ problem }) => problem === null);
   return {
     accepted: Object.fromEntries(accepted.map(({ key, value }) => [key, value])),
     tree: accepted.reduce((tree, { key, value }) => put(tree, key.split('.'), value), {}),
-    problems: judged.flatMap(({ problem }) => problem ?? []),
+    problems: verdict.flatMap(({ problem }) => problem ?? []),
   };
 }
 
@@ -111,7 +111,7 @@ export function treeOf(key: string, value: unknown): Readonly<Record<string, unk
 
 /** Returns the configuration with all accepted settings. */
 export function overlaySettings(base: Config, settings: Settings): Config {
-  const { accepted } = judgeSettings(settings);
+  const { accepted } = validateSettings(settings);
   let config: Record<string, unknown> = { ...base };
   for (const [key, value] of Object.entries(accepted)) config = put(config, key.split('.'), value);
   return config as Config;
@@ -126,7 +126,7 @@ export function explainUnknown(key: string): string | null {
   return `the cluster has no setting "${key}": ${right}; all other fields are set on each machine (in trivet.yaml on its boot partition; see trivet config --explain)`;
 }
 
-function judge(key: string, value: unknown): string | null {
+function decide(key: string, value: unknown): string | null {
   if (!Object.hasOwn(settableFields, key))
     return `${printable(key)} is a setting that this version does not know: it is kept, but has no effect`;
   const issue = partialConfigSchema.safeParse(treeOf(key, value)).error?.issues[0];

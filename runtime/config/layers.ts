@@ -5,7 +5,7 @@
  */
 import type * as z from 'zod';
 import { hasOnlyComments, parseCheckedYaml } from './checked-yaml.ts';
-import { judgeSettings, overlaySettings, type Settings } from './cluster-settings.ts';
+import { validateSettings, overlaySettings, type Settings } from './cluster-settings.ts';
 import { type Tags, tagNames } from './collect/tags.ts';
 import { findConflicts } from './conflicts.ts';
 import { type Config, configSchema, memberClusterSchema } from './schema.ts';
@@ -141,7 +141,7 @@ export function readImageConfig(
     own,
     lineOf,
   };
-  return { ...judge(value, [layer]), written, schema };
+  return { ...decide(value, [layer]), written, schema };
 }
 
 /** @param over from the lowest priority to the highest */
@@ -153,10 +153,10 @@ export function stackSources(image: StackedConfig & Below, over: readonly Observ
     if (put !== null) below = put;
     layers.push(layer);
   }
-  return judge(below.config, layers);
+  return decide(below.config, layers);
 }
 
-function judge(config: OpenConfig, layers: readonly Layer[]): StackedConfig {
+function decide(config: OpenConfig, layers: readonly Layer[]): StackedConfig {
   const state = isComplete(config) ? 'complete' : 'waiting';
   return { state, config, base: config, settings: null, layers: withConflicts(config, layers) };
 }
@@ -249,7 +249,7 @@ export function withSettings(stacked: StackedConfig, settings: Settings | null):
   const { base } = stacked;
   const layers = stacked.layers.filter(({ name }) => name !== 'cluster');
   if (settings === null || !isComplete(base)) return { ...stacked, config: base, settings: null, layers };
-  const { tree, problems } = judgeSettings(settings);
+  const { tree, problems } = validateSettings(settings);
   const layer: Layer = {
     name: 'cluster',
     title: "The configuration from the cluster's settings",

@@ -37,7 +37,7 @@ class ConfigFileError extends Error {
 }
 
 /** The paths of the sources; null for a source that is not used. */
-export interface ConfigPlaces {
+export interface ConfigPaths {
   /** The image's own configuration. */
   readonly image: string;
   /** The file on the boot partition. */
@@ -75,27 +75,27 @@ const keptNames = {
  * cannot be read, and `YamlFaultsError` if it is invalid. Problems with other sources are reported in their
  * layers.
  */
-export function loadConfig(places: ConfigPlaces): LoadedConfig {
-  const image = readImageConfig(readImageFile(places.image), places.image, needsNoSecret);
+export function loadConfig(paths: ConfigPaths): LoadedConfig {
+  const image = readImageConfig(readImageFile(paths.image), paths.image, needsNoSecret);
   const home = image.config.dataDirectory;
   const keptFile = (name: keyof typeof keptNames): string => path.join(home, keptNames[name]);
   const kept = (name: keyof typeof keptNames): { name: typeof name; kept: string | null } => ({
     name,
     kept: readIfPresent(keptFile(name)),
   });
-  const machine = lookAtOwnSettings(places, image.config);
+  const machine = lookAtOwnSettings(paths, image.config);
   const sources = stackSources(image, [
     ...machine.sources,
-    ...(places.bootPartition === null
+    ...(paths.bootPartition === null
       ? []
-      : [{ ...lookAtBootPartition(places.bootPartition), ...kept('bootPartition') }]),
-    ...(places.collected === null ? [] : [{ ...lookAtPlatform(places.collected), ...kept('platform') }]),
-    ...(places.credentials === null
+      : [{ ...lookAtBootPartition(paths.bootPartition), ...kept('bootPartition') }]),
+    ...(paths.collected === null ? [] : [{ ...lookAtPlatform(paths.collected), ...kept('platform') }]),
+    ...(paths.credentials === null
       ? []
-      : [{ ...lookAtCredential(places.credentials), ...kept('credential') }]),
+      : [{ ...lookAtCredential(paths.credentials), ...kept('credential') }]),
     ...lookAtJoin(home),
   ]);
-  const tags = places.collected === null ? noTags : lookAtTags(places.collected, tagsFile(home));
+  const tags = paths.collected === null ? noTags : lookAtTags(paths.collected, tagsFile(home));
   const own = isMember(image.config) ? withoutForeignSecret(sources) : sources;
   const tagged = tags.tags === null ? own : withTags(own, tags.tags, tags.note);
   const stacked = withSettings(tagged, isMember(image.config) ? lookAtSettings(home) : null);
@@ -123,7 +123,7 @@ function isMember({ dataDirectory }: OpenConfig): boolean {
  * Reads the result of `trivet config machine`, which is stored in the same directory as the result of
  * `trivet config collect`.
  */
-function lookAtOwnSettings({ collected, bootPartition }: ConfigPlaces, config: OpenConfig): MachineLook {
+function lookAtOwnSettings({ collected, bootPartition }: ConfigPaths, config: OpenConfig): MachineLook {
   if (collected === null || bootPartition === null) return { sources: [], toKeep: [] };
   const state = path.join(path.dirname(collected), path.basename(machineStateFile));
   return lookAtMachine(state, path.dirname(bootPartition), config.dataDirectory, isMember(config));

@@ -4,7 +4,7 @@
  */
 import { parseCheckedYaml, type UnknownFields } from './checked-yaml.ts';
 import { findConflicts } from './conflicts.ts';
-import { longestConfigCharacters, partialConfigSchema } from './schema.ts';
+import { maxConfigCharacters, partialConfigSchema } from './schema.ts';
 import { refuseText } from './yaml-faults.ts';
 
 const schema = partialConfigSchema.superRefine((config, context) => {
@@ -22,8 +22,8 @@ export function checkPartialConfig(
   file: string,
   unknownFields: UnknownFields = 'refused',
 ): readonly string[] {
-  if (text.length > longestConfigCharacters) {
-    const message = `it has ${text.length} characters, but a device reads at most ${longestConfigCharacters}: move some of its fields into the configuration of the image`;
+  if (text.length > maxConfigCharacters) {
+    const message = `it has ${text.length} characters, but a device reads at most ${maxConfigCharacters}: move some of its fields into the configuration of the image`;
     throw refuseText(file, message);
   }
   const noMap = 'a configuration is a map of fields, such as "node: { name: edge-1 }"';

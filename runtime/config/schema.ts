@@ -25,7 +25,7 @@ export const secretMinimumLength = 16;
  * The longest text that a device reads as a configuration. The limit saves memory: a parsed YAML text needs
  * many times the memory of the text itself.
  */
-export const longestConfigCharacters = 64 * 1024;
+export const maxConfigCharacters = 64 * 1024;
 
 /** A DNS label. Cluster and node names must be labels, because they appear in mDNS and in certificates. */
 export const dnsLabelSchema = z
@@ -167,13 +167,13 @@ export const clusterSchema = clusterFields
 export const memberClusterSchema = clusterFields
   .refine(({ secret, token }) => secret === undefined || token === undefined, secretBesideToken)
   .refine(({ token, voucher }) => token === undefined || voucher === undefined, voucherBesideToken);
-export const mostAddresses = 64;
+export const maxAddresses = 64;
 /** A label of a host name (RFC 1123). */
 const labelPattern = /^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/;
-const longestName = 253;
+const maxName = 253;
 
 function isHostName(text: string): boolean {
-  return text.length <= longestName && text.split('.').every((label) => labelPattern.test(label));
+  return text.length <= maxName && text.split('.').every((label) => labelPattern.test(label));
 }
 
 /** `host:port`. The default port is 7443. IPv6 addresses have brackets. */
@@ -198,7 +198,7 @@ const discoverySchema = z.strictObject({
     ),
   addresses: z
     .array(addressSchema)
-    .max(mostAddresses)
+    .max(maxAddresses)
     .default([])
     .describe(
       'Addresses and host names of peers, in addition to those from multicast DNS, as `HOST` or `HOST:PORT`. All addresses of a name are tried.',

@@ -12,9 +12,9 @@ const secretSteps = /secret|token|voucher|password|passphrase|psk|wifi|proxy/i;
  * Longer values are not shown. A cluster's secret always has more characters, and a misspelled word usually
  * has fewer.
  */
-const longestShown = 15;
+const maxShown = 15;
 /** The limit in the `cluster` section, where a misplaced secret is more likely. */
-const longestShownInCluster = 7;
+const maxShownInCluster = 7;
 
 /** Returns the end of a message such as "must be a list, not …". */
 export function showValue(value: unknown, path: readonly PropertyKey[]): string {
@@ -33,12 +33,12 @@ export function showValue(value: unknown, path: readonly PropertyKey[]): string 
  */
 export function showName(name: string, isNearKnown: boolean): string {
   const shown = name.replace(/[^\x20-\x7e\u00a1-\u024f]/g, '?');
-  return isNearKnown || name.length <= longestShown
+  return isNearKnown || name.length <= maxShown
     ? shown
     : `${shown.slice(0, 3)}… (${name.length} characters)`;
 }
 
 function mayShow(text: string, path: readonly PropertyKey[]): boolean {
   if (path.some((step) => secretSteps.test(String(step)))) return false;
-  return text.length <= (path[0] === 'cluster' ? longestShownInCluster : longestShown);
+  return text.length <= (path[0] === 'cluster' ? maxShownInCluster : maxShown);
 }

@@ -8,7 +8,7 @@ import { decodeYaml } from './decode-yaml.ts';
 import type { ObservedSource, Sight } from './layers.ts';
 import { joinFile, settingsFile } from './member-file.ts';
 import { findMisnamed } from './misnamed.ts';
-import { longestConfigCharacters } from './schema.ts';
+import { maxConfigCharacters } from './schema.ts';
 
 const credentialName = 'trivet.config';
 /** A file with this name on the boot partition requests a factory reset (`trivet-reset-request.service`). */
@@ -112,14 +112,14 @@ export function lookAtCredential(directory: string): Look {
 }
 
 /** A character has at most three bytes, and a file can begin with a three-byte byte-order mark. */
-const longestBytes = 3 * longestConfigCharacters + 3;
+const maxBytes = 3 * maxConfigCharacters + 3;
 
 /** Reads a file that a person has written, in any supported encoding. Returns null if it does not exist. */
 function readSource(file: string): Sight | null {
   try {
-    const bytes = readStart(file, longestBytes + 1);
-    const decoded = bytes.length > longestBytes ? null : decodeYaml(bytes);
-    if (decoded === null || (decoded.kind === 'text' && decoded.text.length > longestConfigCharacters))
+    const bytes = readStart(file, maxBytes + 1);
+    const decoded = bytes.length > maxBytes ? null : decodeYaml(bytes);
+    if (decoded === null || (decoded.kind === 'text' && decoded.text.length > maxConfigCharacters))
       return { kind: 'unreadable', problem: `${file} is far too large for a configuration` };
     if (decoded.kind === 'text') return { kind: 'text', text: decoded.text };
     return { kind: 'unreadable', problem: `${file}, line ${decoded.line}: ${decoded.problem}` };

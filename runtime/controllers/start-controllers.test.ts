@@ -8,9 +8,9 @@ t.test('startControllers creates the default objects of a new cluster', async (t
   const { client, faults } = cluster;
   const { warnings } = runControllers(t, cluster);
   for (const namespace of ['default', 'kube-system', 'kube-public', 'kube-node-lease']) {
-    const place = { namespace, name: 'kube-root-ca.crt' };
+    const ref = { namespace, name: 'kube-root-ca.crt' };
     const map = await until(`the ConfigMap with the CA exists in ${namespace}`, () =>
-      client.find({ ...resources.configMaps, ...place }),
+      client.find({ ...resources.configMaps, ...ref }),
     );
     t.match(map, { data: { 'ca.crt': 'CA' } });
     await until(`the default account exists in ${namespace}`, () =>
@@ -23,12 +23,12 @@ t.test('startControllers creates the default objects of a new cluster', async (t
       return Array.isArray(role.rules) && role.rules.length > 5;
     });
   }
-  const place = { namespace: 'default', name: 'kubernetes' };
-  t.match(await client.get({ ...resources.services, ...place }), {
+  const ref = { namespace: 'default', name: 'kubernetes' };
+  t.match(await client.get({ ...resources.services, ...ref }), {
     spec: { clusterIP: '10.96.0.1', ports: [{ port: 443, targetPort: 6443 }] },
   });
   const slice = await until('the EndpointSlice of the API exists', () =>
-    client.find({ ...resources.endpointSlices, ...place }),
+    client.find({ ...resources.endpointSlices, ...ref }),
   );
   t.match(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
   const counts = { priorityClasses: 2, flowSchemas: 13, priorityLevels: 8 } as const;

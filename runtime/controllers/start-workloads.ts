@@ -114,9 +114,9 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
  * classes, because in a new cluster the leader of `start-controllers.ts` creates them after the roles.
  */
 async function untilRolesExist(client: ApiClient, clock: Clock, signal: AbortSignal): Promise<void> {
-  const place = { ...resources.priorityClasses, namespace: '', name: 'system-node-critical' };
+  const ref = { ...resources.priorityClasses, namespace: '', name: 'system-node-critical' };
   while (!signal.aborted) {
-    const found = await client.find(place).catch(() => null);
+    const found = await client.find(ref).catch(() => null);
     if (found !== null) return;
     await pause(clock, retryMilliseconds, signal);
   }

@@ -117,9 +117,9 @@ export class ApplyQueue {
    * Removes some of the history that compaction has made unreadable. Returns false if there is nothing more
    * to remove, or while the queue is held. Throws `StateError`.
    */
-  sweep(mostChanges: number): boolean {
+  sweep(maxChanges: number): boolean {
     if (this.#held || this.#closed) return false;
-    const isMore = this.#machine.sweep(mostChanges);
+    const isMore = this.#machine.sweep(maxChanges);
     if (this.#machine.hasUncommitted) this.#commitSoon();
     return isMore;
   }

@@ -14,7 +14,7 @@ export interface Clock {
   every(milliseconds: number, callback: () => void): Cancel;
 }
 
-export interface Surroundings {
+export interface StoreDependencies {
   readonly clock: Clock;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
@@ -32,7 +32,7 @@ export const realClock: Clock = {
   },
 };
 
-export const realSurroundings: Surroundings = {
+export const realDependencies: StoreDependencies = {
   clock: realClock,
   // Use the system's secure generator, because unique identifiers are made from these numbers.
   random: () => randomBytes(6).readUIntBE(0, 6) / 2 ** 48,

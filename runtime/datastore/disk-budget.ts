@@ -32,7 +32,7 @@ export function planDiskBudget(diskBytes: number): DiskBudget {
 }
 
 /** Returns 1/`part` of the disk in bytes, rounded down to whole mebibytes and kept within the limits. */
-function share(diskBytes: number, part: number, leastMebibytes: number, mostMebibytes: number): number {
+function share(diskBytes: number, part: number, minMebibytes: number, maxMebibytes: number): number {
   const mebibytes = Math.floor(diskBytes / part / mebibyte);
-  return Math.min(mostMebibytes, Math.max(leastMebibytes, mebibytes)) * mebibyte;
+  return Math.min(maxMebibytes, Math.max(minMebibytes, mebibytes)) * mebibyte;
 }

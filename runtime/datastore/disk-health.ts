@@ -24,9 +24,9 @@ export interface DiskProblem {
  */
 const silentMilliseconds = 6_000;
 const slowMilliseconds = 1_500;
-const fewestSyncs = 8;
+const minSyncs = 8;
 
-export function judgeDisk(disk: DiskObservation): DiskProblem | null {
+export function decideDiskHealth(disk: DiskObservation): DiskProblem | null {
   if (disk.isFull)
     return { text: 'The disk is full: nothing can be stored until space is free again.', stores: false };
   if (disk.isLow) {
@@ -47,5 +47,5 @@ export function judgeDisk(disk: DiskObservation): DiskProblem | null {
 function isMostlySlow(syncs: readonly number[]): boolean {
   let slow = 0;
   for (const milliseconds of syncs) if (milliseconds >= slowMilliseconds) slow += 1;
-  return syncs.length >= fewestSyncs && 2 * slow >= syncs.length;
+  return syncs.length >= minSyncs && 2 * slow >= syncs.length;
 }

@@ -18,7 +18,7 @@ export interface TimingMeasurements {
   readonly roundTripMilliseconds: readonly number[];
 }
 
-const longestMilliseconds = 10_000;
+const maxMilliseconds = 10_000;
 /**
  * If the timeout is longer than needed, each recalculation removes this fraction of the excess. The timeout
  * falls slowly, because a machine that was slow once may soon be slow again.
@@ -36,7 +36,7 @@ export function decideElectionTicks(measured: TimingMeasurements): number {
     3 * secondSlowest(measured.syncMilliseconds) +
     2 * secondSlowest(measured.roundTripMilliseconds) +
     2 * secondSlowest(measured.lateMilliseconds);
-  const milliseconds = Math.max(configuredMilliseconds, Math.min(needed, longestMilliseconds));
+  const milliseconds = Math.max(configuredMilliseconds, Math.min(needed, maxMilliseconds));
   const target = Math.max(2, Math.round(milliseconds / tickMilliseconds));
   if (target >= presentTicks) return target;
   return presentTicks - Math.ceil((presentTicks - target) * fallPerDecision);

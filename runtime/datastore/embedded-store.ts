@@ -27,7 +27,7 @@ import {
 import type { CorePage, StoreCore } from './store-core.ts';
 import { WatchHub } from './watch-hub.ts';
 
-const mostItemsInAPage = 256;
+const maxItemsInAPage = 256;
 /** Generated lease ids are below 2^48, so that every client can represent them exactly. */
 const leaseIdLimit = 2 ** 48;
 
@@ -152,7 +152,7 @@ export class EmbeddedStore implements Store {
   async #countOnly(query: RangeQuery, serializable: boolean): Promise<RangeResult> {
     const { key, end, revision = 0 } = query;
     const page = checked(
-      await this.#core.page({ key, end, revision, mostItems: 0, keysOnly: true, serializable, count: true }),
+      await this.#core.page({ key, end, revision, maxItems: 0, keysOnly: true, serializable, count: true }),
     );
     return { revision: page.revision, items: [], more: false, count: page.count ?? 0 };
   }
@@ -172,13 +172,13 @@ export class EmbeddedStore implements Store {
     const hint = keysOnly ? undefined : given;
     // With a hint, few items may match, so a small limit must not make the pages small.
     const lengthOf = (missing: number): number =>
-      hint === undefined ? Math.min(missing, mostItemsInAPage) : mostItemsInAPage;
+      hint === undefined ? Math.min(missing, maxItemsInAPage) : maxItemsInAPage;
     const first = checked(
       await this.#core.page({
         key,
         end,
         revision: query.revision ?? 0,
-        mostItems: lengthOf(most),
+        maxItems: lengthOf(most),
         keysOnly,
         serializable,
         count,
@@ -188,14 +188,14 @@ export class EmbeddedStore implements Store {
     const items = [...first.items];
     let { next } = first;
     // If the first page is full, so many items match that searching the other pages is probably useless.
-    const isHintUseful = first.items.length < mostItemsInAPage;
+    const isHintUseful = first.items.length < maxItemsInAPage;
     while (next !== null && items.length < most) {
       const page = checked(
         await this.#core.page({
           key: next,
           end,
           revision: first.readAt,
-          mostItems: lengthOf(most - items.length),
+          maxItems: lengthOf(most - items.length),
           keysOnly,
           serializable: true,
           count: false,

@@ -8,7 +8,7 @@ import { planSpace, type RevisionMark, type SpaceAction, type SpaceLimits } from
 import type { CommandBody } from './state-machine/commands.ts';
 import type { StateMachine } from './state-machine/state-machine.ts';
 
-export interface HousekeepingSurroundings {
+export interface HousekeepingDependencies {
   readonly clock: Clock;
   readonly id: string;
   readonly leases: Leases;
@@ -21,7 +21,7 @@ export interface HousekeepingSurroundings {
    * Removes some of the history that compaction has made unreadable. Returns false if there is nothing more
    * to remove now. Throws `StateError`.
    */
-  sweep(mostChanges: number): boolean;
+  sweep(maxChanges: number): boolean;
   execute(body: CommandBody): Promise<unknown>;
   log(message: string): void;
 }
@@ -39,7 +39,7 @@ const pagesReleasedAtOnce = 256;
 const marksInHistory = 10;
 
 export class Housekeeping {
-  readonly #around: HousekeepingSurroundings;
+  readonly #around: HousekeepingDependencies;
   readonly #stop: Cancel;
   #stopSweep: Cancel | null = null;
   #checks = 0;
@@ -49,7 +49,7 @@ export class Housekeeping {
   #marks: readonly RevisionMark[] = [];
   #compactedMilliseconds = 0;
 
-  constructor(around: HousekeepingSurroundings) {
+  constructor(around: HousekeepingDependencies) {
     this.#around = around;
     this.#stop = around.clock.every(leaseCheckMilliseconds, () => this.#check());
   }

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { LogIndex, NodeId, Term } from '../raft/types.ts';
-import { realSurroundings } from './clock.ts';
+import { realDependencies } from './clock.ts';
 import { Leases } from './leases.ts';
 import type { Replica } from './replica.ts';
 import { ReplicatedCore } from './replicated-core.ts';
@@ -38,7 +38,7 @@ function coreThatLeads(confirms: () => Promise<boolean>): ReplicatedCore {
     historySeconds: 300,
     log: () => {},
   };
-  const core = new ReplicatedCore(replica, network, { ...realSurroundings, ...options });
+  const core = new ReplicatedCore(replica, network, { ...realDependencies, ...options });
   t.teardown(() => core.close());
   return core;
 }
@@ -58,7 +58,7 @@ t.test('a renewed lease expires one full TTL after the time passed to `renew`', 
   let term: number | null = 1;
   const ended: number[] = [];
   const leases = new Leases({
-    clock: { ...realSurroundings.clock, now: () => now },
+    clock: { ...realDependencies.clock, now: () => now },
     leadingTerm: () => term,
     changes: () => 1,
     stored: () => [{ id: 5, seconds: 10, granted: 1 }],

@@ -6,7 +6,7 @@
 import type { Clock } from './clock.ts';
 import type { StoredLease } from './state-machine/reading.ts';
 
-export interface LeaseSurroundings {
+export interface LeaseDependencies {
   readonly clock: Clock;
   /** The current term if this node is the leader, else null. */
   leadingTerm(): number | null;
@@ -25,12 +25,12 @@ interface Counted {
 }
 
 export class Leases {
-  readonly #around: LeaseSurroundings;
+  readonly #around: LeaseDependencies;
   readonly #counted = new Map<number, Counted>();
   #term: number | null = null;
   #changes = -1;
 
-  constructor(around: LeaseSurroundings) {
+  constructor(around: LeaseDependencies) {
     this.#around = around;
   }
 

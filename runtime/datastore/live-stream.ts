@@ -7,7 +7,7 @@ import type { Change } from './state-machine/model.ts';
 import type { ChangesPage, StateView } from './state-machine/reading.ts';
 import type { LiveChanges } from './store-core.ts';
 
-export interface LiveSurroundings {
+export interface LiveDependencies {
   readonly clock: Clock;
   /** The local state, or null if it is not being replicated from the leader. */
   local(): StateView | null;
@@ -34,7 +34,7 @@ const localPauseMilliseconds = 500;
 const noChanges: readonly Change[] = [];
 
 export class LiveStream {
-  readonly #around: LiveSurroundings;
+  readonly #around: LiveDependencies;
   readonly #listeners = new Set<Listener>();
   readonly #waiters = new Set<() => void>();
   /**
@@ -45,7 +45,7 @@ export class LiveStream {
   #polling = false;
   #closed = false;
 
-  constructor(around: LiveSurroundings) {
+  constructor(around: LiveDependencies) {
     this.#around = around;
   }
 

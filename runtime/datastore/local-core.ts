@@ -4,7 +4,7 @@
  * be asked.
  */
 
-import type { Surroundings } from './clock.ts';
+import type { StoreDependencies } from './clock.ts';
 import type { Commands } from './commands-in-flight.ts';
 import { Leases } from './leases.ts';
 import { LostError, type Urgency } from './pending-work.ts';
@@ -26,17 +26,17 @@ export class LocalCore {
   readonly leases: Leases;
   readonly #replica: Replica;
   readonly #commands: Commands;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: StoreDependencies;
   /** `answer` resolves with true when the local state has everything that was committed before the call. */
   readonly #newest: SharedQuestion;
 
-  constructor(replica: Replica, commands: Commands, surroundings: Surroundings) {
+  constructor(replica: Replica, commands: Commands, dependencies: StoreDependencies) {
     this.#replica = replica;
     this.#commands = commands;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#newest = new SharedQuestion(() => replica.linearize());
     this.leases = new Leases({
-      clock: surroundings.clock,
+      clock: dependencies.clock,
       leadingTerm: () => (this.leads ? replica.status().term : null),
       changes: () => replica.machine.leaseChanges,
       stored: () => replica.machine.view.leases(),
@@ -109,7 +109,7 @@ export class LocalCore {
    * the lease never ends too early.
    */
   async renewLease(id: number): Promise<number | null> {
-    const since = this.#surroundings.clock.now();
+    const since = this.#dependencies.clock.now();
     if (!(await this.#leadsForSure())) return null;
     const seconds = this.leases.renew(id, since);
     if (seconds === null) throw new StoreError('leaseNotFound', `lease ${id} does not exist`);
@@ -161,7 +161,7 @@ export class LocalCore {
   /** Resolves with null if the promise takes longer than the time limit. */
   #within<Result>(promise: Promise<Result>, milliseconds: number): Promise<Result | null> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#surroundings.clock.after(milliseconds, () => resolve(null));
+      const cancel = this.#dependencies.clock.after(milliseconds, () => resolve(null));
       promise.then(resolve, reject).finally(cancel);
     });
   }

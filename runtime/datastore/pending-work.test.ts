@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { Entry, LogIndex, Term } from '../raft/types.ts';
-import { realSurroundings } from './clock.ts';
+import { realDependencies } from './clock.ts';
 import { LostError, PendingWork } from './pending-work.ts';
 import { joinCommand } from './state-machine/command-codec.ts';
 
@@ -9,7 +9,7 @@ function entry(index: number, term: number): Entry {
 }
 
 t.test('PendingWork returns a result only if the applied entry has the term of the proposal', async (t) => {
-  const pending = new PendingWork(realSurroundings);
+  const pending = new PendingWork(realDependencies);
   const ours = pending.expectResult(5 as LogIndex, 1 as Term);
   const theirs = pending.expectResult(6 as LogIndex, 1 as Term);
   const result = { kind: 'done', revision: 1 } as const;
@@ -25,7 +25,7 @@ t.test('PendingWork returns a result only if the applied entry has the term of t
 t.test(
   'expectRead resolves with true when the state has reached the index, and with false if there is no response',
   async (t) => {
-    const pending = new PendingWork(realSurroundings);
+    const pending = new PendingWork(realDependencies);
     const read = pending.expectRead(10_000);
     const unanswered = pending.expectRead(20);
     let served = false;
@@ -43,7 +43,7 @@ t.test(
 );
 
 t.test('expectCommand resolves with the result of its own command, at any index', async (t) => {
-  const pending = new PendingWork(realSurroundings);
+  const pending = new PendingWork(realDependencies);
   const command = (session: number, sequence: number) =>
     joinCommand({ session, sequence, acknowledged: 1 }, new Uint8Array());
   const [ours, cancelled] = [pending.expectCommand(command(1, 23)), pending.expectCommand(command(1, 24))];
@@ -57,7 +57,7 @@ t.test('expectCommand resolves with the result of its own command, at any index'
 });
 
 t.test('results may be late only while no read and no other command waits', async (t) => {
-  const pending = new PendingWork(realSurroundings);
+  const pending = new PendingWork(realDependencies);
   t.equal(pending.mayBeLate, false, 'a follower expects no results, and applies its entries at once');
   void pending.expectResult(2 as LogIndex, 1 as Term, 'late');
   t.equal(pending.mayBeLate, true);

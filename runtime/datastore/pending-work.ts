@@ -1,6 +1,6 @@
 /** Callers that wait until their command is applied, or until the state is new enough for their read. */
 import type { Entry, LogIndex, Term } from '../raft/types.ts';
-import type { Surroundings } from './clock.ts';
+import type { StoreDependencies } from './clock.ts';
 import { nameOfCommand } from './state-machine/command-codec.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 
@@ -39,16 +39,16 @@ export class PendingWork {
   readonly #results = new Map<LogIndex, ExpectedResult>();
   readonly #commands = new Map<string, (result: CommandResult) => void>();
   readonly #reads = new Map<string, ExpectedRead>();
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: StoreDependencies;
   /**
    * Distinguishes the reads of this process from those of an earlier run, whose responses may still arrive.
    */
   readonly #readPrefix: string;
   #lastRead = 0;
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings;
-    this.#readPrefix = Math.floor(surroundings.random() * 2 ** 48).toString(16);
+  constructor(dependencies: StoreDependencies) {
+    this.#dependencies = dependencies;
+    this.#readPrefix = Math.floor(dependencies.random() * 2 ** 48).toString(16);
   }
 
   /** Whether results are expected, but all of them may be late, and nobody waits for anything else. */
@@ -88,7 +88,7 @@ export class PendingWork {
     const context = `${this.#readPrefix}-${this.#lastRead}`;
     const done = new Promise<boolean>((resolve) => {
       const giveUp = (): void => this.readConfirmed(context, null);
-      const cancel = this.#surroundings.clock.after(timeoutMilliseconds, giveUp);
+      const cancel = this.#dependencies.clock.after(timeoutMilliseconds, giveUp);
       const settle = (served: boolean): void => {
         cancel();
         resolve(served);

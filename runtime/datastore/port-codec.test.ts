@@ -43,7 +43,7 @@ t.test('queries, pages and live changes are unchanged after encoding and decodin
       key: bytes('k'),
       end,
       revision: 7,
-      mostItems: 9,
+      maxItems: 9,
       keysOnly: true,
       serializable: false,
       count: true,

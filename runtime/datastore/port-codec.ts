@@ -10,10 +10,10 @@ import type { CorePage, CorePageQuery, LiveChanges } from './store-core.ts';
 import { readHint, writeHint } from './value-hint.ts';
 
 export function writePageQuery(writer: ByteWriter, query: CorePageQuery): void {
-  const { key, end, revision, mostItems, keysOnly, serializable, count, hint } = query;
+  const { key, end, revision, maxItems, keysOnly, serializable, count, hint } = query;
   writer.bytes(key).flag(end !== undefined);
   if (end !== undefined) writer.bytes(end);
-  writer.whole(revision).whole(mostItems).flag(keysOnly).flag(serializable).flag(count);
+  writer.whole(revision).whole(maxItems).flag(keysOnly).flag(serializable).flag(count);
   writer.flag(hint !== undefined);
   if (hint !== undefined) writeHint(writer, hint);
 }
@@ -25,7 +25,7 @@ export function readPageQuery(reader: ByteReader): CorePageQuery {
     key,
     end,
     revision: reader.whole(),
-    mostItems: reader.whole(),
+    maxItems: reader.whole(),
     keysOnly: reader.flag(),
     serializable: reader.flag(),
     count: reader.flag(),

@@ -22,8 +22,8 @@ import type {
 import { AdaptiveTiming } from './adaptive-timing.ts';
 import { AlarmPause } from './alarm-pause.ts';
 import { ApplyQueue } from './apply-queue.ts';
-import type { Cancel, Surroundings } from './clock.ts';
-import { type DiskProblem, judgeDisk } from './disk-health.ts';
+import type { Cancel, StoreDependencies } from './clock.ts';
+import { type DiskProblem, decideDiskHealth } from './disk-health.ts';
 import { growthOf } from './growing-commands.ts';
 import { HeldMessages } from './held-messages.ts';
 import { KeptBytes } from './kept-bytes.ts';
@@ -40,8 +40,8 @@ import { WriteAheadLimit } from './write-ahead.ts';
 
 export interface ReplicaOptions extends Omit<CompactionBounds, 'keepBytes'> {
   readonly id: NodeId;
-  readonly surroundings: Surroundings;
-  readonly logStorage: Omit<LogStorageOptions, 'surroundings'>;
+  readonly dependencies: StoreDependencies;
+  readonly logStorage: Omit<LogStorageOptions, 'dependencies'>;
   readonly state: StateStorage;
   /** True only for the node that creates the cluster, at its first start. */
   readonly founder: boolean;
@@ -93,18 +93,18 @@ export class Replica {
 
   /** Recovers the node's storage and starts the replica. Throws the same errors as `recoverStorage`. */
   static async open(options: ReplicaOptions): Promise<Replica> {
-    const { logStorage, surroundings, state, founder, id } = options;
+    const { logStorage, dependencies, state, founder, id } = options;
     return new Replica(
       options,
-      await recoverStorage({ ...logStorage, surroundings }, state, founder ? id : null),
+      await recoverStorage({ ...logStorage, dependencies }, state, founder ? id : null),
     );
   }
 
   private constructor(options: ReplicaOptions, storage: RecoveredStorage) {
-    const { clock } = options.surroundings;
+    const { clock } = options.dependencies;
     this.#options = options;
     this.#log = storage.log;
-    this.#pending = new PendingWork(options.surroundings);
+    this.#pending = new PendingWork(options.dependencies);
     this.#held = new HeldMessages(clock, () => this.#actSoon());
     const { hardState } = storage.log.recovered;
     const lastIndex = storage.entries.at(-1)?.index ?? storage.base.index;
@@ -145,7 +145,7 @@ export class Replica {
     });
     this.#alarmPause = new AlarmPause({
       member: options.id,
-      random: options.surroundings.random,
+      random: options.dependencies.random,
       propose: (command) => this.#raft.propose(this.#kept.keep(command)),
       resultOf: (outcome) => this.#resultOf(outcome),
     });
@@ -193,7 +193,7 @@ export class Replica {
 
   /** The problem with this node's disk, or null if there is none. */
   get diskProblem(): DiskProblem | null {
-    return judgeDisk({
+    return decideDiskHealth({
       isFull: this.#full.size > 0,
       isLow: this.isSpaceLow,
       waitingMilliseconds: this.#persisting.waitingMilliseconds,
@@ -241,7 +241,7 @@ export class Replica {
       .indexOf(this.#options.id);
     if (place < 0) return;
     const raft = this.#raft;
-    this.#options.surroundings.clock.after(noticeMilliseconds + place * this.tickMilliseconds, () => {
+    this.#options.dependencies.clock.after(noticeMilliseconds + place * this.tickMilliseconds, () => {
       if (this.#closed || this.#paused || raft !== this.#raft) return;
       raft.standIfLeaderless();
       this.#act();
@@ -323,8 +323,8 @@ export class Replica {
    * Removes some of the history that compaction has made unreadable. Returns false if there is nothing more
    * to remove now. Throws `StateError`.
    */
-  sweep(mostChanges: number): boolean {
-    return this.#applying.sweep(mostChanges);
+  sweep(maxChanges: number): boolean {
+    return this.#applying.sweep(maxChanges);
   }
 
   /** A consistent copy of the locally applied state. */
@@ -388,7 +388,7 @@ export class Replica {
   }
 
   #createRaft(hardState: HardState | null, base: SnapshotMeta, entries: readonly Entry[]): Raft {
-    const { id, surroundings } = this.#options;
+    const { id, dependencies } = this.#options;
     const raft = new Raft({
       id,
       recovered: { hardState, base, entries },
@@ -396,7 +396,7 @@ export class Replica {
       heartbeatTicks: 1,
       holdCommitNews: true,
       paceFollowers: true,
-      random: surroundings.random,
+      random: dependencies.random,
     });
     raft.applied(this.machine.applied().index);
     return raft;

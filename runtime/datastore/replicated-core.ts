@@ -6,7 +6,7 @@
  */
 
 import type { NodeId } from '../raft/types.ts';
-import { pause, type Surroundings } from './clock.ts';
+import { pause, type StoreDependencies } from './clock.ts';
 import { Commands, Proposals } from './commands-in-flight.ts';
 import { copyAtLeader } from './copy-at-leader.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -45,7 +45,7 @@ export interface StoreNetwork extends LeaderNetwork {
   members(): readonly StoreMember[];
 }
 
-export interface CoreOptions extends Surroundings, SpaceLimits {
+export interface CoreOptions extends StoreDependencies, SpaceLimits {
   readonly version: string;
   readonly log: (message: string) => void;
 }
@@ -66,13 +66,13 @@ const forwardMilliseconds = 2_000;
 /** Like `LocalCore`, but if a command is still waiting for its result, it is not proposed again. */
 class ProposingCore extends LocalCore {
   readonly #replica: Replica;
-  readonly #clock: Surroundings['clock'];
+  readonly #clock: StoreDependencies['clock'];
   readonly #proposals = new Proposals();
 
-  constructor(replica: Replica, commands: Commands, surroundings: Surroundings) {
-    super(replica, commands, surroundings);
+  constructor(replica: Replica, commands: Commands, dependencies: StoreDependencies) {
+    super(replica, commands, dependencies);
     this.#replica = replica;
-    this.#clock = surroundings.clock;
+    this.#clock = dependencies.clock;
   }
 
   override async propose(data: Uint8Array, urgency?: Urgency): Promise<CommandResult | null> {
@@ -135,7 +135,7 @@ export class ReplicatedCore implements StoreCore {
       isLeader: () => local.leads,
       isDiskLow: () => replica.isSpaceLow,
       machine: () => replica.machine,
-      sweep: (mostChanges) => replica.sweep(mostChanges),
+      sweep: (maxChanges) => replica.sweep(maxChanges),
       execute: (body) => this.execute(body),
       log: options.log,
     });
@@ -334,7 +334,7 @@ export class ReplicatedCore implements StoreCore {
       key: new Uint8Array([1]),
       end: undefined,
       revision: 0,
-      mostItems: 0,
+      maxItems: 0,
       keysOnly: true,
       serializable: false,
       count: false,

@@ -9,7 +9,7 @@ import type { OpenedSnapshot } from './store-core.ts';
 
 const pieceBytes = 64 * 1024;
 /** Maximum number of copies at the same time. Each one takes as much disk space as the state. */
-const mostCopies = 2;
+const maxCopies = 2;
 /** A copy is closed if its reader has not asked for a piece for this long. */
 const patienceMilliseconds = 60_000;
 
@@ -36,7 +36,7 @@ export class SnapshotReaders {
   }
 
   async open(): Promise<OpenedSnapshot> {
-    if (this.#copies.size + this.#making >= mostCopies)
+    if (this.#copies.size + this.#making >= maxCopies)
       throw new StoreError(
         'unavailable',
         'Two copies of the datastore are being read already: try again later.',

@@ -27,7 +27,7 @@ const pageParams = z.object({
   key: bytes,
   end: bytes.optional(),
   revision: whole,
-  mostItems: whole,
+  maxItems: whole,
   keysOnly: z.boolean(),
   count: z.boolean(),
 });

@@ -14,7 +14,7 @@ export class BytesError extends Error {
 
 const firstBytes = 256;
 /** A whole number has at most eight bytes, because it has 53 bits and each byte holds seven. */
-const longestWhole = 8;
+const maxWhole = 8;
 
 export class ByteWriter {
   #buffer = Buffer.allocUnsafe(firstBytes);
@@ -33,7 +33,7 @@ export class ByteWriter {
   /** A whole number from 0 to 2^53 - 1. */
   whole(value: number): this {
     if (!Number.isSafeInteger(value) || value < 0) throw new BytesError(`${value} is not a whole number`);
-    this.#reserve(longestWhole);
+    this.#reserve(maxWhole);
     let rest = value;
     while (rest >= 0x80) {
       this.#buffer[this.#length++] = (rest % 0x80) | 0x80;
@@ -128,7 +128,7 @@ export class ByteReader {
   whole(): number {
     let value = 0;
     let scale = 1;
-    for (let position = 0; position < longestWhole; position += 1) {
+    for (let position = 0; position < maxWhole; position += 1) {
       const byte = this.byte();
       value += (byte & 0x7f) * scale;
       if (byte < 0x80) {

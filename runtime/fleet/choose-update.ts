@@ -11,7 +11,7 @@ export interface RunningImage {
   readonly version: string;
 }
 
-export interface Wishes {
+export interface UpdateOptions {
   /** The highest version that the operator allows; null for no limit. */
   readonly pin: string | null;
   /** Versions that have failed in this cluster. */
@@ -27,7 +27,7 @@ export interface Wishes {
 export function chooseUpdate(
   index: ChannelIndex,
   image: RunningImage,
-  { pin, failed, clusterId }: Wishes,
+  { pin, failed, clusterId }: UpdateOptions,
 ): VersionEntry | null {
   if (index.paused) return null;
   const sorted = index.versions

@@ -80,9 +80,9 @@ t.test('a root document needs as many different signers as its threshold', async
 
 t.test('chooseUpdate returns the newest version that a machine may install', async (t) => {
   const image = { name: 'kitchen', architecture: 'x86_64', target: 'cloud', version: '1.0' };
-  const wishes = { pin: null, failed: [], clusterId: 'c1' };
+  const options = { pin: null, failed: [], clusterId: 'c1' };
   const choose = (change: Partial<NewChannelIndex>, more = {}, running = image): string | null =>
-    chooseUpdate(readIndex(root, index(change), 'stable'), running, { ...wishes, ...more })?.version ?? null;
+    chooseUpdate(readIndex(root, index(change), 'stable'), running, { ...options, ...more })?.version ?? null;
   t.equal(choose({}), '1.10');
   t.equal(choose({}, {}, { ...image, version: '1.10' }), null, 'the newest version runs already');
   t.equal(choose({}, {}, { ...image, version: '2' }), null, 'an older version is never chosen');

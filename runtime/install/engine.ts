@@ -8,7 +8,7 @@ import { InstallError } from './install-error.ts';
 import type { Machine } from './machine.ts';
 import type { MachineFacts } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 /** The file that describes the archive: `{ architecture }`, such as `x64` or `arm64`. */
 const description = 'engine.json';
@@ -31,7 +31,7 @@ export function checkEngine(machine: Machine, archive: string): void {
 
 /** Throws `InstallError` if the archive is damaged, or the disk is full. */
 export function unpackEngine(machine: Machine, archive: string): void {
-  const target = machine.at(places.engine);
+  const target = machine.at(installPaths.engine);
   const unfinished = `${target}.new`;
   rmSync(unfinished, { recursive: true, force: true });
   mkdirSync(unfinished, { recursive: true });
@@ -61,7 +61,7 @@ export function unpackEngine(machine: Machine, archive: string): void {
  * @throws InstallError if there is no engine
  */
 export function chooseEngine(hasArchive: boolean, programs: MachineFacts['programs']): Engine {
-  const own = path.join(places.engine, 'bin');
+  const own = path.join(installPaths.engine, 'bin');
   if (hasArchive)
     return {
       isOwn: true,

@@ -7,7 +7,7 @@ import { openNodeKey } from '../network/tunnel/node-key.ts';
 import { checkEngine, chooseEngine } from './engine.ts';
 import { programNames } from './observe-machine.ts';
 import type { Engine } from './own-units.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 import { planFiles } from './plan-files.ts';
 import { readRecord } from './record.ts';
 import { removeInstallation } from './remove-installation.ts';
@@ -43,8 +43,8 @@ t.test('a removed installation leaves the machine as it was', async (t) => {
   const machine = fakeMachine(t);
   const before = machine.list();
   install(t, machine, 'cluster: { name: a }\n');
-  t.equal(statSync(machine.at(places.config)).mode & 0o777, 0o600);
-  t.equal(statSync(machine.at(places.program)).mode & 0o777, 0o755);
+  t.equal(statSync(machine.at(installPaths.config)).mode & 0o777, 0o600);
+  t.equal(statSync(machine.at(installPaths.program)).mode & 0o777, 0o755);
   // Files that the node creates while it runs.
   machine.write('/var/lib/trivet/member.json', '{}');
   machine.write('/var/log/pods/one/0.log', '');
@@ -81,7 +81,7 @@ t.test('on a machine with SELinux, the programs get the label that systemd requi
   const machine = fakeMachine(t);
   machine.write('/sys/fs/selinux/enforce', '1');
   install(t, machine, null);
-  t.ok(machine.commands.includes(`chcon --recursive --type=bin_t ${places.library}`));
+  t.ok(machine.commands.includes(`chcon --recursive --type=bin_t ${installPaths.library}`));
 });
 
 t.test('an upgrade removes files that the new installation does not have', async (t) => {
@@ -99,8 +99,8 @@ t.test('the units start programs of the installation, and need nothing that only
     const settings = text.replace(/^#.*$/gm, '');
     t.notMatch(settings, /busybox|\/efi|\/usr\/lib\/trivet|\/usr\/bin\/trivet|console/, name);
   }
-  const config = files.find((file) => file.path === places.ownConfig);
-  t.match(parse(String(config?.content)), { containers: { images: places.images } });
+  const config = files.find((file) => file.path === installPaths.ownConfig);
+  t.match(parse(String(config?.content)), { containers: { images: installPaths.images } });
   const settings = files.find((file) => file.path.endsWith('containerd.toml'));
   t.match(String(settings?.content), /BinaryName = "\/usr\/bin\/runc"/);
 });
@@ -168,7 +168,7 @@ t.test('a removal also deletes the container engine and the directories made for
   const executable = path.join(t.testdir({ trivet: 'program' }), 'trivet');
   const plan = planFiles(packed, chooseEngine(true, noPrograms), null);
   writeInstallation(machine, { plan, executable, version: '1', engineArchive: 'engine.tar.gz' });
-  t.ok(machine.list().includes(`${places.library}/ld -> engine/ld`));
+  t.ok(machine.list().includes(`${installPaths.library}/ld -> engine/ld`));
   t.same(remove(machine, true), []);
   t.same(machine.list(), before);
 });
@@ -183,7 +183,7 @@ for (const [title, hasKey, isOwn] of [
     const machine = fakeMachine(t, {
       answers: { 'wg show wg0': shown, 'ip -oneline': { output: '3: wg0: <UP>\n4: podman0: <UP>\n' } },
     });
-    const data = machine.at(places.data);
+    const data = machine.at(installPaths.data);
     machine.write('/sys/class/net/wg0/mtu', '1420');
     const key = hasKey ? openNodeKey(tunnelKeyFile(data)).publicKey : '';
     if (isOwn) shown.output = `${key}\n`;

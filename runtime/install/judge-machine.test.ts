@@ -1,16 +1,16 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import t from 'tap';
-import { judgeMachine, type Wishes } from './judge-machine.ts';
+import { validateMachine, type MachineOptions } from './judge-machine.ts';
 import { observeMachine } from './observe-machine.ts';
 import { type FakeOptions, fakeMachine } from './testing/fake-machine.ts';
 
-const wishes: Wishes = { ports: [7443, 6443], containers: true, hasEngine: false };
+const requested: MachineOptions = { ports: [7443, 6443], containers: true, hasEngine: false };
 const engine = ['containerd', 'containerd-shim-runc-v2', 'runc', 'ip', 'nft', 'wg'];
 
 t.test('an ordinary machine with a container engine can become a node with containers', async (t) => {
   const machine = fakeMachine(t);
   for (const name of engine) machine.write(`/usr/bin/${name}`, '');
-  t.same(judgeMachine(observeMachine(machine), wishes), {
+  t.same(validateMachine(observeMachine(machine), requested), {
     refusals: [],
     withoutContainers: null,
     hints: [],
@@ -35,7 +35,7 @@ t.test('a machine on which a node cannot run is refused, with the reason and the
   for (const [name, options, files, message] of cases) {
     const machine = fakeMachine(t, options);
     for (const [file, text] of files) machine.write(file, text);
-    const { refusals } = judgeMachine(observeMachine(machine), wishes);
+    const { refusals } = validateMachine(observeMachine(machine), requested);
     t.equal(refusals.length, 1, name);
     t.match(refusals[0], message, name);
   }
@@ -44,7 +44,7 @@ t.test('a machine on which a node cannot run is refused, with the reason and the
 t.test('a unit that is neither running nor enabled does not prevent the installation', async (t) => {
   const kubelet = 'Id=kubelet.service\nActiveState=inactive\nUnitFileState=disabled\n';
   const machine = fakeMachine(t, { answers: { 'systemctl show': { output: kubelet } } });
-  t.same(judgeMachine(observeMachine(machine), wishes).refusals, []);
+  t.same(validateMachine(observeMachine(machine), requested).refusals, []);
 });
 
 t.test('the refusal names the program that listens on a port that the node needs', async (t) => {
@@ -53,12 +53,12 @@ t.test('the refusal names the program that listens on a port that the node needs
     `   0: 00000000:${port} 00000000:0000 ${state} 00000000:00000000 00:00000000 00000000     0        0 4711 1\n`;
   // 0x192B is 6443, and state 01 is an established connection.
   machine.write('/proc/net/tcp', `  sl  local_address\n${line('192B', '0A')}${line('1D13', '01')}`);
-  const { refusals } = judgeMachine(observeMachine(machine), wishes);
+  const { refusals } = validateMachine(observeMachine(machine), requested);
   t.equal(refusals.length, 1);
   t.match(refusals[0], /Another program listens on TCP port 6443/);
   const { listeners, ...facts } = observeMachine(machine);
   t.same(listeners, [{ port: 6443, program: null }]);
-  const named = judgeMachine({ ...facts, listeners: [{ port: 7443, program: '/usr/bin/etcd' }] }, wishes);
+  const named = validateMachine({ ...facts, listeners: [{ port: 7443, program: '/usr/bin/etcd' }] }, requested);
   t.match(named.refusals[0], /The program \/usr\/bin\/etcd listens on TCP port 7443/);
 });
 
@@ -74,16 +74,16 @@ t.test('an upgrade is allowed while the installed agent listens on the ports of 
 
 t.test('a machine without an engine or with little memory becomes a node without containers', async (t) => {
   const bare = observeMachine(fakeMachine(t));
-  t.match(judgeMachine(bare, wishes).withoutContainers, /missing: containerd, .*crun or runc, ip, nft, wg/);
-  t.equal(judgeMachine(bare, { ...wishes, hasEngine: true }).withoutContainers, null);
+  t.match(validateMachine(bare, requested).withoutContainers, /missing: containerd, .*crun or runc, ip, nft, wg/);
+  t.equal(validateMachine(bare, { ...requested, hasEngine: true }).withoutContainers, null);
   const small = observeMachine(fakeMachine(t, { memoryBytes: 256e6 }));
-  t.match(judgeMachine(small, { ...wishes, hasEngine: true }).withoutContainers, /256 MB of memory/);
+  t.match(validateMachine(small, { ...requested, hasEngine: true }).withoutContainers, /256 MB of memory/);
 });
 
 t.test('an active firewall leads to a hint with the commands', async (t) => {
   const machine = fakeMachine(t);
   machine.write('/etc/ufw/ufw.conf', 'ENABLED=yes\n');
-  t.match(judgeMachine(observeMachine(machine), wishes).hints, [/ufw allow 7443\/tcp; ufw allow 6443\/tcp/]);
+  t.match(validateMachine(observeMachine(machine), requested).hints, [/ufw allow 7443\/tcp; ufw allow 6443\/tcp/]);
 });
 
 t.test('a node with containers is refused if somebody else has the port or name of its tunnel', async (t) => {
@@ -97,7 +97,7 @@ t.test('a node with containers is refused if somebody else has the port or name 
   ] as const) {
     const machine = fakeMachine(t);
     machine.write(file, text);
-    t.match(judgeMachine(observeMachine(machine), { ...wishes, hasEngine: true }).refusals, [message]);
-    t.same(judgeMachine(observeMachine(machine), { ...wishes, containers: false }).refusals, []);
+    t.match(validateMachine(observeMachine(machine), { ...requested, hasEngine: true }).refusals, [message]);
+    t.same(validateMachine(observeMachine(machine), { ...requested, containers: false }).refusals, []);
   }
 });

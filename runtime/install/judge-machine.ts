@@ -3,7 +3,7 @@
 import { tunnelPort } from '../cluster-network.ts';
 import type { Listener, MachineFacts, ProgramName } from './observe-machine.ts';
 
-export interface Judgement {
+export interface MachineVerdict {
   /** Why nothing can be installed: what is wrong, and what to do. Empty if the machine can become a node. */
   readonly refusals: readonly string[];
   /** Why the machine cannot run containers, and what to do; null if it can. */
@@ -12,7 +12,7 @@ export interface Judgement {
   readonly hints: readonly string[];
 }
 
-export interface Wishes {
+export interface MachineOptions {
   /** The TCP ports on which the node will listen. */
   readonly ports: readonly number[];
   /** Whether the configuration allows containers. */
@@ -22,17 +22,17 @@ export interface Wishes {
 }
 
 /** The first systemd version that knows all security options of our units. */
-const leastSystemdVersion = 247;
+const minSystemdVersion = 247;
 const architectures = ['x64', 'arm64'];
 const megabyte = 1_000_000;
 /** The same limits as in `runtime/agent/api/containers.ts`. */
-const leastMemoryMegabytes = 400;
-const leastDiskMegabytes = 1_000;
+const minMemoryMegabytes = 400;
+const minDiskMegabytes = 1_000;
 
-export function judgeMachine(facts: MachineFacts, wishes: Wishes): Judgement {
-  const refusals = refuse(facts, wishes.ports);
-  const withoutContainers = whyNoContainers(facts, wishes);
-  const hints = adviseFirewall(facts, wishes.ports, withoutContainers === null);
+export function validateMachine(facts: MachineFacts, options: MachineOptions): MachineVerdict {
+  const refusals = refuse(facts, options.ports);
+  const withoutContainers = whyNoContainers(facts, options);
+  const hints = adviseFirewall(facts, options.ports, withoutContainers === null);
   const needsTunnel = refusals.length === 0 && withoutContainers === null;
   return { refusals: needsTunnel ? refuseTunnel(facts) : refusals, withoutContainers, hints };
 }
@@ -75,9 +75,9 @@ function refuseSystemd(version: number | null): readonly string[] {
     return [
       'systemd is not the init system of this machine, but Trivet needs it to start and protect its services. Install Trivet on a machine or virtual machine with systemd.',
     ];
-  if (version >= leastSystemdVersion) return [];
+  if (version >= minSystemdVersion) return [];
   return [
-    `This machine has systemd ${version}, but Trivet needs version ${leastSystemdVersion} or later: update the distribution (Debian 11, Ubuntu 22.04, RHEL 9 or later).`,
+    `This machine has systemd ${version}, but Trivet needs version ${minSystemdVersion} or later: update the distribution (Debian 11, Ubuntu 22.04, RHEL 9 or later).`,
   ];
 }
 
@@ -96,14 +96,14 @@ const neededPrograms: readonly (readonly ProgramName[])[] = [
   ['wg'],
 ];
 
-function whyNoContainers(facts: MachineFacts, { containers, hasEngine }: Wishes): string | null {
+function whyNoContainers(facts: MachineFacts, { containers, hasEngine }: MachineOptions): string | null {
   if (!containers) return 'they are switched off (node.containers)';
   const memory = Math.floor(facts.memoryBytes / megabyte);
-  if (memory < leastMemoryMegabytes)
-    return `the machine has ${memory} MB of memory, and containers need ${leastMemoryMegabytes} MB`;
+  if (memory < minMemoryMegabytes)
+    return `the machine has ${memory} MB of memory, and containers need ${minMemoryMegabytes} MB`;
   const disk = Math.floor(facts.diskBytes / megabyte);
-  if (disk < leastDiskMegabytes)
-    return `the file system of /var/lib has ${disk} MB, and containers need ${leastDiskMegabytes} MB`;
+  if (disk < minDiskMegabytes)
+    return `the file system of /var/lib has ${disk} MB, and containers need ${minDiskMegabytes} MB`;
   if (!facts.hasUnifiedGroups)
     return 'the machine uses version 1 of control groups: start it with the kernel option systemd.unified_cgroup_hierarchy=1';
   const missing = neededPrograms.filter((names) => names.every((name) => facts.programs[name] === null));

@@ -9,7 +9,7 @@ import { podLinkPattern } from '../cluster-network.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
 import { engineUnit } from './own-units.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 import type { InstallationRecord } from './record.ts';
 
 const groups = '/sys/fs/cgroup';
@@ -34,7 +34,7 @@ export function removeLeftovers(machine: Machine, record: InstallationRecord): r
   const problems = ownGroups.flatMap((group) => endProcesses(machine, group));
   removeNetworkNamespaces(machine);
   removeShimSockets(machine);
-  for (const place of mountsBelow(machine, [places.runtime, places.data]))
+  for (const place of mountsBelow(machine, [installPaths.runtime, installPaths.data]))
     machine.run('umount', ['--lazy', place]);
   for (const group of ownGroups) removeGroup(machine.at(group));
   removeNetwork(machine);
@@ -147,7 +147,7 @@ interface Range {
 /** Reads the ranges that the agent has written for the network plugin. Empty without a pod network. */
 function readRanges(machine: Machine): readonly Range[] {
   try {
-    const text = readFileSync(machine.at(`${places.runtime}/cni/10-trivet.conflist`), 'utf8');
+    const text = readFileSync(machine.at(`${installPaths.runtime}/cni/10-trivet.conflist`), 'utf8');
     return (JSON.parse(text) as { plugins: { ranges?: Range[] }[] }).plugins.flatMap(
       ({ ranges }) => ranges ?? [],
     );

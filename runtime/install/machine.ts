@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 export interface ProgramResult {
   /** The exit code. 127 if the program does not exist. */
@@ -32,7 +32,7 @@ export function machineAt(root: string, facts: Omit<Machine, 'at'>): Machine {
 
 /** Runs programs without the user's locale, because some of the output is parsed. */
 export function runProgram(program: string, words: readonly string[]): ProgramResult {
-  const directories = [process.env.PATH ?? '', '/usr/sbin:/usr/bin:/sbin:/bin', `${places.engine}/bin`];
+  const directories = [process.env.PATH ?? '', '/usr/sbin:/usr/bin:/sbin:/bin', `${installPaths.engine}/bin`];
   const env = { ...process.env, LC_ALL: 'C', PATH: directories.join(':') };
   const { status, stdout, stderr, error } = spawnSync(program, words, { encoding: 'utf8', env });
   if (error !== undefined) return { status: 127, output: error.message };

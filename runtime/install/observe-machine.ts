@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { Machine } from './machine.ts';
 import { observeTunnel, type TunnelFacts } from './observe-tunnel.ts';
 import { findKubernetes, type OtherKubernetes } from './other-kubernetes.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 export interface MachineFacts {
   readonly isRoot: boolean;
@@ -51,7 +51,7 @@ export function observeMachine(machine: Machine): MachineFacts {
     architecture,
     memoryBytes,
     systemdVersion: readSystemdVersion(machine),
-    isAppliance: existsSync(machine.at(places.imageFacts)),
+    isAppliance: existsSync(machine.at(installPaths.imageFacts)),
     otherKubernetes: findKubernetes(machine),
     listeners: findListeners(machine),
     tunnel: observeTunnel(machine),
@@ -103,7 +103,7 @@ function findListeners(machine: Machine): readonly Listener[] {
   const programs = findPrograms(machine, new Set(ports.values()));
   return [...ports]
     .map(([port, inode]) => ({ port, program: programs.get(inode) ?? null }))
-    .filter(({ program }) => !program?.startsWith(places.program));
+    .filter(({ program }) => !program?.startsWith(installPaths.program));
 }
 
 /** Returns the paths of the programs that have these sockets open, by the sockets' inode numbers. */

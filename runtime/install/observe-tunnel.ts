@@ -7,7 +7,7 @@ import { type TunnelName, tunnelNames, tunnelPort } from '../cluster-network.ts'
 import { readTunnelName, tunnelKeyFile } from '../files/tunnel-files.ts';
 import { publicKeyIn } from '../network/tunnel/node-key.ts';
 import type { Machine } from './machine.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 export interface TunnelFacts {
   /** The name that the node must use. */
@@ -21,7 +21,7 @@ export interface TunnelFacts {
 }
 
 export function observeTunnel(machine: Machine): TunnelFacts {
-  const data = machine.at(places.data);
+  const data = machine.at(installPaths.data);
   const key = machine.isRoot ? publicKeyIn(tunnelKeyFile(data)) : null;
   const present = Object.values(tunnelNames).filter((name) =>
     existsSync(machine.at(`/sys/class/net/${name}`)),

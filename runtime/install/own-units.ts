@@ -8,7 +8,7 @@
  *   Pure.
  */
 import type { UnitName } from './packed-files.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 /** The programs of the container engine, by their absolute paths. */
 export interface Engine {
@@ -34,8 +34,8 @@ type Change = readonly [pattern: string | RegExp, replacement: string];
 export const engineUnit = 'trivet-containerd.service';
 
 const changesOfAll: readonly Change[] = [
-  [/\/usr\/lib\/trivet\//g, `${places.library}/`],
-  [/\/var\/lib\/kubelet/g, places.kubelet],
+  [/\/usr\/lib\/trivet\//g, `${installPaths.library}/`],
+  [/\/var\/lib\/kubelet/g, installPaths.kubelet],
   [/journal\+console/g, 'journal'],
   // systemd before version 257 does not know "disconnected".
   ['PrivateTmp=disconnected', 'PrivateTmp=yes'],
@@ -46,12 +46,12 @@ const agent: readonly Change[] = [
   [/^After=.*$/m, 'After=network.target trivet-emulation.service'],
   [
     /^ExecStart=.*$/m,
-    `ExecStart=${places.program} agent --config ${places.ownConfig} --over ${places.config}`,
+    `ExecStart=${installPaths.program} agent --config ${installPaths.ownConfig} --over ${installPaths.config}`,
   ],
   [/^#.*\nImportCredential=.*\n/m, ''],
   // The agent must be able to write its configuration: the enrolment secret is removed from the file when the
   // machine has become a member.
-  [/^#.*\nReadWritePaths=.*$/m, `ReadWritePaths=/var/log ${places.configDirectory}`],
+  [/^#.*\nReadWritePaths=.*$/m, `ReadWritePaths=/var/log ${installPaths.configDirectory}`],
 ];
 
 /** Returns a unit of the image, adapted to an ordinary Linux system. `engine` is null without containers. */
@@ -76,7 +76,7 @@ export function ownUnit(name: UnitName, text: string, engine: Engine | null): Ow
 function changesOfEngine(engine: Engine | null): readonly Change[] {
   if (engine === null) throw new Error('The unit of the container engine needs its programs.');
   return [
-    [/^RequiresMountsFor=.*$/m, `RequiresMountsFor=${places.data}`],
+    [/^RequiresMountsFor=.*$/m, `RequiresMountsFor=${installPaths.data}`],
     // The distribution applies its own sysctls. Applying them again could switch forwarding off.
     [/^#.*\nExecStartPre=-\S+systemd-sysctl\n/m, ''],
     ['/usr/sbin/modprobe', '/sbin/modprobe'],

@@ -2,7 +2,7 @@
  * The paths of an installation on an ordinary Linux system. Nothing is written to /usr/bin or /usr/lib, which
  * belong to the distribution's packages.
  */
-export const places = {
+export const installPaths = {
   library: '/usr/local/lib/trivet',
   program: '/usr/local/lib/trivet/trivet',
   /** A link to `program`, so that users can run it as `trivet`. */
@@ -29,4 +29,4 @@ export const places = {
 } as const;
 
 /** The socket of an installation's own container engine. The distribution may run its own engine too. */
-export const engineSocket = `${places.runtime}/containerd/containerd.sock`;
+export const engineSocket = `${installPaths.runtime}/containerd/containerd.sock`;

@@ -1,7 +1,7 @@
 /** Lists all files of an installation with their contents. Pure. */
 import { type Engine, type OwnUnit, ownUnit } from './own-units.ts';
 import { type PackedFiles, packedFile, type UnitName, unitNames } from './packed-files.ts';
-import { engineSocket, places } from './places.ts';
+import { engineSocket, installPaths } from './places.ts';
 
 export interface PlannedFile {
   /** An absolute path. */
@@ -28,8 +28,8 @@ export interface InstallationPlan {
  * the paths (image/binary/engine/relocate.ts).
  */
 const ownLibraries: readonly PlannedLink[] = [
-  { path: `${places.library}/ld`, target: 'engine/ld' },
-  { path: `${places.library}/lib`, target: 'engine/lib' },
+  { path: `${installPaths.library}/ld`, target: 'engine/ld' },
+  { path: `${installPaths.library}/lib`, target: 'engine/lib' },
 ];
 
 const withoutContainers: readonly UnitName[] = ['trivet.service', 'trivet-emulation.service'];
@@ -47,13 +47,13 @@ export function planFiles(
   const names = engine === null ? withoutContainers : unitNames;
   const units = names.map((name) => ownUnit(name, text(name), engine));
   const files: PlannedFile[] = [
-    { path: places.ownConfig, content: ownConfig(engine !== null), mode: 0o600 },
-    ...(config === null ? [] : [{ path: places.config, content: config, mode: 0o600 }]),
-    ...units.map((unit) => ({ path: `${places.units}/${unit.name}`, content: unit.text, mode: 0o644 })),
+    { path: installPaths.ownConfig, content: ownConfig(engine !== null), mode: 0o600 },
+    ...(config === null ? [] : [{ path: installPaths.config, content: config, mode: 0o600 }]),
+    ...units.map((unit) => ({ path: `${installPaths.units}/${unit.name}`, content: unit.text, mode: 0o644 })),
   ];
-  const command = { path: places.command, target: places.program };
+  const command = { path: installPaths.command, target: installPaths.program };
   if (engine === null) return { files, links: [command], units };
-  const inLibrary = (name: string): string => `${places.library}/${name}`;
+  const inLibrary = (name: string): string => `${installPaths.library}/${name}`;
   const images = [...packed.keys()].filter((name) => name.startsWith('images/'));
   return {
     units,
@@ -80,7 +80,7 @@ export function planFiles(
       { path: inLibrary('helper'), target: 'native' },
       { path: inLibrary('cni/trivet'), target: '../native' },
       { path: inLibrary('cni/loopback'), target: '../native' },
-      { path: places.kubeletLink, target: places.kubelet, isOptional: true },
+      { path: installPaths.kubeletLink, target: installPaths.kubelet, isOptional: true },
       ...(engine.isOwn ? ownLibraries : []),
     ],
   };
@@ -91,25 +91,25 @@ function ownConfig(hasContainers: boolean): string {
     ? [
         'containers:',
         `  engine: ${engineSocket}`,
-        `  images: ${places.images}`,
-        `  kubelet: ${places.kubelet}`,
+        `  images: ${installPaths.images}`,
+        `  kubelet: ${installPaths.kubelet}`,
       ]
     : ['node:', '  containers: off'];
-  return `# Written by "trivet install", which replaces this file. Your own settings belong in ${places.config}.\n${settings.join('\n')}\n`;
+  return `# Written by "trivet install", which replaces this file. Your own settings belong in ${installPaths.config}.\n${settings.join('\n')}\n`;
 }
 
 /** Changes directories, socket and programs in the image's configuration of containerd. */
 function engineConfig(text: string, { runtime }: Engine): string {
   const changed = text
-    .replace(/^root = .*$/m, `root = "${places.data}/containerd"`)
-    .replace(/^state = .*$/m, `state = "${places.runtime}/containerd"`)
+    .replace(/^root = .*$/m, `root = "${installPaths.data}/containerd"`)
+    .replace(/^state = .*$/m, `state = "${installPaths.runtime}/containerd"`)
     // /opt/cni belongs to the machine's other container engines.
-    .replace('/opt/cni/bin', `${places.library}/cni`)
-    .replaceAll('/usr/lib/trivet/', `${places.library}/`)
+    .replace('/opt/cni/bin', `${installPaths.library}/cni`)
+    .replaceAll('/usr/lib/trivet/', `${installPaths.library}/`)
     // The engine of the distribution keeps its state in /run/containerd/runc.
     .replace(
       /^( *)BinaryName = .*$/gm,
-      `$1BinaryName = "${runtime}"\n$1Root = "${places.runtime}/containerd/runc"`,
+      `$1BinaryName = "${runtime}"\n$1Root = "${installPaths.runtime}/containerd/runc"`,
     );
   return `${changed}\n[grpc]\n  address = "${engineSocket}"\n`;
 }

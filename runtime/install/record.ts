@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs';
 import * as z from 'zod';
 import { writeFileDurably } from '../files/durable.ts';
 import type { Machine } from './machine.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 
 const recordSchema = z.object({
   format: z.literal(1),
@@ -29,19 +29,19 @@ export type InstallationRecord = z.infer<typeof recordSchema>;
 export function readRecord(machine: Machine): InstallationRecord | null {
   let text: string;
   try {
-    text = readFileSync(machine.at(places.record), 'utf8');
+    text = readFileSync(machine.at(installPaths.record), 'utf8');
   } catch {
     return null;
   }
   const parsed = recordSchema.safeParse(parseJson(text));
   if (parsed.success) return parsed.data;
   throw new Error(
-    `${places.record} is damaged or from a newer version: repeat trivet install, which writes it again.`,
+    `${installPaths.record} is damaged or from a newer version: repeat trivet install, which writes it again.`,
   );
 }
 
 export function writeRecord(machine: Machine, record: InstallationRecord): void {
-  writeFileDurably(machine.at(places.record), `${JSON.stringify(record, null, 2)}\n`, 0o644);
+  writeFileDurably(machine.at(installPaths.record), `${JSON.stringify(record, null, 2)}\n`, 0o644);
 }
 
 function parseJson(text: string): unknown {

@@ -6,12 +6,12 @@
 import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { removeLeftovers } from './leftovers.ts';
 import type { Machine } from './machine.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 import type { InstallationRecord } from './record.ts';
 import { isTaken } from './write-installation.ts';
 
 /** Files that the services create while they run. */
-const runtimeFiles = [places.runtime, '/run/trivet-emulation.env'];
+const runtimeFiles = [installPaths.runtime, '/run/trivet-emulation.env'];
 
 /**
  * @returns a sentence for each thing that could not be removed. If the list is not empty, the user should
@@ -25,14 +25,14 @@ export function removeInstallation(
   machine.run('systemctl', ['disable', '--quiet', ...record.units.filter(isEnabled)]);
   machine.run('systemctl', ['stop', ...record.units]);
   const problems = [...removeLeftovers(machine, record)];
-  const data = [places.data, places.podLogs];
+  const data = [installPaths.data, installPaths.podLogs];
   // Another program may have replaced the link by a directory of its own.
-  const isForeign = isTaken(machine, { path: places.kubeletLink, target: places.kubelet });
-  const files = record.files.filter((file) => !isForeign || file !== places.kubeletLink);
+  const isForeign = isTaken(machine, { path: installPaths.kubeletLink, target: installPaths.kubelet });
+  const files = record.files.filter((file) => !isForeign || file !== installPaths.kubeletLink);
   for (const file of [...runtimeFiles, ...files, ...(deleteData ? data : [])])
     problems.push(...remove(machine, file));
   // The record is deleted last, so that an interrupted removal can be repeated.
-  problems.push(...(problems.length === 0 ? remove(machine, places.record) : []));
+  problems.push(...(problems.length === 0 ? remove(machine, installPaths.record) : []));
   for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
   machine.run('systemctl', ['daemon-reload']);
   // Without this command, systemd would still list units that have failed.

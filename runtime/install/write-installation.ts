@@ -18,7 +18,7 @@ import { unpackEngine } from './engine.ts';
 import { InstallError } from './install-error.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
-import { places } from './places.ts';
+import { installPaths } from './places.ts';
 import type { InstallationPlan, PlannedFile, PlannedLink } from './plan-files.ts';
 import { type InstallationRecord, readRecord, writeRecord } from './record.ts';
 
@@ -39,23 +39,23 @@ export function writeInstallation(machine: Machine, installation: Installation):
   const links = plan.links.filter((link) => !foreign.includes(link));
   const ownBefore = (before?.files ?? []).filter((file) => !foreign.some((link) => link.path === file));
   const files = [...plan.files, ...links].map((file) => file.path);
-  const hasEngine = engineArchive !== null || existsSync(machine.at(places.engine));
-  const all = [places.program, places.config, ...files, ...(hasEngine ? [places.engine] : [])];
+  const hasEngine = engineArchive !== null || existsSync(machine.at(installPaths.engine));
+  const all = [installPaths.program, installPaths.config, ...files, ...(hasEngine ? [installPaths.engine] : [])];
   const record: InstallationRecord = {
     format: 1,
     version,
     files: unique(all),
     directories: unique([
       ...(before?.directories ?? []),
-      ...missingDirectories(machine, [places.record, ...all]),
+      ...missingDirectories(machine, [installPaths.record, ...all]),
     ]),
     units: plan.units.map((unit) => unit.name),
     kernelSettings: before?.kernelSettings ?? readKernelSettings(machine),
   };
-  makeDirectory(machine, places.library);
+  makeDirectory(machine, installPaths.library);
   writeRecord(machine, { ...record, files: unique([...record.files, ...ownBefore]) });
   if (engineArchive !== null) unpackEngine(machine, engineArchive);
-  const [data, tunnel] = [machine.at(places.data), observeTunnel(machine).name];
+  const [data, tunnel] = [machine.at(installPaths.data), observeTunnel(machine).name];
   if (tunnel !== readTunnelName(data)) saveTunnelName(data, tunnel);
   const changes = [
     engineArchive !== null,
@@ -83,7 +83,7 @@ export function isTaken(machine: Machine, link: PlannedLink): boolean {
  */
 function allowPrograms(machine: Machine): void {
   if (existsSync(machine.at('/sys/fs/selinux/enforce')))
-    machine.run('chcon', ['--recursive', '--type=bin_t', places.library]);
+    machine.run('chcon', ['--recursive', '--type=bin_t', installPaths.library]);
 }
 
 /**
@@ -153,7 +153,7 @@ function makeDirectory(machine: Machine, directory: string): void {
 
 /** Replaces the program by renaming, because the old one may be running. */
 function copyProgram(machine: Machine, executable: string): boolean {
-  const target = machine.at(places.program);
+  const target = machine.at(installPaths.program);
   if (existsSync(target) && readFileSync(target).equals(readFileSync(executable))) return false;
   const unfinished = `${target}.new`;
   copyFileSync(executable, unfinished);

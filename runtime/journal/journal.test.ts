@@ -20,17 +20,17 @@ t.test('readJournal returns whole lines and the cursor, and only the end of a lo
     chmodSync(path.join(directory, 'journalctl'), 0o755);
   };
   answerWith('echo "$@"; echo "-- cursor: s=1;i=2"');
-  const first = await readJournal({ choice: ['--unit=x'], after: null, lines: 5, mostBytes: 1_000 });
+  const first = await readJournal({ choice: ['--unit=x'], after: null, lines: 5, maxBytes: 1_000 });
   t.match(first, { text: /--boot --lines=5 --unit=x\n$/, cursor: 's=1;i=2' });
-  t.match(await readJournal({ choice, after: 's=1', mostBytes: 1_000 }), { text: /--after-cursor=s=1\n$/ });
+  t.match(await readJournal({ choice, after: 's=1', maxBytes: 1_000 }), { text: /--after-cursor=s=1\n$/ });
   answerWith('seq 100000; echo "-- cursor: s=3"');
-  const { text, cursor } = await readJournal({ choice, after: null, mostBytes: 100 });
+  const { text, cursor } = await readJournal({ choice, after: null, maxBytes: 100 });
   t.equal(cursor, 's=3');
   t.match(text, /^999\d\d\n[\d\n]*\n100000\n$/);
   answerWith('exit 1');
-  t.same(await readJournal({ choice, after: 's=1', mostBytes: 100 }), { text: '', cursor: 's=1' });
+  t.same(await readJournal({ choice, after: 's=1', maxBytes: 100 }), { text: '', cursor: 's=1' });
   answerWith('echo "no such place" >&2; exit 1');
-  await t.rejects(readJournal({ choice, after: null, mostBytes: 100 }), {
+  await t.rejects(readJournal({ choice, after: null, maxBytes: 100 }), {
     message: 'journalctl: no such place',
   });
 });
@@ -84,23 +84,23 @@ t.test('SavedLog keeps the latest messages of earlier boots in two files', async
 
 /** Runs `saveRegularly` with a simulated clock. Returns the number of saves. */
 function simulate(everySecond: (saving: Saving, second: number) => void, seconds: number): number {
-  let nowMs = 0;
-  const waiting = new Set<{ readonly atMs: number; readonly run: () => void }>();
+  let nowMilliseconds = 0;
+  const waiting = new Set<{ readonly atMilliseconds: number; readonly run: () => void }>();
   const saving = saveRegularly({
     save: async () => {},
-    nowMs: () => nowMs,
+    nowMilliseconds: () => nowMilliseconds,
     after: (milliseconds, run) => {
-      const timer = { atMs: nowMs + milliseconds, run };
+      const timer = { atMilliseconds: nowMilliseconds + milliseconds, run };
       waiting.add(timer);
       return () => void waiting.delete(timer);
     },
   });
   let saves = 0;
   for (let second = 1; second <= seconds; second += 1) {
-    nowMs = second * 1_000;
+    nowMilliseconds = second * 1_000;
     everySecond(saving, second);
     for (const timer of waiting) {
-      if (timer.atMs > nowMs || !waiting.delete(timer)) continue;
+      if (timer.atMilliseconds > nowMilliseconds || !waiting.delete(timer)) continue;
       timer.run();
       saves += 1;
     }

@@ -26,7 +26,7 @@ export const importantMessages: readonly string[] = [
   ...[0, 1, 2, 3, 4].map((priority) => `PRIORITY=${priority}`),
 ];
 
-export interface JournalWishes {
+export interface JournalOptions {
   /** Options and matches of `journalctl` that select the messages. */
   readonly choice: readonly string[];
   /** A cursor. Only messages after it are returned. Null for all messages of this boot. */
@@ -36,7 +36,7 @@ export interface JournalWishes {
    */
   readonly lines?: number;
   /** The maximum length of the text. If it is longer, only its end is returned. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 export interface JournalPart {
@@ -46,19 +46,19 @@ export interface JournalPart {
   readonly cursor: string | null;
 }
 
-export type ReadJournal = (wishes: JournalWishes) => Promise<JournalPart>;
+export type ReadJournal = (requested: JournalOptions) => Promise<JournalPart>;
 
 export const cursorPattern = /^[a-z0-9=;]{1,300}$/;
 const cursorLine = /^-- cursor: (.*)\n$/;
 
 /** Rejects if `journalctl` is missing or fails. */
-export async function readJournal({ choice, after, lines, mostBytes }: JournalWishes): Promise<JournalPart> {
+export async function readJournal({ choice, after, lines, maxBytes }: JournalOptions): Promise<JournalPart> {
   const place = after === null ? ['--boot'] : [`--after-cursor=${after}`];
   const count = after === null && lines !== undefined ? [`--lines=${lines}`] : [];
   const options = ['--quiet', '--no-pager', '--output=short-iso', '--show-cursor', ...place, ...count];
   const child = spawn('journalctl', [...options, ...choice], { stdio: ['ignore', 'pipe', 'pipe'] });
   const [text, problem, [code]] = await Promise.all([
-    endOf(child.stdout, mostBytes),
+    endOf(child.stdout, maxBytes),
     endOf(child.stderr, 1_000),
     once(child, 'close') as Promise<[number | null]>,
   ]);
@@ -70,22 +70,22 @@ export async function readJournal({ choice, after, lines, mostBytes }: JournalWi
   return cursor === undefined ? { text, cursor: after } : { text: text.slice(0, at), cursor };
 }
 
-/** Reads a stream. Returns only the whole lines in its last `mostBytes` bytes. */
-async function endOf(stream: AsyncIterable<Buffer>, mostBytes: number): Promise<string> {
+/** Reads a stream. Returns only the whole lines in its last `maxBytes` bytes. */
+async function endOf(stream: AsyncIterable<Buffer>, maxBytes: number): Promise<string> {
   let pieces: Buffer[] = [];
   let length = 0;
   let isShortened = false;
   const shorten = (): void => {
-    pieces = [Buffer.concat(pieces).subarray(length - mostBytes)];
-    length = mostBytes;
+    pieces = [Buffer.concat(pieces).subarray(length - maxBytes)];
+    length = maxBytes;
     isShortened = true;
   };
   for await (const piece of stream) {
     pieces.push(piece);
     length += piece.length;
-    if (length > 2 * mostBytes) shorten();
+    if (length > 2 * maxBytes) shorten();
   }
-  if (length > mostBytes) shorten();
+  if (length > maxBytes) shorten();
   const text = Buffer.concat(pieces).toString('utf8');
   return isShortened ? text.slice(text.indexOf('\n') + 1) : text;
 }

@@ -17,7 +17,7 @@ export interface SavingOptions {
   /** Must not reject. */
   readonly save: () => Promise<void>;
   /** A monotonic clock. */
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
   /** Calls `run` once, after this time. Returns a function that cancels the call. */
   readonly after: (milliseconds: number, run: () => void) => () => void;
 }
@@ -35,11 +35,11 @@ const hurryMilliseconds = 5_000;
 const refillMilliseconds = 600_000;
 const maxHurriedSaves = 10;
 
-export function saveRegularly({ save, nowMs, after }: SavingOptions): Saving {
+export function saveRegularly({ save, nowMilliseconds, after }: SavingOptions): Saving {
   let saving = Promise.resolve();
   let isStopped = false;
   let left = maxHurriedSaves;
-  let countedMs = nowMs();
+  let countedMilliseconds = nowMilliseconds();
   let cancelHurried: (() => void) | null = null;
   const run = (): Promise<void> => {
     saving = saving.then(save);
@@ -53,11 +53,11 @@ export function saveRegularly({ save, nowMs, after }: SavingOptions): Saving {
   let cancelRegular = repeat();
   const hurry = (): void => {
     if (isStopped || cancelHurried !== null) return;
-    left = Math.min(maxHurriedSaves, left + (nowMs() - countedMs) / refillMilliseconds);
-    countedMs = nowMs();
-    const waitMs = Math.max(hurryMilliseconds, (1 - left) * refillMilliseconds);
+    left = Math.min(maxHurriedSaves, left + (nowMilliseconds() - countedMilliseconds) / refillMilliseconds);
+    countedMilliseconds = nowMilliseconds();
+    const waitMilliseconds = Math.max(hurryMilliseconds, (1 - left) * refillMilliseconds);
     left -= 1;
-    cancelHurried = after(waitMs, () => {
+    cancelHurried = after(waitMilliseconds, () => {
       cancelHurried = null;
       void run();
     });

@@ -37,7 +37,7 @@ export class SavedLog {
     const last = [...saved.matchAll(cursorLines)].at(-1)?.[1] ?? '';
     // The journal starts empty at each boot, so it does not know the cursors of earlier boots.
     const after = bootOf(last) === boot && cursorPattern.test(last) ? last : null;
-    const { text, cursor } = await read({ choice: importantMessages, after, mostBytes: saveBytes });
+    const { text, cursor } = await read({ choice: importantMessages, after, maxBytes: saveBytes });
     if (text === '' || cursor === null) return;
     const bytes = Buffer.from(`${text}-- cursor: ${cursor}\n`);
     mkdirSync(directory, { recursive: true, mode: 0o700 });

@@ -40,7 +40,7 @@ export interface ImageManifests {
 
 const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
 const firstPauseMilliseconds = 2_000;
-const longestPauseMilliseconds = 120_000;
+const maxPauseMilliseconds = 120_000;
 
 /**
  * Returns a function that takes the cluster's Nodes, and finds the manifests that must be applied. If those
@@ -119,14 +119,14 @@ export async function shareImageManifests(
     await copy.write({ hash, sources: [...sources] }, packed);
     return true;
   };
-  for (let waitMs = firstPauseMilliseconds; !signal.aborted; ) {
+  for (let waitMilliseconds = firstPauseMilliseconds; !signal.aborted; ) {
     const isPossible = await share().catch((error: unknown) => {
       log.debug({ error: messageOf(error) }, 'the manifests of the image cannot be stored now');
       return true;
     });
     if (!isPossible)
       return log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
-    await pause(clock, waitMs, signal);
-    waitMs = Math.min(2 * waitMs, longestPauseMilliseconds);
+    await pause(clock, waitMilliseconds, signal);
+    waitMilliseconds = Math.min(2 * waitMilliseconds, maxPauseMilliseconds);
   }
 }

@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../apiserver/objects/read-path.ts';
-import { type ObjectPlace, resources } from '../controllers/client/places.ts';
+import { type ObjectRef, resources } from '../controllers/client/places.ts';
 import { parseKey } from './object-key.ts';
 
 const prefix = 'applyset.kubernetes.io';
@@ -23,7 +23,7 @@ export function inventoryOf(sourceName: string): string {
   return `${imageInventory}-${sourceName}`;
 }
 
-export function inventoryPlace(name: string): ObjectPlace {
+export function inventoryRef(name: string): ObjectRef {
   return { ...resources.configMaps, namespace, name };
 }
 

@@ -8,7 +8,7 @@ import { openCluster } from '../controllers/testing/open-cluster.ts';
 import { createLog } from '../logging/log.ts';
 import { fastClock } from '../rollout/testing/fast-clock.ts';
 import { until } from '../testing/until.ts';
-import { imageInventory, inventoryPlace, partOfLabel, setIdOf } from './inventory.ts';
+import { imageInventory, inventoryRef, partOfLabel, setIdOf } from './inventory.ts';
 import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
 import { runManifests } from './run-manifests.ts';
 
@@ -29,10 +29,10 @@ async function openSite(t: Test) {
   const log = createLog(() => {});
   const lead = (): AbortController => {
     const term = new AbortController();
-    const surroundings = { clock: fastClock(200), random: Math.random, log, signal: term.signal };
-    const informers = openInformers({ client, ...surroundings });
+    const dependencies = { clock: fastClock(200), random: Math.random, log, signal: term.signal };
+    const informers = openInformers({ client, ...dependencies });
     void runManifests(
-      { ...openContext({ server, ...surroundings }), informers },
+      { ...openContext({ server, ...dependencies }), informers },
       {
         inventory: imageInventory,
         inventories: async () => [imageInventory],
@@ -47,7 +47,7 @@ async function openSite(t: Test) {
     return term;
   };
   const status = async (): Promise<string> =>
-    stringAt(await client.find(inventoryPlace(imageInventory)), 'data', 'status');
+    stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'status');
   const find = (of: ResourceName, name: string, namespace = 'default') =>
     client.find({ ...of, namespace, name });
   return {
@@ -90,10 +90,10 @@ t.test('the controller applies a list, repairs its objects, and then writes noth
   });
   const created = await find(resources.configMaps, 'web', 'shop');
   t.equal(created?.metadata.labels?.[partOfLabel], setIdOf(imageInventory));
-  const place = { ...resources.configMaps, namespace: 'shop', name: 'web' };
-  await client.patch(place, { kind: 'merge', body: { data: { a: '2', mine: 'x' } } });
+  const ref = { ...resources.configMaps, namespace: 'shop', name: 'web' };
+  await client.patch(ref, { kind: 'merge', body: { data: { a: '2', mine: 'x' } } });
   const repaired = await until('the change is undone', async () => {
-    const now = await client.get(place);
+    const now = await client.get(ref);
     return stringAt(now, 'data', 'a') === '1' && now;
   });
   t.equal(stringAt(repaired, 'data', 'mine'), 'x', 'fields that are not in the manifest stay');

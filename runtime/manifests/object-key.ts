@@ -1,7 +1,7 @@
 /** Names an object in one line, such as `Deployment.apps shop/web`, and finds its place in the API. Pure. */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import type { DiscoveredResource } from '../controllers/client/discover.ts';
-import type { ObjectPlace } from '../controllers/client/places.ts';
+import type { ObjectRef } from '../controllers/client/places.ts';
 
 export interface ObjectName {
   /** '' for the core group. */
@@ -41,9 +41,9 @@ export function resourceOf(
  * Returns the object's location in the API. If the kind is namespaced and the manifest names no namespace,
  * `default` is used.
  */
-export function placeOf(
+export function refOf(
   { group, version, resource, namespaced }: DiscoveredResource,
   { namespace = '', name = '' }: { readonly namespace?: string; readonly name?: string },
-): ObjectPlace {
+): ObjectRef {
   return { group, version, resource, namespace: namespaced ? namespace || 'default' : '', name };
 }

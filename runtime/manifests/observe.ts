@@ -7,7 +7,7 @@ import { listAt, stringAt } from '../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { type DiscoveredResource, discoverResources } from '../controllers/client/discover.ts';
 import { resources } from '../controllers/client/places.ts';
-import { formatKey, parseKey, placeOf, resourceOf } from './object-key.ts';
+import { formatKey, parseKey, refOf, resourceOf } from './object-key.ts';
 import type { LeftObject, WantedObject } from './plan-manifests.ts';
 
 export interface Observation {
@@ -30,7 +30,7 @@ export async function observe(
   const wanted: WantedObject[] = [];
   for (const manifest of manifests) {
     const resource = resourceOf(manifest, served);
-    const place = resource === null ? null : placeOf(resource, manifest.metadata);
+    const place = resource === null ? null : refOf(resource, manifest.metadata);
     const key = keyOf(manifest, place?.namespace ?? manifest.metadata.namespace ?? '');
     const live = place === null ? null : await client.find(place);
     wanted.push({ key, manifest, place, live, appliedVersion: appliedVersions.get(manifest) ?? null });
@@ -54,7 +54,7 @@ async function observeLeft(
   const { group, kind, namespace, name } = parseKey(key);
   const resource = served.find((one) => one.group === group && one.kind === kind && one.isPreferred);
   if (resource === undefined) return { key, place: null, live: null, isInUse: false };
-  const place = placeOf(resource, { namespace, name });
+  const place = refOf(resource, { namespace, name });
   const live = await client.find(place);
   const isDefinition = resource.resource === resources.customResourceDefinitions.resource;
   return { key, place, live, isInUse: isDefinition && live !== null && (await hasObjects(client, live)) };

@@ -3,7 +3,7 @@ import { stringAt } from '../apiserver/objects/read-path.ts';
 import { resources } from '../controllers/client/places.ts';
 import { until } from '../testing/until.ts';
 import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
-import { imageInventory, inventoryOf, inventoryPlace } from './inventory.ts';
+import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
 import { openSite } from './testing/open-site.ts';
 
 t.setTimeout(200_000);
@@ -20,7 +20,7 @@ t.test('the manifests and sources of the highest version apply, whichever machin
   await has('shop=old v1');
   const updated = await openMachine('n2', { version: '2', maps: ['v2'], sources: sourcesOf('new') });
   await has('shop=new v2');
-  t.equal(stringAt(await client.find(inventoryPlace(imageInventory)), 'data', 'origin'), 'kitchen 2');
+  t.equal(stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin'), 'kitchen 2');
   term.abort();
   const linux = await openMachine('n3', null);
   linux.lead();
@@ -54,7 +54,7 @@ t.test('the cluster follows a private branch, and a failure changes nothing', as
   };
   await client.create(resources.secrets, login);
   await has('a=1 b=1');
-  const inventory = () => client.find(inventoryPlace(inventoryOf('shop')));
+  const inventory = () => client.find(inventoryRef(inventoryOf('shop')));
   await until('all is applied', async () => /^All 2/.test(stringAt(await inventory(), 'data', 'status')));
   await two.isQuiet();
   const idle = await revision();

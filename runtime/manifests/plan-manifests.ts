@@ -3,7 +3,7 @@
  */
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../apiserver/objects/read-path.ts';
-import type { ObjectPlace } from '../controllers/client/places.ts';
+import type { ObjectRef } from '../controllers/client/places.ts';
 import { compareKinds } from './apply-order.ts';
 import { type Problem, partOfLabel } from './inventory.ts';
 import { parseKey } from './object-key.ts';
@@ -16,7 +16,7 @@ export interface WantedObject {
   readonly key: string;
   readonly manifest: ApiObject;
   /** Null if the API does not serve this kind. */
-  readonly place: ObjectPlace | null;
+  readonly place: ObjectRef | null;
   /** The object in the API; null if there is none. */
   readonly live: ApiObject | null;
   /** The resource version that the last apply has returned; null if this node has not applied the object. */
@@ -27,7 +27,7 @@ export interface WantedObject {
 export interface LeftObject {
   readonly key: string;
   /** Null if the API does not serve this kind. */
-  readonly place: ObjectPlace | null;
+  readonly place: ObjectRef | null;
   readonly live: ApiObject | null;
   /** Whether this is a custom resource definition, and objects of its kind exist. */
   readonly isInUse: boolean;
@@ -36,7 +36,7 @@ export interface LeftObject {
 export interface Apply {
   readonly key: string;
   readonly manifest: ApiObject;
-  readonly place: ObjectPlace;
+  readonly place: ObjectRef;
   /** The manifest to send. It has `partOfLabel` if the object belongs to the controller. */
   readonly body: ApiObject;
   /** The object as it was observed. */
@@ -47,7 +47,7 @@ export interface Apply {
 
 export interface Removal {
   readonly key: string;
-  readonly place: ObjectPlace;
+  readonly place: ObjectRef;
   readonly uid: string;
 }
 
@@ -71,11 +71,11 @@ export function planManifests(
   left: readonly LeftObject[],
   shared: ReadonlySet<string> = new Set(),
 ): ManifestsPlan {
-  const judged = left.map((object) => ({
+  const verdict = left.map((object) => ({
     object,
     fate: wanted.length === 0 ? 'keep' : fateOf(object, setId, shared),
   }));
-  const removals = judged.flatMap(({ object: { key, place, live }, fate }) =>
+  const removals = verdict.flatMap(({ object: { key, place, live }, fate }) =>
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
   );
   return {
@@ -84,7 +84,7 @@ export function planManifests(
     problems: wanted.flatMap(problemOf),
     keys: [
       ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
-      ...judged.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
+      ...verdict.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
     ],
   };
 }

@@ -13,7 +13,7 @@ import { eventRecorder, type RecordEvent } from '../controllers/machinery/record
 import { messageOf } from '../message-of.ts';
 import {
   type InventoryContent,
-  inventoryPlace,
+  inventoryRef,
   keysIn,
   makeInventory,
   type Problem,
@@ -104,14 +104,14 @@ class ManifestsKeeper {
   }
 
   async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
-    const before = await this.#options.client.find(inventoryPlace(this.#options.inventory));
+    const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
     const problems = [{ what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) }];
     await this.#write(before, { origin, keys: keysIn(before), count: objects.length, problems });
   }
 
   async #keep({ origin, objects }: ManifestList): Promise<boolean> {
     const { client, inventory } = this.#options;
-    const before = await client.find(inventoryPlace(inventory));
+    const before = await client.find(inventoryRef(inventory));
     const knownKeys = keysIn(before);
     const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
     const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys());
@@ -136,7 +136,7 @@ class ManifestsKeeper {
     const { client, inventory, inventories } = this.#options;
     const others = (await inventories()).filter((name) => name !== inventory);
     return new Set(
-      (await Promise.all(others.map((name) => client.find(inventoryPlace(name))))).flatMap(keysIn),
+      (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
     );
   }
 
@@ -196,7 +196,7 @@ class ManifestsKeeper {
     const { client, inventory } = this.#options;
     const body = makeInventory(inventory, content);
     if (before !== null && hasSameTexts(before, body)) return before;
-    return client.patch(inventoryPlace(inventory), { kind: 'apply', body, force: true });
+    return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
   }
 }
 

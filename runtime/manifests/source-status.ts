@@ -5,7 +5,7 @@
 import { stringAt } from '../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
 import { resources } from '../controllers/client/places.ts';
-import { imageInventory, inventoryOf, inventoryPlace, namespace, problemsIn } from './inventory.ts';
+import { imageInventory, inventoryOf, inventoryRef, namespace, problemsIn } from './inventory.ts';
 
 /** An inventory has this label as long as its source is configured. The value is the source's name. */
 const sourceLabel = 'trivet/manifests-source';
@@ -35,19 +35,19 @@ async function write(
   name: string,
   { label, text }: { readonly label: string | null; readonly text: string },
 ): Promise<void> {
-  const place = inventoryPlace(inventoryOf(name));
-  const before = await client.find(place);
+  const ref = inventoryRef(inventoryOf(name));
+  const before = await client.find(ref);
   if (
     stringAt(before, 'data', 'source') === text &&
     (before?.metadata.labels?.[sourceLabel] ?? null) === label
   )
     return;
   if (before === null) {
-    const metadata = { name: place.name, namespace };
-    await client.create(place, { apiVersion: 'v1', kind: 'ConfigMap', metadata });
+    const metadata = { name: ref.name, namespace };
+    await client.create(ref, { apiVersion: 'v1', kind: 'ConfigMap', metadata });
   }
   const body = { metadata: { labels: { [sourceLabel]: label } }, data: { source: text } };
-  await client.patch(place, { kind: 'merge', body });
+  await client.patch(ref, { kind: 'merge', body });
 }
 
 async function reportedSources(client: ApiClient): Promise<readonly string[]> {
@@ -57,10 +57,10 @@ async function reportedSources(client: ApiClient): Promise<readonly string[]> {
 
 /** Returns a sentence for each source that cannot be fetched, and for each object that is not applied. */
 export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
-  const ofImage = await client.find(inventoryPlace(imageInventory));
+  const ofImage = await client.find(inventoryRef(imageInventory));
   const warnings = [...describeObjects('the manifests', problemsIn(ofImage))];
   for (const name of await reportedSources(client)) {
-    const inventory = await client.find(inventoryPlace(inventoryOf(name)));
+    const inventory = await client.find(inventoryRef(inventoryOf(name)));
     const state = stringAt(inventory, 'data', 'source');
     if (state !== '' && state !== upToDate) warnings.push(describeSource(name, state));
     warnings.push(...describeObjects(`the manifests "${name}"`, problemsIn(inventory)));

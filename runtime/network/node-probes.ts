@@ -14,7 +14,7 @@ import { pause } from '../controllers/machinery/clock.ts';
 import type { Members } from './members.ts';
 import { rangesOfNode } from './node-network.ts';
 import { isReachable, minUnanswered, type ProbeState } from './reachability.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { NetworkContext } from './surroundings.ts';
 
 /** Resolves with false if no answer has arrived in time. */
 export type Probe = (address: string) => Promise<boolean>;
@@ -46,9 +46,9 @@ interface Peer {
   probes: ProbeState;
   isReachable: boolean;
   /** The last opinion of a leader. */
-  agent: { readonly isOnline: boolean; readonly atMs: number } | null;
+  agent: { readonly isOnline: boolean; readonly atMilliseconds: number } | null;
   /** Since when the machine answers while its agent is offline. */
-  aloneSinceMs: number | null;
+  aloneSinceMilliseconds: number | null;
 }
 
 /** Combines `members` with probes of the other machines (`reachability.ts`). */
@@ -59,7 +59,7 @@ export function probeNodes(
     nodeName,
     clock,
     signal,
-  }: Pick<Surroundings, 'members' | 'informers' | 'nodeName' | 'clock' | 'signal'>,
+  }: Pick<NetworkContext, 'members' | 'informers' | 'nodeName' | 'clock' | 'signal'>,
   probe: Probe = probeAddress,
 ): Machines {
   const nodes = informers.of(resources.nodes);
@@ -68,13 +68,13 @@ export function probeNodes(
   const probed = Promise.withResolvers<void>();
 
   const update = (name: string, peer: Peer): void => {
-    const nowMs = clock.now();
-    if (members.known?.() !== null) peer.agent = { isOnline: members.isOnline(name), atMs: nowMs };
-    else if (nowMs - (peer.agent?.atMs ?? nowMs) > electionMilliseconds) peer.agent = null;
+    const nowMilliseconds = clock.now();
+    if (members.known?.() !== null) peer.agent = { isOnline: members.isOnline(name), atMilliseconds: nowMilliseconds };
+    else if (nowMilliseconds - (peer.agent?.atMilliseconds ?? nowMilliseconds) > electionMilliseconds) peer.agent = null;
     const before = peer.isReachable;
     peer.isReachable = isReachable(peer.probes, peer.agent?.isOnline ?? null);
     const isAlone = peer.agent?.isOnline === false && !peer.probes.isSilent;
-    peer.aloneSinceMs = isAlone ? (peer.aloneSinceMs ?? nowMs) : null;
+    peer.aloneSinceMilliseconds = isAlone ? (peer.aloneSinceMilliseconds ?? nowMilliseconds) : null;
     if (peer.isReachable !== before) for (const listener of listeners) listener();
   };
   const ask = async (name: string, peer: Peer, address: string | null): Promise<void> => {
@@ -114,8 +114,8 @@ export function probeNodes(
   return {
     isOnline: (name) => peers.get(name)?.isReachable ?? true,
     isRunning: (name) => {
-      const { probes, aloneSinceMs } = peers.get(name) ?? newPeer();
-      const isOverdue = aloneSinceMs !== null && clock.now() - aloneSinceMs >= restartMilliseconds;
+      const { probes, aloneSinceMilliseconds } = peers.get(name) ?? newPeer();
+      const isOverdue = aloneSinceMilliseconds !== null && clock.now() - aloneSinceMilliseconds >= restartMilliseconds;
       return !probes.isSilent && !isOverdue;
     },
     listen: (listener) => void listeners.push(listener),
@@ -125,7 +125,7 @@ export function probeNodes(
 
 function newPeer(): Peer {
   const probes = { hasAnswered: false, unanswered: 0, isSilent: false };
-  return { probes, isReachable: true, agent: null, aloneSinceMs: null };
+  return { probes, isReachable: true, agent: null, aloneSinceMilliseconds: null };
 }
 
 function isInDoubt({ probes, agent }: Peer): boolean {

@@ -15,11 +15,11 @@ import { type Machines, type Probe, probeNodes, probePort } from './node-probes.
 import { openServiceIndex } from './service-index.ts';
 import { runServices } from './services/run-services.ts';
 import { silence } from './services/service-rules.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { NetworkContext } from './surroundings.ts';
 import { runTunnel } from './tunnel/run-tunnel.ts';
 
 export interface NetworkOptions
-  extends Omit<Surroundings, 'ranges' | 'services'>,
+  extends Omit<NetworkContext, 'ranges' | 'services'>,
     Pick<BlockingOptions, 'blocked'> {
   /** The `spec.podCIDRs` of this node. The first address of each range must already be on `lo`. */
   readonly podRanges: readonly string[];
@@ -52,15 +52,15 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
   saveTunnelName(dataDirectory, tunnel);
   const ranges = rangesOfNode(podRanges);
   const members = probeNodes(options, options.probe);
-  const surroundings = { ...options, tunnel, members, ranges, services: openServiceIndex(informers) };
-  runTunnel({ ...surroundings, keyFile: tunnelKeyFile(dataDirectory) });
-  const blocking = runBlocking(surroundings);
+  const context = { ...options, tunnel, members, ranges, services: openServiceIndex(informers) };
+  runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
+  const blocking = runBlocking(context);
   runServices({
-    ...surroundings,
+    ...context,
     probed: members.probed,
-    dnsBackup: followBackupServer(surroundings, dns.backup),
+    dnsBackup: followBackupServer(context, dns.backup),
   });
-  runDns({ ...surroundings, ...dns });
+  runDns({ ...context, ...dns });
   return {
     blocking,
     isRunning: members.isRunning,

@@ -3,14 +3,14 @@
  * network outside the cluster overlaps with that range, only the addresses of existing Services are returned.
  */
 import { isIP } from 'node:net';
-import type { Surroundings } from './surroundings.ts';
+import type { NetworkContext } from './surroundings.ts';
 
 /** @returns ranges such as `10.96.0.0/12` or `10.96.0.1/32` */
 export function serviceNetworks({
   serviceRanges,
   sharesServiceRange = () => false,
   services,
-}: Pick<Surroundings, 'serviceRanges' | 'sharesServiceRange' | 'services'>): readonly string[] {
+}: Pick<NetworkContext, 'serviceRanges' | 'sharesServiceRange' | 'services'>): readonly string[] {
   if (!sharesServiceRange()) return serviceRanges;
   const addresses = services.keys().flatMap((key) => services.service(key)?.spec?.clusterIPs ?? []);
   // A headless Service has the word `None` instead of an address.

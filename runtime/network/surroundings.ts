@@ -10,7 +10,7 @@ import type { NodeRange } from './node-network.ts';
 import type { ServiceIndex } from './service-index.ts';
 import type { Link } from './tunnel/mtu.ts';
 
-export interface Surroundings {
+export interface NetworkContext {
   readonly nodeName: string;
   /** The address families of this node's pods. */
   readonly ranges: readonly NodeRange[];

@@ -29,22 +29,22 @@ export async function followEngineHealth({
   clock,
   signal,
 }: EngineHealthOptions): Promise<void> {
-  let failingSinceMs: number | null = null;
+  let failingSinceMilliseconds: number | null = null;
   let isDead = false;
   while (!signal.aborted) {
-    const askedMs = clock.now();
+    const askedMilliseconds = clock.now();
     try {
       await engine.version({}, { limitMilliseconds });
       if (isDead) onChange('');
-      [failingSinceMs, isDead] = [null, false];
+      [failingSinceMilliseconds, isDead] = [null, false];
     } catch (error) {
-      failingSinceMs ??= askedMs;
+      failingSinceMilliseconds ??= askedMilliseconds;
       const isBusy = error instanceof CriError && error.code === 'deadlineExceeded';
-      const isOverdue = clock.now() - failingSinceMs >= (isBusy ? busyMilliseconds : absentMilliseconds);
+      const isOverdue = clock.now() - failingSinceMilliseconds >= (isBusy ? busyMilliseconds : absentMilliseconds);
       if (isOverdue && !isDead && !signal.aborted)
         onChange(`the container engine does not answer (${messageOf(error)}). See: trivet logs containerd`);
       isDead ||= isOverdue;
     }
-    await pause(clock, failingSinceMs === null ? usualMilliseconds : retryMilliseconds, signal);
+    await pause(clock, failingSinceMilliseconds === null ? usualMilliseconds : retryMilliseconds, signal);
   }
 }

@@ -60,9 +60,9 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
   t.test(
     'the agent does not repeat delete requests for a pod whose deletion waits for a finalizer',
     async (t) => {
-      const place = { ...resources.pods, namespace: 'd', name: 'web' };
+      const ref = { ...resources.pods, namespace: 'd', name: 'web' };
       const finalizers = ['example.com/wait'];
-      await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers } } });
+      await node.api.patch(ref, { kind: 'merge', body: { metadata: { finalizers } } });
       removals = 0;
       await node.remove('web');
       const isEmpty = async () => (await node.engine.client.listPodSandbox({})).items.length === 0;
@@ -71,7 +71,7 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
       await untilMain('next', { ready: true });
       t.ok(removals <= 2, `the agent has sent ${removals} delete requests`);
       t.notOk(await node.isGone('web'));
-      await node.api.patch(place, { kind: 'merge', body: { metadata: { finalizers: null } } });
+      await node.api.patch(ref, { kind: 'merge', body: { metadata: { finalizers: null } } });
       await until('the pod is gone', () => node.isGone('web'), 20);
     },
   );

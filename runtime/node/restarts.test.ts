@@ -60,9 +60,9 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
       terminationGracePeriodSeconds: 600,
     });
     for (const name of ['service', 'task', 'stubborn']) await untilPhase(name, 'Running');
-    const beganMs = performance.now();
+    const beganMilliseconds = performance.now();
     await node.shutDown();
-    t.ok(performance.now() - beganMs < 12_000, 'a pod cannot delay the shutdown');
+    t.ok(performance.now() - beganMilliseconds < 12_000, 'a pod cannot delay the shutdown');
     for (const name of ['service', 'task', 'stubborn']) await untilEnded(name);
     node.restartAgent();
     await untilPhase('task', 'Failed');

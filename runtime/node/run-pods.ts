@@ -52,10 +52,10 @@ import { PodTokens } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
 import { RunRecords } from './pods/run-records.ts';
 import { ShimGroups } from './pods/shim-groups.ts';
-import type { ShimPlaces } from './pods/shim-wait.ts';
+import type { ShimPaths } from './pods/shim-wait.ts';
 import { StartSources } from './pods/start-sources.ts';
 import { stopPods } from './pods/stop-pods.ts';
-import { Turns } from './pods/turns.ts';
+import { Semaphore } from './pods/turns.ts';
 import { removeFinishedContainers } from './pressure/finished-containers.ts';
 import { guardNode } from './pressure/guard-node.ts';
 import { type MachineState, readMachineState } from './pressure/machine-state.ts';
@@ -65,7 +65,7 @@ import type { UseReports } from './pressure/resource-use.ts';
 import { Probes } from './probes/run-probes.ts';
 import type { EngineGuard } from './repair/engine-guard.ts';
 import { PodNotices } from './status/pod-notices.ts';
-import { isOutage, longestRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
+import { isOutage, maxRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
 import { PodVolumes } from './volumes/pod-volumes.ts';
@@ -84,7 +84,7 @@ export interface RunPodsOptions {
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer;
   readonly engine: CriClient;
-  readonly shims: ShimPlaces;
+  readonly shims: ShimPaths;
   /** Default: the engine is not checked. */
   readonly guard?: Pick<EngineGuard, 'usable' | 'recordImages'>;
   readonly directories: PodDirectories;
@@ -225,8 +225,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
     images,
     grantDevices: options.grantDevices,
     shims: new ShimGroups(engine, allPods),
-    stopTurns: new Turns(stopsAtOnce),
-    turns: new Turns(startsAtOnce),
+    stopLimit: new Semaphore(stopsAtOnce),
+    startLimit: new Semaphore(startsAtOnce),
   };
 
   const pace = pacer();
@@ -262,8 +262,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
       notices.tellNew(seen);
       linkLogs(directories, seen, log);
       statuses.put(uid, seen);
-      const { actions, againInMs } = planPod(seen);
-      if (againInMs !== null) queue.addAfter(uid, againInMs);
+      const { actions, againInMilliseconds } = planPod(seen);
+      if (againInMilliseconds !== null) queue.addAfter(uid, againInMilliseconds);
       if (!(await actOnPlan(actor, problems, seen, actions))) return queue.add(uid);
       // Stop if only `endContainer` and `removeObject` were left. Containers end in the background, and then
       // `onChange` puts the pod into the queue again. After `removeObject` has deleted the pod in the API,
@@ -274,7 +274,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const queue = openWorkQueue({
     clock,
     workers,
-    longestRetryMilliseconds,
+    maxRetryMilliseconds,
     signal,
     work: (uid) => work(uid).then(() => stuck.forget(uid)),
     onFailure: (uid, error, retryInMs) => {

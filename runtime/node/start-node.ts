@@ -36,7 +36,7 @@ import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { removeDeletedClaims } from './volumes/remove-claims.ts';
 
-export interface NodePlaces {
+export interface NodePaths {
   /** containerd's socket. */
   readonly engine: string;
   /** If this file exists, systemd starts containerd. */
@@ -58,7 +58,7 @@ export interface NodeOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly serving: QuorumSource;
   readonly localCopy: Pick<KeepCopyOptions, 'files' | 'isWanted'>;
-  readonly places: NodePlaces;
+  readonly paths: NodePaths;
   /** Facts about this machine; null until it is a member of a cluster. */
   readonly observe: () => ObservedNode | null;
   /** Called when the status of the Node should be reported again. */
@@ -139,11 +139,11 @@ const selfKey = 'self//';
 const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
 export function startNode(options: NodeOptions): RunningNode {
-  const { places, clock, log } = options;
-  const beganMs = clock.now();
+  const { paths, clock, log } = options;
+  const beganMilliseconds = clock.now();
   const ending = new AbortController();
   const { signal } = ending;
-  const engine = openCriClient(places.engine);
+  const engine = openCriClient(paths.engine);
   const quorum = new Quorum(options.serving, clock, signal);
   const kept = keepCopy({ ...options.localCopy, quorum, clock, log, signal });
   const state: NodeState = {
@@ -153,10 +153,10 @@ export function startNode(options: NodeOptions): RunningNode {
     problem: 'the container engine is starting',
     guard: new EngineGuard({
       cri: engine,
-      socket: places.engine,
-      state: path.dirname(places.engine),
-      images: places.images,
-      dataDirectory: path.dirname(places.pods),
+      socket: paths.engine,
+      state: path.dirname(paths.engine),
+      images: paths.images,
+      dataDirectory: path.dirname(paths.pods),
       clock,
       log,
       signal,
@@ -164,8 +164,8 @@ export function startNode(options: NodeOptions): RunningNode {
     devices: null,
     connected: null,
   };
-  mkdirSync(path.dirname(places.request), { recursive: true });
-  writeFileSync(places.request, '');
+  mkdirSync(path.dirname(paths.request), { recursive: true });
+  writeFileSync(paths.request, '');
   let pods: RunningPods | null = null;
   const onHealth = (problem: string): void => {
     state.problem = problem;
@@ -203,13 +203,13 @@ export function startNode(options: NodeOptions): RunningNode {
       return [`This node is not ready: ${state.problem}`];
     },
     isRunning: (name) =>
-      state.connected?.network.isRunning(name) ?? clock.now() - beganMs < firstProbeMilliseconds,
+      state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
     devices: () => state.devices?.counts() ?? {},
     use: () => pods?.use ?? null,
     localPods: () => ({
       engine,
-      directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
-      nowMs: clock.wallNow,
+      directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+      nowMilliseconds: clock.wallNow,
     }),
     stop: async () => {
       ending.abort();
@@ -234,21 +234,21 @@ async function start(
   state: NodeState,
   signal: AbortSignal,
 ): Promise<RunningPods> {
-  const { places, observe, registries, machine, clock, log } = options;
+  const { paths, observe, registries, machine, clock, log } = options;
   // Running pods need Services and DNS even while the engine is down. At boot, the network must wait, because
   // the engine's unit prepares the kernel.
-  if (hasPodNetwork(places.network)) state.connected ??= await connect(options, state, signal);
+  if (hasPodNetwork(paths.network)) state.connected ??= await connect(options, state, signal);
   await state.guard.usable();
   signal.throwIfAborted();
   const { runtimeName, runtimeVersion } = await engine.version({});
-  makeKubeletDirectories(places.kubelet);
+  makeKubeletDirectories(paths.kubelet);
   state.connected ??= await connect(options, state, signal);
   const { own, api, volumes, master, ask, objects, network, dnsAddress } = state.connected;
   await network.blocking.written;
-  void removeDeletedClaims({ volumes, podsDirectory: places.pods, ask, clock, log, signal });
+  void removeDeletedClaims({ volumes, podsDirectory: paths.pods, ask, clock, log, signal });
   state.devices = new NodeDevices({
-    kubeletDirectory: places.kubelet,
-    checkpointFile: path.join(path.dirname(places.pods), 'devices.json'),
+    kubeletDirectory: paths.kubelet,
+    checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),
     bootId: own.bootId,
     pods: () => objects.forPods.pods.lister.all() as unknown as readonly Pod[],
     onChange: options.onChange,
@@ -257,24 +257,24 @@ async function start(
   });
   state.devices.listen();
   state.guard.reports.publishTo(api, own.name, signal);
-  let observed = { node: own, atMs: Number.NEGATIVE_INFINITY };
+  let observed = { node: own, atMilliseconds: Number.NEGATIVE_INFINITY };
   const pods = runPods({
     guard: state.guard,
     nodeName: own.name,
     api,
     ...objects.forPods,
     volumeReader: volumes,
-    shims: { state: path.dirname(places.engine), root: '/' },
+    shims: { state: path.dirname(paths.engine), root: '/' },
     engine,
     ask,
-    directories: { pods: places.pods, logs: places.logs, kubelet: places.kubelet },
+    directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
     grantDevices: state.devices.grant,
     allowedSysctls: options.allowedSysctls,
     tokenKeyIds: options.tokenKeyIds,
-    pulls: { socket: places.engine, directory: places.registries, registries, logins: master },
+    pulls: { socket: paths.engine, directory: paths.registries, registries, logins: master },
     node: () => {
-      if (clock.now() - observed.atMs > maxObservationMilliseconds)
-        observed = { node: observe() ?? own, atMs: clock.now() };
+      if (clock.now() - observed.atMilliseconds > maxObservationMilliseconds)
+        observed = { node: observe() ?? own, atMilliseconds: clock.now() };
       const { addresses, allocatable } = observed.node;
       return { hostAddresses: addresses, allocatable, machine, dnsAddress };
     },
@@ -290,7 +290,7 @@ async function start(
 
 /** Begins to follow the node's objects, and starts its network. */
 async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'quorum'>, signal: AbortSignal) {
-  const { server, places, observe, members = allOnline, ranges, clock, log } = options;
+  const { server, paths, observe, members = allOnline, ranges, clock, log } = options;
   const own = observe() ?? savedNode(state.copy);
   if (own === null) throw new Error('this machine is not a member of a cluster yet');
   state.copy.put(selfKey, { ...own, bootId: '' });
@@ -299,14 +299,14 @@ async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'qu
     throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
   const { copy, quorum } = state;
   const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
-  const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, places.helper);
-  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, places.network, ask);
+  const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, paths.helper);
+  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, paths.network, ask);
   const objects = followObjects({
     nodeName: own.name,
     clients: { api, reader, master },
     copy,
     quorum,
-    addressDirectory: path.join(path.dirname(places.network), 'addresses'),
+    addressDirectory: path.join(path.dirname(paths.network), 'addresses'),
     hostAddresses: () => (observe() ?? own).addresses,
     clock,
     log,
@@ -322,7 +322,7 @@ async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'qu
     members,
     ask,
     blocked: options.blocked,
-    dataDirectory: path.dirname(places.pods),
+    dataDirectory: path.dirname(paths.pods),
     dns: { sockets: inheritedSockets(process.env, process.pid) },
     clock,
     log,

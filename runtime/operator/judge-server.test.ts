@@ -7,7 +7,7 @@ import {
   issueOperatorCertificate,
 } from '../cluster/certificates/certificates.ts';
 import { makeCredentials } from '../cluster/testing/make-credentials.ts';
-import { authorityFingerprint, followAuthority, judgeServer } from './judge-server.ts';
+import { authorityFingerprint, followAuthority, validateServer } from './judge-server.ts';
 import type { KnownCluster } from './known-clusters.ts';
 import { type Meeting, recognize } from './recognize.ts';
 
@@ -17,30 +17,30 @@ type Authority = Awaited<ReturnType<typeof create>>;
 const leafOf = async (authority: Authority): Promise<X509Certificate> =>
   new X509Certificate((await makeCredentials(authority, clusterId)).certificate);
 
-t.test('judgeServer distinguishes members, blank machines and invalid certificates', async (t) => {
+t.test('validateServer distinguishes members, blank machines and invalid certificates', async (t) => {
   const [ours, other] = [await create(), await create()];
   const leaf = await leafOf(ours);
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const alone = new X509Certificate(
     await createSelfSigned(privateKey.export({ format: 'pem', type: 'pkcs8' }).toString(), 'n'),
   );
-  t.same(judgeServer(alone, { ca: '' }), { kind: 'blank' });
-  t.same(judgeServer(leaf, { ca: ours.certificate }), { kind: 'member', ca: ours.certificate });
+  t.same(validateServer(alone, { ca: '' }), { kind: 'blank' });
+  t.same(validateServer(leaf, { ca: ours.certificate }), { kind: 'member', ca: ours.certificate });
   const changing = { ca: other.certificate + ours.certificate };
   t.same(
-    judgeServer(leaf, changing),
+    validateServer(leaf, changing),
     { kind: 'member', ...changing },
     'a certificate from the previous CA is accepted during a CA change',
   );
-  t.equal(judgeServer(leaf, { ca: '' }).kind, 'refused');
-  t.equal(judgeServer(leaf, { ca: other.certificate }).kind, 'refused');
+  t.equal(validateServer(leaf, { ca: '' }).kind, 'refused');
+  t.equal(validateServer(leaf, { ca: other.certificate }).kind, 'refused');
   t.equal(
-    judgeServer(alone, { ca: alone.toString() }).kind,
+    validateServer(alone, { ca: alone.toString() }).kind,
     'refused',
     'a self-signed certificate that is not a CA is refused',
   );
   const torn = ours.certificate.replace(/[A-Za-z0-9]{8}\n/, '\n');
-  t.equal(judgeServer(leaf, { ca: torn }).kind, 'refused');
+  t.equal(validateServer(leaf, { ca: torn }).kind, 'refused');
 });
 
 t.test('followAuthority follows CA changes only if the previous CA signed the next one', async (t) => {

@@ -15,7 +15,7 @@ export interface Claims {
   readonly history: string;
 }
 
-export type Judgement =
+export type ServerVerdict =
   /** The machine is not a member and proves only its own key. */
   | { readonly kind: 'blank' }
   /**
@@ -29,7 +29,7 @@ export type Judgement =
  * Checks whether the server's certificate is signed by one of the CAs that the server presents.
  * `followAuthority` then compares these CAs with the pinned CAs.
  */
-export function judgeServer(leaf: X509Certificate, { ca }: Pick<Claims, 'ca'>): Judgement {
+export function validateServer(leaf: X509Certificate, { ca }: Pick<Claims, 'ca'>): ServerVerdict {
   const authorities = readCertificates(ca);
   if (authorities === null) return { kind: 'refused', reason: 'its CA certificates are unreadable' };
   if (authorities.length === 0) {

@@ -12,7 +12,7 @@ import { memberFrameLimitBytes } from '../peers/frames.ts';
 import { dialAsOperator } from '../peers/operators.ts';
 import { RpcClient } from '../peers/rpc.ts';
 import { fingerprintOf } from '../peers/trust.ts';
-import { authorityFingerprint, judgeServer } from './judge-server.ts';
+import { authorityFingerprint, validateServer } from './judge-server.ts';
 import { KnownClusters } from './known-clusters.ts';
 import { type OperatorKey, operatorFingerprint } from './operator-key.ts';
 import { recognize } from './recognize.ts';
@@ -103,7 +103,7 @@ export async function openNode(options: SessionOptions): Promise<NodeSession> {
     if (leaf === undefined || !hello.success)
       throw new UntrustedServerError(`${where} does not answer like a Trivet node.`);
     return {
-      answerer: judge(where, leaf, hello.data, options),
+      answerer: decide(where, leaf, hello.data, options),
       request: (method, params = {}) => client.request(method, params, answerMilliseconds),
       close: () => client.close(),
     };
@@ -142,9 +142,9 @@ export async function openRelay(
   throw new UntrustedServerError(`A different machine now answers at ${formatEndpoint(server)}.`);
 }
 
-function judge(
+function decide(
   where: string,
-  leaf: NonNullable<Parameters<typeof judgeServer>[0]>,
+  leaf: NonNullable<Parameters<typeof validateServer>[0]>,
   hello: OperatorHello,
   { cluster, fingerprint, directory, say }: SessionOptions,
 ): Answerer {
@@ -154,10 +154,10 @@ function judge(
   };
   if (fingerprint !== null && fingerprint !== answerer.fingerprint)
     refuse(`the fingerprint of its key is ${answerer.fingerprint}, not ${fingerprint}.`);
-  const judgement = judgeServer(leaf, hello);
-  if (judgement.kind === 'refused') return refuse(`${judgement.reason}.`);
+  const verdict = validateServer(leaf, hello);
+  if (verdict.kind === 'refused') return refuse(`${verdict.reason}.`);
   const known = new KnownClusters(directory);
-  if (judgement.kind === 'blank') {
+  if (verdict.kind === 'blank') {
     const before = known.list().find(({ servers }) => servers.includes(where));
     if (before !== undefined)
       say(
@@ -170,7 +170,7 @@ function judge(
     server: where,
     cluster,
     leaf,
-    ca: judgement.ca,
+    ca: verdict.ca,
     claims: { ...hello, clusterId: hello.clusterId },
   };
   const recognition = recognize(meeting, known.list(), (name) => known.fileOf(name));

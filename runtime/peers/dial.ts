@@ -11,7 +11,7 @@ import { explainDialed } from './handshake-words.ts';
 import { serverNameOf } from './instances.ts';
 import { startPatientTimer } from './patient-timer.ts';
 import { enrolmentCipher, type SecretKeys } from './secret.ts';
-import { type Credentials, judgeCertificate } from './trust.ts';
+import { type Credentials, validateCertificate } from './trust.ts';
 
 export type DialErrorCode =
   | 'unreachable'
@@ -64,7 +64,7 @@ export async function dialMember(
     secureContext: contextOf(own),
     servername: serverNameOf(instance),
   });
-  const outcome = judgeCertificate(socket.getPeerX509Certificate(), own);
+  const outcome = validateCertificate(socket.getPeerX509Certificate(), own);
   if (outcome.kind === 'untrusted') {
     socket.destroy();
     const isExpected = expected !== null && outcome.underOtherAuthority === expected;
@@ -125,7 +125,7 @@ export function connect(
       host: endpoint.host,
       port: endpoint.port,
       ALPNProtocols: [protocol],
-      // `judgeCertificate` checks the certificate, because TLS can only check host names, not clusters and
+      // `validateCertificate` checks the certificate, because TLS can only check host names, not clusters and
       // nodes.
       rejectUnauthorized: false,
       checkServerIdentity: () => undefined,

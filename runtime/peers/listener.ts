@@ -12,7 +12,7 @@ import { FailureLimiter } from './failure-limiter.ts';
 import { explainAccepted } from './handshake-words.ts';
 import { refuseOperator } from './operators.ts';
 import { enrolmentCipher } from './secret.ts';
-import { type Credentials, judgeCertificate, type ProvedPeer } from './trust.ts';
+import { type Credentials, validateCertificate, type ProvedPeer } from './trust.ts';
 
 export type RefusalKind = 'wrongSecret' | 'unknownKey' | 'untrusted' | 'garbage';
 
@@ -164,7 +164,7 @@ function dispatch(
     refuse('untrusted', 'this node is not a member of a cluster yet');
     return;
   }
-  const outcome = judgeCertificate(socket.getPeerX509Certificate(), own);
+  const outcome = validateCertificate(socket.getPeerX509Certificate(), own);
   if (outcome.kind === 'untrusted') refuse('untrusted', outcome.reason);
   else if (socket.alpnProtocol === alpn.raft) handlers.onRaft(socket, outcome.peer);
   else if (socket.alpnProtocol === alpn.rpc) handlers.onRpc(socket, outcome.peer);

@@ -7,7 +7,7 @@ import {
   type Operation,
   type WatchEvent,
 } from './history.ts';
-import { judgeBySearch } from './judge-by-search.ts';
+import { checkBySearch } from './judge-by-search.ts';
 
 let count = 0;
 
@@ -107,16 +107,16 @@ const bad: [string, RegExp, Operation[]][] = [
 for (const [name, operations] of good) {
   t.test(`checkHistory accepts ${name}`, async (t) => {
     t.same(checkHistory(operations), []);
-    t.equal(judgeBySearch(operations), null, 'judgeBySearch accepts the operations, too');
+    t.equal(checkBySearch(operations), null, 'checkBySearch accepts the operations, too');
   });
 }
 for (const [name, pattern, operations] of bad) {
   t.test(`checkHistory finds ${name}`, async (t) => t.match(checkHistory(operations).join('; '), pattern));
 }
 
-t.test('judgeBySearch finds a stale read, although it does not use revisions', async (t) => {
+t.test('checkBySearch finds a stale read, although it does not use revisions', async (t) => {
   const stale = [write('a', 1, 0, 1), write('b', 2, 2, 3), read('a', 1, 4, 5)];
-  t.match(judgeBySearch(stale), /the operations on k have no valid order/);
+  t.match(checkBySearch(stale), /the operations on k have no valid order/);
 });
 
 t.test(

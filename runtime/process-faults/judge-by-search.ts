@@ -13,7 +13,7 @@ import type { Operation } from './history.ts';
  * Returns the problem or null. The result is also null if the search takes too long. That is acceptable,
  * because `checkHistory` checks the same operations without a search.
  */
-export function judgeBySearch(operations: readonly Operation[]): string | null {
+export function checkBySearch(operations: readonly Operation[]): string | null {
   const result = checkLinearizable(operations.map(toSearched));
   if (result.kind !== 'violated') return null;
   return `the operations on ${result.key} have no valid order:\n${describeHistory(result.operations)}`;

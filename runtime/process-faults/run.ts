@@ -11,7 +11,7 @@ import { AgentProcess } from './agent-process.ts';
 import { Clients } from './clients.ts';
 import { begin, chooseFaults, describeFault, end, type ScheduledFault } from './faults.ts';
 import { checkFinalState, checkHistory, checkWatches, type Operation, type WatchEvent } from './history.ts';
-import { judgeBySearch } from './judge-by-search.ts';
+import { checkBySearch } from './judge-by-search.ts';
 import { Network } from './network.ts';
 import { Watcher } from './watchers.ts';
 
@@ -69,7 +69,7 @@ export function removeEvidence(directory: string): void {
   rmSync(directory, { recursive: true, force: true });
 }
 
-type Judged = Omit<RunReport, 'seed' | 'size' | 'faults'>;
+type RunVerdict = Omit<RunReport, 'seed' | 'size' | 'faults'>;
 
 class Run {
   readonly #nodes: readonly AgentProcess[];
@@ -83,7 +83,7 @@ class Run {
     this.#network = network;
   }
 
-  async perform(faults: readonly ScheduledFault[], seed: number): Promise<Judged> {
+  async perform(faults: readonly ScheduledFault[], seed: number): Promise<RunVerdict> {
     for (const node of this.#nodes) node.start();
     const identities = await this.#untilWhole('all nodes have formed a cluster');
     if (identities === null) return this.#report(0);
@@ -100,7 +100,7 @@ class Run {
     }
     if (after !== null) await this.#judgeEnd();
     this.#problems.push(...checkHistory(this.#operations));
-    const searched = judgeBySearch(this.#operations);
+    const searched = checkBySearch(this.#operations);
     if (searched !== null) this.#problems.push(searched);
     return this.#report(healSeconds);
   }
@@ -194,7 +194,7 @@ class Run {
     while (this.#watchers.some(isBehind) && performance.now() < deadline) await pause(pollMilliseconds);
   }
 
-  #report(healSeconds: number): Judged {
+  #report(healSeconds: number): RunVerdict {
     const operations = this.#operations;
     const writes = operations.filter((each) => each.operation === 'write');
     const acknowledged = writes.filter((each) => each.outcome === 'ok').length;

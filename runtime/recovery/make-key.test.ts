@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { makeDevice } from '../updates/testing/update.ts';
-import { makeRecoveryKey, RecoveryError, type RecoveryPlaces } from './make-key.ts';
+import { makeRecoveryKey, RecoveryError, type RecoveryPaths } from './make-key.ts';
 import { openSealedKey } from './sealed-key.ts';
 
 const golden = JSON.parse(readFileSync(new URL('testing/format-1.json', import.meta.url), 'utf8')) as {
@@ -17,7 +17,7 @@ function makeMachine(t: Test, magic = 'LUKS\xba\xbe\x00\x02') {
   const { device, directory, remounts } = makeDevice();
   t.teardown(() => rmSync(directory, { recursive: true }));
   const at = (name: string): string => path.join(directory, name);
-  const places: RecoveryPlaces = {
+  const places: RecoveryPaths = {
     partition: at('partitions/data'),
     operators: at('operators.json'),
     mark: at('mark'),

@@ -13,7 +13,7 @@ import { removeDurably, withWritableBootPartition, writeBootFile } from '../upda
 import type { Device } from '../updates/device.ts';
 import { type Receiver, sealKey } from './sealed-key.ts';
 
-export interface RecoveryPlaces {
+export interface RecoveryPaths {
   readonly partition: string;
   /** The list of operators that the image names, written by the build. */
   readonly operators: string;
@@ -21,7 +21,7 @@ export interface RecoveryPlaces {
   readonly mark: string;
 }
 
-export const recoveryPlaces: RecoveryPlaces = {
+export const recoveryPaths: RecoveryPaths = {
   partition: '/dev/disk/by-partlabel/data',
   operators: '/usr/lib/trivet/recovery-operators.json',
   mark: '/var/lib/trivet-recovery-key',
@@ -45,7 +45,7 @@ const keyPattern = /^[cbdefghijklnrtuv]{8}(-[cbdefghijklnrtuv]{8}){7}$/m;
 export async function makeRecoveryKey(
   device: Device,
   machine: string,
-  places: RecoveryPlaces = recoveryPlaces,
+  places: RecoveryPaths = recoveryPaths,
   enrol: (partition: string) => Promise<string> = enrolBySystemd,
 ): Promise<string[]> {
   const list = readFileSync(places.operators, 'utf8');

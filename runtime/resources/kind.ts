@@ -19,7 +19,7 @@ type Flags = Pick<
 
 /** Like `Strategy`, but with the type of the kind. */
 interface KindStrategy<T> extends Flags {
-  readonly fillIn?: (object: T) => T;
+  readonly setDefaults?: (object: T) => T;
   readonly addConstants?: (object: T) => T;
   readonly prepareCreate?: (object: T, sent: T) => T;
   readonly prepareUpdate?: (next: T, old: T) => T;

@@ -23,14 +23,14 @@ for (const resource of stored) {
   const strategy = otherStrategies[`${resource.group}/${resource.resource}`];
   if (strategy === undefined) continue;
   t.test(
-    `${resource.group}/${resource.version} ${resource.resource}: the strategy never throws, and fillIn changes nothing the second time`,
+    `${resource.group}/${resource.version} ${resource.resource}: the strategy never throws, and setDefaults changes nothing the second time`,
     async (t) => {
       const objects = arbitrary(resource);
       fc.assert(
         fc.property(objects, (object) => {
-          const { fillIn = (same: ApiObject) => same } = strategy;
-          const once = normalize(fillIn(normalize(object)));
-          assert.deepEqual(normalize(fillIn(once)), once);
+          const { setDefaults = (same: ApiObject) => same } = strategy;
+          const once = normalize(setDefaults(normalize(object)));
+          assert.deepEqual(normalize(setDefaults(once)), once);
         }),
         { numRuns: 30 },
       );
@@ -58,7 +58,7 @@ function arbitrary({ group, version, kind }: Resource): fc.Arbitrary<ApiObject> 
 function callAll(strategy: Strategy, next: ApiObject, before: ApiObject): void {
   const old = normalize(before);
   const sent = normalize(next);
-  const filled = normalize(strategy.fillIn?.(sent) ?? sent);
+  const filled = normalize(strategy.setDefaults?.(sent) ?? sent);
   for (const object of [sent, filled]) {
     const made = normalize(strategy.prepareCreate?.(object, object) ?? object);
     const changed = normalize(strategy.prepareUpdate?.(object, old) ?? object);

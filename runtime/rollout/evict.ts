@@ -3,7 +3,7 @@ import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet } from '../apiserver/objects/read-path.ts';
 import { ApiError } from '../apiserver/status.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
-import { placeIn, resources } from '../controllers/client/places.ts';
+import { refIn, resources } from '../controllers/client/places.ts';
 
 /**
  * Returns a sentence with the reason if the API refuses, for example because of a disruption budget. Returns
@@ -14,7 +14,7 @@ export async function evict(client: Pick<ApiClient, 'post'>, pod: ApiObject): Pr
   const { namespace = '', name = '' } = pod.metadata;
   const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
   try {
-    await client.post({ ...placeIn(resources.pods, pod.metadata), subresource: 'eviction' }, eviction);
+    await client.post({ ...refIn(resources.pods, pod.metadata), subresource: 'eviction' }, eviction);
     return null;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;

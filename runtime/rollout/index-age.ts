@@ -4,22 +4,22 @@
  */
 import type { RolloutState } from './state.ts';
 
-const dayMs = 86_400_000;
+const dayMilliseconds = 86_400_000;
 /** `status` warns when the index has not changed for more days than this. */
 export const maxIndexDays = 30;
 
 /**
  * This version of Trivet did not exist before this date. So a clock that shows an earlier time was never set.
  */
-const earliestMs = Date.UTC(2026, 11, 1);
+const earliestMilliseconds = Date.UTC(2026, 11, 1);
 
-export function isClockSet(nowMs: number): boolean {
-  return nowMs >= earliestMs;
+export function isClockSet(nowMilliseconds: number): boolean {
+  return nowMilliseconds >= earliestMilliseconds;
 }
 
 /** Returns the state after the cluster has read an index with this number. */
-export function withIndexNumber(state: RolloutState, indexNumber: number, nowMs: number): RolloutState {
-  const today = isClockSet(nowMs) ? new Date(nowMs).toISOString().slice(0, 10) : null;
+export function withIndexNumber(state: RolloutState, indexNumber: number, nowMilliseconds: number): RolloutState {
+  const today = isClockSet(nowMilliseconds) ? new Date(nowMilliseconds).toISOString().slice(0, 10) : null;
   const known = indexNumber === state.indexNumber ? state.indexDay : null;
   // A day in the future comes from a clock that was wrong.
   const isKept = known !== null && (today === null || known <= today);
@@ -27,7 +27,7 @@ export function withIndexNumber(state: RolloutState, indexNumber: number, nowMs:
 }
 
 /** Returns a warning if the index is too old, otherwise null. */
-export function explainAge({ indexDay }: RolloutState, nowMs: number): string | null {
-  if (indexDay === null || nowMs - Date.parse(indexDay) <= maxIndexDays * dayMs) return null;
+export function explainAge({ indexDay }: RolloutState, nowMilliseconds: number): string | null {
+  if (indexDay === null || nowMilliseconds - Date.parse(indexDay) <= maxIndexDays * dayMilliseconds) return null;
   return `The update source has not changed since ${indexDay}, so a server or proxy may be serving an old copy. Check the server. If there is no newer version, sign the index again (trivet publish DIRECTORY).`;
 }

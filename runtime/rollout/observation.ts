@@ -49,7 +49,7 @@ export interface RolloutObservation {
 }
 
 /** In a cluster with fewer machines than this, a restart interrupts the cluster. */
-export const leastMachines = 3;
+export const minMachines = 3;
 
 /** Why no machine may restart now; null if one may. */
 export function findObstacle(observation: RolloutObservation): string | null {
@@ -59,10 +59,10 @@ export function findObstacle(observation: RolloutObservation): string | null {
   if (observation.index?.paused) return 'The publisher has paused all updates.';
   const trial = machines.find(({ name, system }) => system?.state === 'trial' && name !== turn?.node);
   if (trial !== undefined) return `${trial.name} is trying a new version now.`;
-  if (machines.length >= leastMachines && !isHighlyAvailable)
+  if (machines.length >= minMachines && !isHighlyAvailable)
     return 'The cluster is not highly available, so no machine may restart.';
   if (startedByOperator) return null;
-  if (machines.length < leastMachines && !hasWindows)
+  if (machines.length < minMachines && !hasWindows)
     return `A restart interrupts a cluster with fewer than three machines: set the times when restarts are allowed (updates.windows), or start the update with trivet update now.`;
   return closedWindow;
 }

@@ -36,7 +36,7 @@ export interface OwnMachineOptions {
 const restMilliseconds = 15_000;
 const busyMilliseconds = 3_000;
 const firstRetryMilliseconds = 60_000;
-const longestRetryMilliseconds = 1_800_000;
+const maxRetryMilliseconds = 1_800_000;
 
 export function startOwnMachine(options: OwnMachineOptions): { readonly stop: () => void } {
   const stopping = new AbortController();
@@ -63,7 +63,7 @@ class OwnMachine {
   /** The system facts (see `system-facts.ts`) that were last written to the Node. */
   #published = '';
   #problem: string | null = null;
-  #retry = { version: '', afterMs: 0, waitMs: firstRetryMilliseconds };
+  #retry = { version: '', afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
   #hasRestarted = false;
 
   constructor(options: OwnMachineOptions) {
@@ -109,18 +109,18 @@ class OwnMachine {
   async #install(turn: Turn, state: RolloutState): Promise<void> {
     const { clock, install, log, readSystem } = this.#options;
     if (this.#retry.version !== turn.version)
-      this.#retry = { version: turn.version, afterMs: 0, waitMs: firstRetryMilliseconds };
-    if (clock.now() < this.#retry.afterMs) return;
+      this.#retry = { version: turn.version, afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
+    if (clock.now() < this.#retry.afterMilliseconds) return;
     try {
       await install(turn, state);
       this.#problem = null;
     } catch (error) {
       this.#problem = messageOf(error);
-      const { waitMs } = this.#retry;
+      const { waitMilliseconds } = this.#retry;
       this.#retry = {
         version: turn.version,
-        afterMs: clock.now() + waitMs,
-        waitMs: Math.min(2 * waitMs, longestRetryMilliseconds),
+        afterMilliseconds: clock.now() + waitMilliseconds,
+        waitMilliseconds: Math.min(2 * waitMilliseconds, maxRetryMilliseconds),
       };
       log.warn(
         { version: turn.version },
@@ -141,9 +141,9 @@ class OwnMachine {
     });
     const text = JSON.stringify(facts);
     if (text === this.#published) return;
-    const place = { ...resources.nodes, namespace: '', name };
+    const ref = { ...resources.nodes, namespace: '', name };
     const body = { metadata: { annotations: { [systemAnnotation]: text } } };
-    await this.#options.client.patch(place, { kind: 'merge', body });
+    await this.#options.client.patch(ref, { kind: 'merge', body });
     this.#published = text;
   }
 }

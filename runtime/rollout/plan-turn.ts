@@ -1,6 +1,6 @@
 /** Plans the next step in the update of one machine: install, drain, restart, settle. Pure. */
 import { compareVersions } from '../updates/version-order.ts';
-import { findObstacle, leastMachines, type RolloutMachine, type RolloutObservation } from './observation.ts';
+import { findObstacle, minMachines, type RolloutMachine, type RolloutObservation } from './observation.ts';
 import type { RolloutState, Turn } from './state.ts';
 
 export interface Step {
@@ -84,7 +84,7 @@ function drain(observation: RolloutObservation, turn: Turn): Step {
 
 function settle(observation: RolloutObservation, turn: Turn, { isOnline }: RolloutMachine): Step {
   const { state, machines, isHighlyAvailable, phaseMilliseconds, rules } = observation;
-  const isWhole = machines.length < leastMachines || isHighlyAvailable;
+  const isWhole = machines.length < minMachines || isHighlyAvailable;
   // A large cluster is highly available without this machine, but the new version may be why it is offline.
   if (!isOnline && isWhole && phaseMilliseconds > returnLimitMilliseconds)
     return fail(state, turn, 'The machine started the new version, but has been offline for an hour since.');

@@ -75,11 +75,11 @@ async function openSite(t: Test, isGood: (version: string) => boolean, factor = 
   /** Starts the rollout, as if a new node had taken it over. The returned controller ends it. */
   const lead = (): AbortController => {
     const term = new AbortController();
-    const surroundings = { clock, random: Math.random, log, signal: term.signal };
+    const dependencies = { clock, random: Math.random, log, signal: term.signal };
     // The usual informers need roles that do not exist in this cluster.
-    const informers = openInformers({ client, ...surroundings });
+    const informers = openInformers({ client, ...dependencies });
     void runRollout(
-      { ...openContext({ server, ...surroundings }), informers },
+      { ...openContext({ server, ...dependencies }), informers },
       {
         client,
         cluster: () => ({

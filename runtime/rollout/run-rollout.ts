@@ -5,7 +5,7 @@
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
-import { placeIn, resources } from '../controllers/client/places.ts';
+import { refIn, resources } from '../controllers/client/places.ts';
 import type { ControllerContext } from '../controllers/controller-context.ts';
 import { pause } from '../controllers/machinery/clock.ts';
 import { localProvisioner, provisionerAnnotation } from '../controllers/volumes/local-class.ts';
@@ -79,7 +79,7 @@ class Rollout {
   #index: ChannelIndex | null = null;
   /** Why the source could not be read; null if it could. */
   #problem: string | null = null;
-  #readAtMs = Number.NEGATIVE_INFINITY;
+  #readAtMilliseconds = Number.NEGATIVE_INFINITY;
   /**
    * The value of `state.requestNumber` that was last handled. A new value makes this node read the source.
    */
@@ -87,7 +87,7 @@ class Rollout {
   /** Why a pod was not evicted in the last step; null if no eviction was refused. */
   #refusal: string | null = null;
   /** The current phase of the turn, and the time at which this node first saw it. */
-  #phase = { key: '', sinceMs: 0 };
+  #phase = { key: '', sinceMilliseconds: 0 };
 
   constructor(context: ControllerContext, options: RolloutOptions) {
     this.#context = context;
@@ -154,9 +154,9 @@ class Rollout {
     const { clock } = this.#context;
     const isAsked = state.requestNumber !== this.#requestNumber;
     this.#requestNumber = state.requestNumber;
-    const waitMs = this.#problem === null ? readMilliseconds : retryMilliseconds;
-    if (!isAsked && clock.now() - this.#readAtMs < waitMs) return state;
-    this.#readAtMs = clock.now();
+    const waitMilliseconds = this.#problem === null ? readMilliseconds : retryMilliseconds;
+    if (!isAsked && clock.now() - this.#readAtMilliseconds < waitMilliseconds) return state;
+    this.#readAtMilliseconds = clock.now();
     try {
       const known = forSource(state, source);
       const { index, roots } = await this.#options.read(source, known);
@@ -174,11 +174,11 @@ class Rollout {
    * expire late, but never early.
    */
   #phaseMilliseconds({ turn }: RolloutState, { isHighlyAvailable, members }: RolloutCluster): number {
-    const nowMs = this.#context.clock.now();
+    const nowMilliseconds = this.#context.clock.now();
     const isOnline = members.find(({ name }) => name === turn?.node)?.isOnline;
     const key = [turn?.node, turn?.version, turn?.phase, isHighlyAvailable, isOnline].join();
-    if (key !== this.#phase.key) this.#phase = { key, sinceMs: nowMs };
-    return nowMs - this.#phase.sinceMs;
+    if (key !== this.#phase.key) this.#phase = { key, sinceMilliseconds: nowMilliseconds };
+    return nowMilliseconds - this.#phase.sinceMilliseconds;
   }
 
   async #podsOf(node: string): Promise<readonly ApiObject[]> {
@@ -210,7 +210,7 @@ class Rollout {
       metadata: { annotations: { [cordonAnnotation]: version } },
       spec: { unschedulable: version === null ? null : true },
     };
-    await this.#options.client.patch(placeIn(resources.nodes, node.metadata), { kind: 'merge', body });
+    await this.#options.client.patch(refIn(resources.nodes, node.metadata), { kind: 'merge', body });
   }
 }
 

@@ -15,11 +15,11 @@ export interface StoredState {
   readonly object: ApiObject | null;
 }
 
-export const statePlace = { ...resources.configMaps, namespace: 'kube-system', name: stateName };
+export const stateRef = { ...resources.configMaps, namespace: 'kube-system', name: stateName };
 
 /** Returns null if a later version of Trivet has written the state. */
 export async function readStored(client: Pick<ApiClient, 'find'>): Promise<StoredState | null> {
-  return stateOf(await client.find(statePlace));
+  return stateOf(await client.find(stateRef));
 }
 
 export function stateOf(object: ApiObject | null): StoredState | null {
@@ -46,7 +46,7 @@ export async function writeStored(
   const { object } = before;
   if (object !== null && JSON.stringify(sorted(object.data as object)) === JSON.stringify(sorted(data)))
     return;
-  const { name, namespace } = statePlace;
+  const { name, namespace } = stateRef;
   if (object === null) {
     const created = { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name, namespace }, data };
     await client.create(resources.configMaps, created);

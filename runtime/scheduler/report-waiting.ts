@@ -2,7 +2,7 @@
 import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import type { Pod, PodCondition } from '../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../controllers/client/api-client.ts';
-import { placeIn, resources } from '../controllers/client/places.ts';
+import { refIn, resources } from '../controllers/client/places.ts';
 import { perform } from '../controllers/client/writes.ts';
 import { type Clock, timeOf } from '../controllers/machinery/clock.ts';
 import type { EventText, RecordEvent } from '../controllers/machinery/record-events.ts';
@@ -25,20 +25,20 @@ const repeatMilliseconds = 300_000;
 
 export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Clock): WaitingReports {
   /** The last event for each waiting pod, by UID. */
-  const told = new Map<string, { readonly message: string; readonly atMs: number }>();
+  const told = new Map<string, { readonly message: string; readonly atMilliseconds: number }>();
   return {
     report: async (pod, message, notes) => {
       const { uid = '' } = pod.metadata;
       const last = told.get(uid);
-      const isRepeated = last?.message === message && clock.now() - last.atMs < repeatMilliseconds;
+      const isRepeated = last?.message === message && clock.now() - last.atMilliseconds < repeatMilliseconds;
       if (!isRepeated) {
-        told.set(uid, { message, atMs: clock.now() });
+        told.set(uid, { message, atMilliseconds: clock.now() });
         await tell(pod, { type: 'Warning', reason: 'FailedScheduling', message });
         for (const note of notes) await tell(pod, note);
       }
       const condition = waitingCondition(pod, message, timeOf(clock.wallNow()));
       if (condition === null) return;
-      const place = { ...placeIn(resources.pods, pod.metadata), subresource: 'status' };
+      const place = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
       const body = { metadata: { uid }, status: { conditions: [condition] } };
       await perform(client, { kind: 'patch', place, patch: { kind: 'strategic', body } });
     },

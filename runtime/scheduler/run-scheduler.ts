@@ -8,7 +8,7 @@ import type { ApiObject } from '../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../apiserver/objects/read-path.ts';
 import type { SchedulerSettings } from '../config/scheduler-schema.ts';
 import { type ApiClient, apiClient } from '../controllers/client/api-client.ts';
-import { keyOf, placeIn, resources } from '../controllers/client/places.ts';
+import { keyOf, refIn, resources } from '../controllers/client/places.ts';
 import type { ControllerContext } from '../controllers/controller-context.ts';
 import { type EventText, eventRecorder, type RecordEvent } from '../controllers/machinery/record-events.ts';
 import { chooseNode, fitsOn } from './choose-node.ts';
@@ -177,7 +177,7 @@ export function runScheduler(
 async function bind(client: ApiClient, { metadata }: ApiObject, nodeName: string): Promise<void> {
   const { name = '', namespace = '', uid = '' } = metadata;
   await client.post(
-    { ...placeIn(resources.pods, metadata), subresource: 'binding' },
+    { ...refIn(resources.pods, metadata), subresource: 'binding' },
     {
       kind: 'Binding',
       apiVersion: 'v1',

@@ -33,11 +33,11 @@ export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptio
   const loop = async (): Promise<void> => {
     // Wait until all pods that arrive together are on the queue, so that their priorities decide the order.
     await nextTurn();
-    let sinceMs = clock.now();
+    let sinceMilliseconds = clock.now();
     while (!signal.aborted && writes < maxWrites && work()) {
-      if (clock.now() - sinceMs < turnMilliseconds) continue;
+      if (clock.now() - sinceMilliseconds < turnMilliseconds) continue;
       await nextTurn();
-      sinceMs = clock.now();
+      sinceMilliseconds = clock.now();
     }
     isRunning = false;
   };

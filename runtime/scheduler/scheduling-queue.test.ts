@@ -26,13 +26,13 @@ t.test('schedulingQueue orders pods by priority, then by time', async (t) => {
 t.test('schedulingQueue tries a pod again after a change that can help, with growing pauses', async (t) => {
   const { clock, queue } = open(t);
   queue.add('a', 0);
-  for (const pauseMs of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
+  for (const pauseMilliseconds of [1_000, 2_000, 4_000, 8_000, 10_000, 10_000]) {
     t.equal(queue.take(), 'a');
     queue.retry('a', byRemoval);
     queue.wake('podPlaced');
-    await clock.advance(pauseMs - 1);
+    await clock.advance(pauseMilliseconds - 1);
     queue.wake('podRemoved');
-    t.equal(queue.take(), null, `pauses for ${pauseMs} ms`);
+    t.equal(queue.take(), null, `pauses for ${pauseMilliseconds} ms`);
     await clock.advance(1);
   }
   t.equal(queue.take(), 'a');

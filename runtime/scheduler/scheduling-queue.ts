@@ -26,16 +26,16 @@ export interface SchedulingQueueOptions {
 }
 
 const firstPauseMilliseconds = 1_000;
-const longestPauseMilliseconds = 10_000;
+const maxPauseMilliseconds = 10_000;
 /** Try again after this time even without a change, because some changes are not noticed. */
-const longestWaitMilliseconds = 300_000;
+const maxWaitMilliseconds = 300_000;
 
 interface Entry {
   readonly key: string;
   readonly priority: number;
   failures: number;
   /** The end of the pause. */
-  pausedUntilMs: number;
+  pausedUntilMilliseconds: number;
   /** The changes that the pod waits for. Empty if it waits only for the end of its pause. */
   helpedBy: ReadonlySet<ClusterChange>;
   callOff: () => void;
@@ -82,7 +82,7 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
         key,
         priority,
         failures: 0,
-        pausedUntilMs: 0,
+        pausedUntilMilliseconds: 0,
         helpedBy: nothing,
         callOff: () => {},
       };
@@ -99,18 +99,18 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
     retry: (key, helpedBy) => {
       const entry = entries.get(key);
       if (entry === undefined) return;
-      const pause = Math.min(firstPauseMilliseconds * 2 ** entry.failures, longestPauseMilliseconds);
+      const pause = Math.min(firstPauseMilliseconds * 2 ** entry.failures, maxPauseMilliseconds);
       entry.failures += 1;
-      entry.pausedUntilMs = clock.now() + pause;
+      entry.pausedUntilMilliseconds = clock.now() + pause;
       entry.helpedBy = helpedBy ?? nothing;
       waiting.add(entry);
-      waitFor(entry, helpedBy === null ? pause : longestWaitMilliseconds);
+      waitFor(entry, helpedBy === null ? pause : maxWaitMilliseconds);
     },
     wake: (change) => {
       for (const entry of waiting) {
         if (!entry.helpedBy.has(change)) continue;
         entry.helpedBy = nothing;
-        waitFor(entry, Math.max(0, entry.pausedUntilMs - clock.now()));
+        waitFor(entry, Math.max(0, entry.pausedUntilMilliseconds - clock.now()));
       }
     },
   };

@@ -13,7 +13,7 @@ import type { History, OpenOperation } from './histories.ts';
 import type { VirtualNode } from './node.ts';
 import type { Scheduler } from './scheduler.ts';
 
-export interface ClientSurroundings {
+export interface ClientContext {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly history: History;
@@ -35,7 +35,7 @@ const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
 const text = (content: Uint8Array): string => Buffer.from(content).toString();
 
 /** Chooses the store of a running node. `isGone` returns whether that node's process has ended. */
-function connect({ nodes, random }: ClientSurroundings): { store: Store; isGone: () => boolean } | null {
+function connect({ nodes, random }: ClientContext): { store: Store; isGone: () => boolean } | null {
   const running = nodes().filter((node) => node.up && node.store !== null);
   if (running.length === 0) return null;
   const node = pick(random, running);
@@ -48,10 +48,10 @@ export class Clients {
   readonly counts: ClientCounts = { acknowledged: 0, unknown: 0, watchRestarts: 0, leases: 0 };
   readonly watches: Watcher[] = [];
   readonly leases: LeaseHolder[] = [];
-  readonly #around: ClientSurroundings;
+  readonly #around: ClientContext;
   #lastValue = 0;
 
-  constructor(around: ClientSurroundings, pauseMilliseconds: number) {
+  constructor(around: ClientContext, pauseMilliseconds: number) {
     this.#around = around;
     const size = 2 + Math.floor(around.random() * 4);
     for (let number = 1; number <= size; number++) this.#loop(`c${number}`, pauseMilliseconds);
@@ -186,13 +186,13 @@ async function ask(store: Store, key: Uint8Array, action: OperationAction): Prom
  */
 export class Watcher {
   readonly name: string;
-  readonly #around: ClientSurroundings;
+  readonly #around: ClientContext;
   readonly #counts: ClientCounts;
   readonly #changes: SeenChange[] = [];
   readonly #compacted: { from: number; through: number }[] = [];
   #through = 0;
 
-  constructor(name: string, around: ClientSurroundings, counts: ClientCounts) {
+  constructor(name: string, around: ClientContext, counts: ClientCounts) {
     this.name = name;
     this.#around = around;
     this.#counts = counts;
@@ -268,13 +268,13 @@ export class LeaseHolder {
   readonly key: string;
   readonly #id: number;
   readonly #seconds: number;
-  readonly #around: ClientSurroundings;
+  readonly #around: ClientContext;
   #confirmedAt: number | null = null;
   #askedAt = 0;
   #renewals: number;
   #isPut = false;
 
-  constructor(number: number, around: ClientSurroundings, store: Store) {
+  constructor(number: number, around: ClientContext, store: Store) {
     this.key = `lease-${number}`;
     this.#id = 1_000 + number;
     this.#seconds = 1 + Math.floor(around.random() * 5);

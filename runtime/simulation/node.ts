@@ -250,12 +250,12 @@ export class VirtualNode implements Endpoint {
 
   async #open(start: number): Promise<void> {
     const { network, settings, random } = this.#world;
-    const surroundings = { clock: this.clock(start), random };
+    const dependencies = { clock: this.clock(start), random };
     let core: ReplicatedCore | null = null;
     const replica = await Replica.open({
       ...settings,
       id: this.id,
-      surroundings,
+      dependencies,
       logStorage: {
         directory: logDirectory,
         segmentBytes: settings.segmentBytes,
@@ -272,7 +272,7 @@ export class VirtualNode implements Endpoint {
     });
     if (start !== this.start) return;
     core = new ReplicatedCore(replica, this.#storeNetwork(), {
-      ...surroundings,
+      ...dependencies,
       version: 'simulation',
       spaceLimitBytes: 2 ** 30,
       keepRevisions: settings.keepRevisions,

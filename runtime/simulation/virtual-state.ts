@@ -10,7 +10,7 @@ import { openStateMachine, type StateMachine } from '../datastore/state-machine/
 import { openForReading } from '../datastore/state-machine/tables.ts';
 import type { IncomingState, StateCopy, StateStorage, Transfer } from '../datastore/state-storage.ts';
 
-export interface StateSurroundings {
+export interface StateDependencies {
   /** Waits as long as an operation on the state's files takes. */
   readonly work: () => Promise<void>;
   readonly random: () => number;
@@ -21,14 +21,14 @@ export interface StateSurroundings {
 
 export class VirtualState implements StateStorage {
   readonly incoming = new VirtualIncoming();
-  readonly #around: StateSurroundings;
+  readonly #around: StateDependencies;
   /** The state that survives a power failure. Null if there is none yet. */
   #durable: Buffer | null = null;
   /** A received state that is about to replace the current one. */
   #ready: Buffer | null = null;
   #machine: StateMachine | null = null;
 
-  constructor(around: StateSurroundings) {
+  constructor(around: StateDependencies) {
     this.#around = around;
   }
 

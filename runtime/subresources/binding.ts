@@ -1,7 +1,7 @@
 /** Serves `pods/binding` and `bindings`, with which a scheduler assigns a pod to a node. */
 
 import { type Admitted, admitCreate } from '../apiserver/handlers/admit.ts';
-import { placeOf, type ServedKind } from '../apiserver/handlers/served-kind.ts';
+import { storageKeyOf, type ServedKind } from '../apiserver/handlers/served-kind.ts';
 import {
   answerWith,
   created,
@@ -37,9 +37,9 @@ async function bind(
   { object: binding, dryRun }: Admitted,
 ): Promise<void> {
   const kind = kindOf(asked, pods);
-  const place = placeOf(kind, asked.request.info.namespace, name);
+  const place = storageKeyOf(kind, asked.request.info.namespace, name);
   const decide = (pod: ApiObject) => {
-    const object = normalizeBound(kind, bindPod(pod, binding, asked.service.surroundings.now()));
+    const object = normalizeBound(kind, bindPod(pod, binding, asked.service.dependencies.now()));
     return { kind: 'store', object } as const;
   };
   const outcome = dryRun

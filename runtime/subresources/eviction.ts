@@ -7,7 +7,7 @@ import { noAdmission } from '../apiserver/handlers/admission.ts';
 import { admitCreate } from '../apiserver/handlers/admit.ts';
 import { deleteObject } from '../apiserver/handlers/delete.ts';
 import { readDeleteOptionsOf } from '../apiserver/handlers/delete-options.ts';
-import { placeOf, type ServedKind } from '../apiserver/handlers/served-kind.ts';
+import { storageKeyOf, type ServedKind } from '../apiserver/handlers/served-kind.ts';
 import {
   answerWith,
   created,
@@ -59,7 +59,7 @@ export const serveEviction: SpecialHandler = async (asked) => {
       namespace: info.namespace,
       name: info.name,
     },
-    asked.service.surroundings,
+    asked.service.dependencies,
   );
   return answerWith(asked, created, {
     code: 201,
@@ -71,7 +71,7 @@ export const serveEviction: SpecialHandler = async (asked) => {
 async function checkThere(asked: SpecialRequest): Promise<void> {
   const { namespace, name } = asked.request.info;
   const kind = kindOf(asked, pods);
-  if ((await kind.objects.get(placeOf(kind, namespace, name))) === null) throw notFound(kind.resource, name);
+  if ((await kind.objects.get(storageKeyOf(kind, namespace, name))) === null) throw notFound(kind.resource, name);
 }
 
 /**
@@ -84,11 +84,11 @@ async function takeFromBudget(asked: SpecialRequest, dryRun: boolean): Promise<s
   const { namespace, name } = asked.request.info;
   const [kind, ofBudgets] = [kindOf(asked, pods), kindOf(asked, budgets)];
   for (let tries = 1; ; tries += 1) {
-    const stored = await kind.objects.get(placeOf(kind, namespace, name));
+    const stored = await kind.objects.get(storageKeyOf(kind, namespace, name));
     if (stored === null) throw notFound(kind.resource, name);
     const pod = decodeFromStore(stored.bytes, stored.revision);
     const matching = budgetsOf(pod, await listAll(ofBudgets, namespace));
-    const decision = evictPod(pod, matching, asked.service.surroundings.now());
+    const decision = evictPod(pod, matching, asked.service.dependencies.now());
     if (decision instanceof ApiError) throw decision;
     const { budget, keepsVersion } = decision;
     if (budget === null || dryRun || (await storeBudget(ofBudgets, budget))) {
@@ -110,9 +110,9 @@ async function takeFromBudget(asked: SpecialRequest, dryRun: boolean): Promise<s
 async function writeEvictionReason(asked: SpecialRequest, seen: string | null): Promise<string | null> {
   const { namespace, name } = asked.request.info;
   const kind = kindOf(asked, pods);
-  const outcome = await kind.objects.change(placeOf(kind, namespace, name), (pod) => {
+  const outcome = await kind.objects.change(storageKeyOf(kind, namespace, name), (pod) => {
     if (seen !== null && pod.metadata.resourceVersion !== seen) throw podChanged();
-    const object = kind.normalize(withEvictionCondition(pod, asked.service.surroundings.now()));
+    const object = kind.normalize(withEvictionCondition(pod, asked.service.dependencies.now()));
     return { kind: 'store', object };
   });
   if (outcome === null) throw notFound(kind.resource, name);
@@ -135,7 +135,7 @@ async function listAll(kind: ServedKind, namespace: string): Promise<readonly Ap
 async function storeBudget(kind: ServedKind, budget: ApiObject): Promise<boolean> {
   const { namespace = '', name = '', resourceVersion } = budget.metadata;
   let isSame = true;
-  await kind.objects.change(placeOf(kind, namespace, name), (current) => {
+  await kind.objects.change(storageKeyOf(kind, namespace, name), (current) => {
     isSame = current.metadata.resourceVersion === resourceVersion;
     return { kind: 'store', object: isSame ? kind.normalize(budget) : current };
   });

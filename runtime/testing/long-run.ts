@@ -3,7 +3,7 @@
  * imports this module.
  */
 
-export const isLongRun = process.env.TRIVET_LONG_STORIES === '1';
+export const isLongRun = process.env.TRIVET_LONG_TESTS === '1';
 
 /** Options for a slow test that `npm test` skips. */
 export const longOnly = { skip: !isLongRun && 'only npm run test:long runs this test' };

@@ -15,7 +15,7 @@ export interface PageSource {
 export interface PageRequest {
   readonly source: string;
   /** The start of the request, as a time of `performance.now()`. */
-  readonly startedAtMs: number;
+  readonly startedAtMilliseconds: number;
   readonly milliseconds: number;
   /** The page, or null if the request failed. */
   readonly page: string | null;
@@ -52,18 +52,18 @@ export class PageLoad {
     await Promise.all(this.#running);
   }
 
-  /** Returns all completed requests to these machines that were sent at `startMs` or later. */
-  since(sources: readonly string[], startMs = 0): readonly PageRequest[] {
+  /** Returns all completed requests to these machines that were sent at `startMilliseconds` or later. */
+  since(sources: readonly string[], startMilliseconds = 0): readonly PageRequest[] {
     return this.#requests.filter(
-      ({ source, startedAtMs }) => sources.includes(source) && startedAtMs >= startMs,
+      ({ source, startedAtMilliseconds }) => sources.includes(source) && startedAtMilliseconds >= startMilliseconds,
     );
   }
 
   #send(source: PageSource, limitMilliseconds: number): void {
-    const startedAtMs = performance.now();
+    const startedAtMilliseconds = performance.now();
     const request = requestPage(source, limitMilliseconds).then((page) => {
-      const milliseconds = performance.now() - startedAtMs;
-      this.#requests.push({ source: source.name, startedAtMs, milliseconds, page });
+      const milliseconds = performance.now() - startedAtMilliseconds;
+      this.#requests.push({ source: source.name, startedAtMilliseconds, milliseconds, page });
       this.#running.delete(request);
     });
     this.#running.add(request);
@@ -71,14 +71,14 @@ export class PageLoad {
 }
 
 export function summarize(requests: readonly PageRequest[]): LoadSummary {
-  const failed = requests.filter(({ page }) => page === null).map(({ startedAtMs }) => startedAtMs);
-  const outageMs = failed.length === 0 ? 0 : Math.max(...failed) - Math.min(...failed);
-  return { requests: requests.length, failures: failed.length, outageSeconds: outageMs / 1_000 };
+  const failed = requests.filter(({ page }) => page === null).map(({ startedAtMilliseconds }) => startedAtMilliseconds);
+  const outageMilliseconds = failed.length === 0 ? 0 : Math.max(...failed) - Math.min(...failed);
+  return { requests: requests.length, failures: failed.length, outageSeconds: outageMilliseconds / 1_000 };
 }
 
 /** The longest time between two successful requests. Infinite if no request succeeded. */
-export function longestOutageSeconds(requests: readonly PageRequest[]): number {
-  const times = requests.filter(({ page }) => page !== null).map(({ startedAtMs }) => startedAtMs);
+export function maxOutageSeconds(requests: readonly PageRequest[]): number {
+  const times = requests.filter(({ page }) => page !== null).map(({ startedAtMilliseconds }) => startedAtMilliseconds);
   if (times.length === 0) return Number.POSITIVE_INFINITY;
   const sorted = times.toSorted((a, b) => a - b);
   return Math.max(0, ...sorted.slice(1).map((time, i) => time - (sorted[i] as number))) / 1_000;

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
  * The pause between two checks. The pause grows, because some conditions start a process for each check,
  * which would keep the machine busy.
  */
-const [firstPauseMilliseconds, longestPauseMilliseconds] = [5, 100];
+const [firstPauseMilliseconds, maxPauseMilliseconds] = [5, 100];
 
 /**
  * Resolves with the first result of `condition` that is neither null, undefined nor false. If `condition`
@@ -34,6 +34,6 @@ export async function until<Result>(
         `this did not happen within ${limitSeconds} s: ${expected}${last === null ? '' : `; last: ${String(last)}`}`,
       );
     await sleep(pauseMilliseconds);
-    pauseMilliseconds = Math.min(2 * pauseMilliseconds, longestPauseMilliseconds);
+    pauseMilliseconds = Math.min(2 * pauseMilliseconds, maxPauseMilliseconds);
   }
 }

@@ -61,7 +61,7 @@ export function kernelImagesOf(device: Device, slot: Slot): readonly string[] {
 export function readBootState(device: Device): BootState {
   const entries = readEntries(device).filter(({ file }) => isStartable(file));
   const environments = device.image.bootChain === 'u-boot' ? readEnvironments(device) : null;
-  const judge = (slot: Slot, isRunning: boolean): SlotStatus => {
+  const decide = (slot: Slot, isRunning: boolean): SlotStatus => {
     const own = entries.filter((entry) => entry.slot === slot);
     const [first] = own;
     if (first === undefined && !isRunning) return { slot, state: 'empty', version: null };
@@ -73,7 +73,7 @@ export function readBootState(device: Device): BootState {
     const version = isRunning ? device.image.version : readImageVersion(first!.file);
     return { slot, state, version };
   };
-  return { running: judge(device.slot, true), other: judge(otherSlot(device.slot), false) };
+  return { running: decide(device.slot, true), other: decide(otherSlot(device.slot), false) };
 }
 
 function readEntries(device: Device): readonly Entry[] {

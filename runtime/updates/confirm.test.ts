@@ -5,7 +5,7 @@ import { decodeEnvironment, encodeEnvironment } from './boot-environment.ts';
 import { readBootState } from './boot-state.ts';
 import { confirmUpdate } from './confirm.ts';
 import type { Device, ImageFacts } from './device.ts';
-import { type ContainerCheck, type HealthBefore, type HealthLook, judgeHealth } from './health.ts';
+import { type ContainerCheck, type HealthBefore, type HealthLook, decideHealth } from './health.ts';
 import { noteBefore } from './notes.ts';
 import { makeDevice } from './testing/update.ts';
 
@@ -17,7 +17,7 @@ function lookOf(agent: Partial<NonNullable<HealthLook['agent']>> | null, network
   return { agent: agent === null ? null : { ...running, ...agent }, networkDevices };
 }
 
-t.test('judgeHealth blames a version only for problems that it can cause', async (t) => {
+t.test('decideHealth blames a version only for problems that it can cause', async (t) => {
   const cut = { seesLeader: false, votersOnline: 1 };
   const blank = { state: 'blank', seesLeader: false, votersOnline: 0, voters: 0 } as const;
   const cases: readonly (readonly [string, HealthLook, HealthBefore | null, string])[] = [
@@ -44,7 +44,7 @@ t.test('judgeHealth blames a version only for problems that it can cause', async
     ['a machine that was blank before', lookOf(blank), { ...before, wasMember: false }, 'healthy'],
     ['an image without a cluster', lookOf({ ...blank, state: 'waiting' }), null, 'healthy'],
   ];
-  for (const [what, look, was, kind] of cases) t.equal(judgeHealth(look, was).kind, kind, what);
+  for (const [what, look, was, kind] of cases) t.equal(decideHealth(look, was).kind, kind, what);
 });
 
 interface Scenario {

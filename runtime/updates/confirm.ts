@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs';
 import { markGood, removeCountedCopies } from './boot-partition.ts';
 import { type BootState, readBootState } from './boot-state.ts';
 import type { Device } from './device.ts';
-import { type ContainerCheck, type HealthLook, judgeHealth } from './health.ts';
+import { type ContainerCheck, type HealthLook, decideHealth } from './health.ts';
 import { readBefore } from './notes.ts';
 import { UpdateError } from './update-error.ts';
 
@@ -92,7 +92,7 @@ async function waitForHealth(device: Device, { look, now, pause }: ConfirmOption
   const before = readBefore(device.paths);
   const deadline = now() + device.image.health.seconds;
   for (;;) {
-    const verdict = judgeHealth(await look(), before);
+    const verdict = decideHealth(await look(), before);
     if (verdict.kind === 'healthy' || now() >= deadline) return verdict;
     await pause(pauseSeconds);
   }

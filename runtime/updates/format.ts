@@ -15,7 +15,7 @@ const head = {
 } as const;
 export const headBytes = 80;
 const magic = Buffer.from('TRIVETUP', 'latin1');
-const longestManifestBytes = 1024 * 1024;
+const maxManifestBytes = 1024 * 1024;
 
 /** The type and the name of a partition that holds an update file. */
 export const updatePartitionType = '7a1b3c52-0c0e-4b3f-9d1a-54524956a001';
@@ -30,7 +30,7 @@ export const frameBytes = 4 * 1024 * 1024;
 /**
  * The size limit for a stored frame. It is above `frameBytes`, because incompressible content grows a little.
  */
-const longestFrameBytes = frameBytes + 64 * 1024;
+const maxFrameBytes = frameBytes + 64 * 1024;
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');
 const size = z
@@ -50,7 +50,7 @@ const common = {
   sizeBytes: size,
   sha256: digest,
   /** The stored form: the sizes of the part's zstd frames, and one digest over all of them. */
-  frames: z.array(z.int().min(1).max(longestFrameBytes)),
+  frames: z.array(z.int().min(1).max(maxFrameBytes)),
   storedSha256: digest,
 };
 const partSchema = z.discriminatedUnion('kind', [
@@ -103,7 +103,7 @@ export function encodeHead(manifest: Uint8Array, signature: Uint8Array): Uint8Ar
   if (signature.length !== head.signature.size) {
     throw new RangeError(`an Ed25519 signature must have 64 bytes, not ${signature.length}`);
   }
-  if (manifest.length > longestManifestBytes) throw new RangeError('the manifest is too long');
+  if (manifest.length > maxManifestBytes) throw new RangeError('the manifest is too long');
   const bytes = Buffer.alloc(headBytes);
   magic.copy(bytes, head.magic.offset);
   bytes.writeUInt32LE(manifest.length, head.manifestBytes.offset);
@@ -131,7 +131,7 @@ export function decodeHead(bytes: Uint8Array): UpdateHead {
     );
   }
   const manifestBytes = buffer.readUInt32LE(head.manifestBytes.offset);
-  if (manifestBytes > longestManifestBytes || buffer.readUInt32LE(head.reserved.offset) !== 0) {
+  if (manifestBytes > maxManifestBytes || buffer.readUInt32LE(head.reserved.offset) !== 0) {
     throw new UpdateError('notAnUpdate', 'This version does not know the format of the update file.');
   }
   const { offset, size: length } = head.signature;

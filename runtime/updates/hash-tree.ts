@@ -9,15 +9,15 @@ export const hashBlockBytes = 4096;
 const digestBytes = 32;
 
 /** The superblock, which is in the block before the tree. Offsets in bytes; numbers are little endian. */
-const superblock = { magic: 'verity\0\0', saltBytes: 80, salt: 88, longestSalt: 256 };
+const superblock = { magic: 'verity\0\0', saltBytes: 80, salt: 88, maxSalt: 256 };
 
 /** Returns null if the block is not a superblock. */
 export function saltOf(block: Uint8Array): Uint8Array | null {
   const bytes = Buffer.from(block);
-  if (bytes.length < superblock.salt + superblock.longestSalt) return null;
+  if (bytes.length < superblock.salt + superblock.maxSalt) return null;
   if (bytes.toString('latin1', 0, superblock.magic.length) !== superblock.magic) return null;
   const length = bytes.readUInt16LE(superblock.saltBytes);
-  if (length > superblock.longestSalt) return null;
+  if (length > superblock.maxSalt) return null;
   return bytes.subarray(superblock.salt, superblock.salt + length);
 }
 

@@ -49,7 +49,7 @@ export type HealthVerdict =
  * Judges the machine from one observation. `confirmUpdate` waits until the verdict is `healthy`. When the
  * time limit expires, it accepts `notToBlame` too.
  */
-export function judgeHealth(look: HealthLook, before: HealthBefore | null): HealthVerdict {
+export function decideHealth(look: HealthLook, before: HealthBefore | null): HealthVerdict {
   const { agent, networkDevices } = look;
   if (agent === null) return unhealthy('the agent does not answer');
   if (agent.uptimeSeconds < stableSeconds) {

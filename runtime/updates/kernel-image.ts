@@ -12,7 +12,7 @@ const headerPointerOffset = 0x3c;
 const coffBytes = 24;
 const sectionBytes = 40;
 /** At most this many bytes of a section are read. */
-const longestSectionBytes = 64 * 1024;
+const maxSectionBytes = 64 * 1024;
 
 /** The unit that a disk writes completely or not at all. */
 export const sectorBytes = 512;
@@ -60,7 +60,7 @@ function readSection(file: string, name: string): string | null {
     const table = read(header + coffBytes + optionalBytes, sections * sectionBytes);
     for (let at = 0; at < table.length; at += sectionBytes) {
       if (table.toString('latin1', at, at + 8).replace(/\0.*$/s, '') !== name) continue;
-      const length = Math.min(table.readUInt32LE(at + 8), table.readUInt32LE(at + 16), longestSectionBytes);
+      const length = Math.min(table.readUInt32LE(at + 8), table.readUInt32LE(at + 16), maxSectionBytes);
       return read(table.readUInt32LE(at + 20), length)
         .toString('utf8')
         .replace(/\0.*$/s, '');

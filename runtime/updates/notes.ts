@@ -20,7 +20,7 @@ const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
 export type LastOutcome = z.infer<typeof outcomeSchema>;
 
 /**
- * Records the machine's state before the update. During the trial, `judgeHealth` compares the new state with
+ * Records the machine's state before the update. During the trial, `decideHealth` compares the new state with
  * this record.
  */
 export function noteBefore(paths: DevicePaths, before: HealthBefore): void {

@@ -34,7 +34,7 @@ const deviceLineSchema = z.union([
 export type DeviceLine = z.infer<typeof deviceLineSchema>;
 
 /** The limit for one line. It must leave room for the longest line: an offer with many root documents. */
-const longestLineBytes = 256 * 1024;
+const maxLineBytes = 256 * 1024;
 
 /** The device's side of the connection. */
 export class OfferedUpdate implements UpdateSource {
@@ -55,7 +55,7 @@ export class OfferedUpdate implements UpdateSource {
   static async receive(socket: Socket): Promise<OfferedUpdate> {
     const bytes = new ByteReader(socket);
     for (;;) {
-      const line = parseJson(await bytes.line(longestLineBytes));
+      const line = parseJson(await bytes.line(maxLineBytes));
       // Skip the line in which the agent's relay names the operator.
       if ((line as { readonly method?: unknown } | null)?.method === operatorMethod) continue;
       const offer = offerSchema.safeParse(line);
@@ -103,7 +103,7 @@ export async function offerUpdate(
   const bytes = new ByteReader(socket);
   socket.write(`${JSON.stringify(offer)}\n`);
   for (;;) {
-    const line = deviceLineSchema.safeParse(parseJson(await bytes.line(longestLineBytes)));
+    const line = deviceLineSchema.safeParse(parseJson(await bytes.line(maxLineBytes)));
     if (!line.success) throw new UpdateError('device', 'The device does not answer as expected.');
     if ('end' in line.data) return line.data.end;
     if ('tell' in line.data) tell(line.data.tell);
@@ -125,7 +125,7 @@ class ByteReader {
     this.#pieces = socket.iterator({ destroyOnReturn: false });
   }
 
-  async line(longestBytes: number): Promise<string> {
+  async line(maxBytes: number): Promise<string> {
     for (;;) {
       const end = this.#pending.indexOf(0x0a);
       if (end >= 0) {
@@ -133,7 +133,7 @@ class ByteReader {
         this.#pending = this.#pending.subarray(end + 1);
         return line;
       }
-      if (this.#pending.length > longestBytes) throw connectionError('the other side does not send a line');
+      if (this.#pending.length > maxBytes) throw connectionError('the other side does not send a line');
       this.#pending = Buffer.concat([this.#pending, await this.#next()]);
     }
   }

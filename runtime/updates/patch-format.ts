@@ -22,31 +22,31 @@ const head = {
 } as const;
 export const patchHeadBytes = 48;
 const magic = Buffer.from('TRIVETPA', 'latin1');
-const longestDescriptionBytes = 4 * 1024 * 1024;
-const longestUpdateStartBytes = headBytes + 1024 * 1024;
+const maxDescriptionBytes = 4 * 1024 * 1024;
+const maxUpdateStartBytes = headBytes + 1024 * 1024;
 
 /**
  * A part is split into pieces of at most `pieceBytes`. Each piece is made from a range of at most
- * `longestRangeBytes` of the old version. This bounds the reader's memory. Larger pieces and ranges do not
+ * `maxRangeBytes` of the old version. This bounds the reader's memory. Larger pieces and ranges do not
  * make smaller patches.
  */
 export const pieceBytes = 2 * 1024 * 1024;
-export const longestRangeBytes = 4 * 1024 * 1024;
+export const maxRangeBytes = 4 * 1024 * 1024;
 /**
  * The size limit for a stored piece. It is above `pieceBytes`, because incompressible content grows a little.
  */
-const longestStoredBytes = pieceBytes + 64 * 1024;
+const maxStoredBytes = pieceBytes + 64 * 1024;
 
 const digest = z.string().regex(/^[0-9a-f]{64}$/, 'must be a SHA-256 in lower-case hexadecimal');
 const pieceSchema = z.strictObject({
   /** The size of the zstd frame in the patch. 0 if the piece is equal to its range in the old version. */
-  storedBytes: z.int().min(0).max(longestStoredBytes),
+  storedBytes: z.int().min(0).max(maxStoredBytes),
   /** A range of the same part in the old version. It is the dictionary of the zstd frame. */
   oldOffset: z
     .int()
     .min(0)
     .max(2 ** 40),
-  oldBytes: z.int().min(0).max(longestRangeBytes),
+  oldBytes: z.int().min(0).max(maxRangeBytes),
 });
 const descriptionSchema = z.strictObject({
   format: z.literal('trivet-patch-1'),
@@ -106,7 +106,7 @@ export function decodePatchHead(bytes: Uint8Array): PatchHead {
   const buffer = Buffer.from(bytes);
   const descriptionBytes = buffer.readUInt32LE(head.descriptionBytes.offset);
   const updateStartBytes = buffer.readUInt32LE(head.updateStartBytes.offset);
-  if (descriptionBytes > longestDescriptionBytes || updateStartBytes > longestUpdateStartBytes) {
+  if (descriptionBytes > maxDescriptionBytes || updateStartBytes > maxUpdateStartBytes) {
     throw damagedPatch();
   }
   const { offset, size } = head.sha256;

@@ -9,7 +9,7 @@ import { parseBatchKey } from './batch-key.ts';
 import { parseVoucher, type Voucher } from './voucher.ts';
 import { voucherIdPattern } from './voucher-id.ts';
 
-export const mostDevices = 20_000;
+export const maxDevices = 20_000;
 
 const deviceSchema = z.strictObject({
   id: z.string().regex(voucherIdPattern),
@@ -27,7 +27,7 @@ const manifestSchema = z.strictObject({
   cluster: z.string().min(1).max(63),
   key: z.string().length(46),
   created: z.iso.datetime(),
-  devices: z.array(deviceSchema).max(mostDevices),
+  devices: z.array(deviceSchema).max(maxDevices),
 });
 export type Manifest = z.infer<typeof manifestSchema>;
 

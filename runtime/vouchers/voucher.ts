@@ -50,7 +50,7 @@ export interface Voucher extends PublicVoucher {
   readonly privateKey: KeyObject;
 }
 
-const longestPayload = 2_048;
+const maxPayload = 2_048;
 /** The beginning of the signed bytes. No other document that a batch's key signs begins with this text. */
 const purpose = 'trivet voucher v1\n';
 
@@ -93,7 +93,7 @@ export function parseVoucher(text: string): Voucher | null {
  */
 export function parsePublicVoucher(text: string): PublicVoucher | null {
   const [version, encoded = '', signed = '', ...more] = text.split('.');
-  if (version !== 'v1' || more.length > 0 || encoded.length > longestPayload) return null;
+  if (version !== 'v1' || more.length > 0 || encoded.length > maxPayload) return null;
   const bytes = exactBase64(encoded, null);
   const signature = exactBase64(signed, 64);
   const payload = bytes && readPayload(bytes);

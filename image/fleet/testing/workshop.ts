@@ -4,7 +4,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { createKeyDirectory } from '../../signing/key-directory.ts';
 import { readSourceKeys } from '../../signing/source-keys.ts';
-import { noWishes, type Wishes } from '../change-index.ts';
+import { noIndexOptions, type IndexOptions } from '../change-index.ts';
 import { type Publication, publishUpdates } from '../publish.ts';
 import { makeBuild, type SmallBuild } from './make-build.ts';
 import { readSource } from './read-source.ts';
@@ -40,7 +40,7 @@ export class Workshop {
 
   async publish(
     images: readonly string[],
-    wishes: Partial<Wishes> = {},
+    wishes: Partial<IndexOptions> = {},
     { channel = 'stable', directory = this.source, keys = this.keys } = {},
   ): Promise<Publication> {
     return publishUpdates({
@@ -48,7 +48,7 @@ export class Workshop {
       images,
       channel,
       keys: await readSourceKeys(keys, () => {}),
-      wishes: { ...noWishes, ...wishes },
+      wishes: { ...noIndexOptions, ...wishes },
       say: (text) => void this.said.push(text),
     });
   }

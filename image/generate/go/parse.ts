@@ -64,12 +64,12 @@ function parseImports(text: string): ReadonlyMap<string, string> {
 const fieldLine = /^\t(\w+)\s+([^`/]+?)\s*(?:`([^`]*)`)?\s*(?:\/\/.*)?$/;
 const embeddedLine = /^\t(\*?[\w.]+)\s*(?:`([^`]*)`)?\s*(?:\/\/.*)?$/;
 
-interface Place {
+interface Position {
   readonly file: string;
   readonly firstLine: number;
 }
 
-function parseFields(lines: readonly string[], scope: Scope, { file, firstLine }: Place): readonly GoField[] {
+function parseFields(lines: readonly string[], scope: Scope, { file, firstLine }: Position): readonly GoField[] {
   const fields: GoField[] = [];
   let comment: string[] = [];
   for (const [index, line] of lines.entries()) {

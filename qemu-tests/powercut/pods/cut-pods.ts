@@ -49,20 +49,20 @@ export async function cutPods({
   // From now on, the shop runs only if the node keeps its image.
   registry.withdraw('shop');
   await apply(site, roundManifest(site.registry, 1));
-  const startMs = Date.now();
+  const startMilliseconds = Date.now();
   await untilInOrder(site, 1, 0);
-  const roundMs = Date.now() - startMs;
+  const roundMilliseconds = Date.now() - startMilliseconds;
   const returns: number[] = [];
-  let [done, cutMs] = [0, 0];
-  const cutWithin = async (limitMs: number, during: string): Promise<void> => {
-    const delayMs = Math.round(random() * limitMs);
-    await pause(delayMs);
+  let [done, cutMilliseconds] = [0, 0];
+  const cutWithin = async (limitMilliseconds: number, during: string): Promise<void> => {
+    const delayMilliseconds = Math.round(random() * limitMilliseconds);
+    await pause(delayMilliseconds);
     done += 1;
     say(
-      `cut ${done} of ${cuts}: ${delayMs} ms into ${during}${registry.isSendingLayer() ? ', during a download' : ''}`,
+      `cut ${done} of ${cuts}: ${delayMilliseconds} ms into ${during}${registry.isSendingLayer() ? ', during a download' : ''}`,
     );
     await site.cutPower();
-    cutMs = Date.now();
+    cutMilliseconds = Date.now();
     await site.powerOn();
   };
   for (let round = 2; done < cuts; round += 1) {
@@ -74,17 +74,17 @@ export async function cutPods({
     if (damage !== undefined) {
       say(`  replacing ${damage[0]} by ${damage[1]} zeros`);
       await apply(site, damageManifest(site.registry, round - 1, damage));
-      await untilInOrder(site, round - 1, cutMs);
+      await untilInOrder(site, round - 1, cutMilliseconds);
     }
-    const sinceMs = Date.now();
+    const sinceMilliseconds = Date.now();
     await apply(site, roundManifest(site.registry, round));
-    await cutWithin(roundMs, 'a rollout');
+    await cutWithin(roundMilliseconds, 'a rollout');
     while (done < cuts && returns.length > 0 && random() < repeatedShare)
       await cutWithin(Math.min(...returns) * 1000, 'the recovery');
-    if ((await untilInOrder(site, round, cutMs)) !== page) throw new Error('the claim has lost its data');
-    returns.push((Date.now() - cutMs) / 1000);
+    if ((await untilInOrder(site, round, cutMilliseconds)) !== page) throw new Error('the claim has lost its data');
+    returns.push((Date.now() - cutMilliseconds) / 1000);
     say(`  all applications ran after ${returns.at(-1)?.toFixed(1)} s`);
-    if (damage !== undefined) await untilRepairEvent(site, sinceMs);
+    if (damage !== undefined) await untilRepairEvent(site, sinceMilliseconds);
   }
   return returns;
 }
@@ -98,9 +98,9 @@ async function apply(site: Site, manifest: string): Promise<void> {
 }
 
 /** Returns the shop's page. */
-function untilInOrder(site: Site, round: number, sinceMs: number): Promise<string> {
+function untilInOrder(site: Site, round: number, sinceMilliseconds: number): Promise<string> {
   return waitUntil({ ...site, what: 'all applications run' }, async () => {
-    const missing = whatIsMissing(await list(site, 'pods,jobs'), round, sinceMs);
+    const missing = whatIsMissing(await list(site, 'pods,jobs'), round, sinceMilliseconds);
     if (missing !== '') throw new Error(missing);
     // Busybox sends the headers of a script without carriage returns.
     const options = { insecureHTTPParser: true, signal: AbortSignal.timeout(15_000) };
@@ -111,7 +111,7 @@ function untilInOrder(site: Site, round: number, sinceMs: number): Promise<strin
   });
 }
 
-async function untilRepairEvent(site: Site, sinceMs: number): Promise<void> {
+async function untilRepairEvent(site: Site, sinceMilliseconds: number): Promise<void> {
   await waitUntil({ ...site, what: 'an event reports the repair' }, async () => {
     const events = await list<{ message: string; lastTimestamp: string }>(
       site,
@@ -120,7 +120,7 @@ async function untilRepairEvent(site: Site, sinceMs: number): Promise<void> {
     );
     return (
       events.find(
-        ({ message, lastTimestamp }) => message.includes('discarded') && Date.parse(lastTimestamp) > sinceMs,
+        ({ message, lastTimestamp }) => message.includes('discarded') && Date.parse(lastTimestamp) > sinceMilliseconds,
       ) ?? null
     );
   });

@@ -81,12 +81,12 @@ spec:
 /**
  * Returns what is not in order yet; '' if exactly the round's pods are ready, and all Jobs are gone.
  * @param objects all pods and Jobs
- * @param sinceMs containers must have started after this time, because older statuses are from before the cut
+ * @param sinceMilliseconds containers must have started after this time, because older statuses are from before the cut
  */
-export function whatIsMissing(objects: readonly Pod[], round: number, sinceMs: number): string {
+export function whatIsMissing(objects: readonly Pod[], round: number, sinceMilliseconds: number): string {
   const waiting = objects.filter(({ metadata, status }) => {
     const { ready, state } = status?.containerStatuses?.[0] ?? {};
-    return metadata?.deletionTimestamp || !ready || !(Date.parse(state?.running?.startedAt ?? '') > sinceMs);
+    return metadata?.deletionTimestamp || !ready || !(Date.parse(state?.running?.startedAt ?? '') > sinceMilliseconds);
   });
   if (waiting.length > 0)
     return waiting

@@ -9,7 +9,7 @@ export class AvailabilityWatch {
   readonly #watch: ClusterWatch;
   readonly #seen = new WeakSet<object>();
   readonly #gapsSeconds: number[] = [];
-  #missingSinceMs: number | null = null;
+  #missingSinceMilliseconds: number | null = null;
 
   constructor(machines: readonly Machine[]) {
     this.#watch = new ClusterWatch(machines, (views) => this.#note(views), pauseMilliseconds);
@@ -25,10 +25,10 @@ export class AvailabilityWatch {
     for (const { status } of views) {
       if (status === null || status.leader !== status.self.id || this.#seen.has(status)) continue;
       this.#seen.add(status);
-      if (!status.highAvailability) this.#missingSinceMs ??= performance.now();
-      else if (this.#missingSinceMs !== null) {
-        this.#gapsSeconds.push(Math.round((performance.now() - this.#missingSinceMs) / 1_000));
-        this.#missingSinceMs = null;
+      if (!status.highAvailability) this.#missingSinceMilliseconds ??= performance.now();
+      else if (this.#missingSinceMilliseconds !== null) {
+        this.#gapsSeconds.push(Math.round((performance.now() - this.#missingSinceMilliseconds) / 1_000));
+        this.#missingSinceMilliseconds = null;
       }
     }
   }

@@ -20,7 +20,7 @@ export class RetryingClient {
   #machines: readonly number[];
   readonly #running = new Set<Promise<void>>();
   readonly #timer: NodeJS.Timeout;
-  readonly #startedAtMs = performance.now();
+  readonly #startedAtMilliseconds = performance.now();
   readonly #result = { acknowledged: [] as number[], repeated: 0, failures: [] as string[] };
 
   /** Sends requests from now on, until `stop` is called. */
@@ -46,7 +46,7 @@ export class RetryingClient {
     if (await this.#try(first, number)) return;
     this.#result.repeated += 1;
     const second = this.#machines.find((machine) => machine !== first) ?? first;
-    const seconds = Math.round((performance.now() - this.#startedAtMs) / 1_000);
+    const seconds = Math.round((performance.now() - this.#startedAtMilliseconds) / 1_000);
     if (!(await this.#try(second, number)))
       this.#result.failures.push(`${seconds} s: n${first + 1} and n${second + 1}`);
   }

@@ -7,7 +7,7 @@ import type { ClusterStatus, KeyValue } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { certificateParams } from '../../cluster/certificates/requests.ts';
-import { deskParams } from '../../cluster/enrolment/desk.ts';
+import { enrolmentActionParams } from '../../cluster/enrolment/desk.ts';
 import { tokenParams } from '../../cluster/enrolment/tokens.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import { apiKeysParams } from '../../cluster/keys/api-key-rotation.ts';
@@ -84,7 +84,7 @@ export async function answerAdmin(
     case 'node.remove':
       return target.removeNode(check(removeParams, params));
     case 'nodes.enrolment':
-      return target.askCluster('cluster.enrolment', check(deskParams, params));
+      return target.askCluster('cluster.enrolment', check(enrolmentActionParams, params));
     case 'ca':
       return target.askCluster('cluster.authority', check(authorityParams, params));
     case 'api-keys':

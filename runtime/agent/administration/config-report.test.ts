@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { encodeCollected } from '../../config/collect/collected.ts';
-import { type ConfigPlaces, loadConfig } from '../../config/load.ts';
+import { type ConfigPaths, loadConfig } from '../../config/load.ts';
 import { memberFile, settingsFile } from '../../config/member-file.ts';
 import { ConfigReporter, reportConfig } from './config-report.ts';
 
@@ -10,7 +10,7 @@ import { ConfigReporter, reportConfig } from './config-report.ts';
 function makeMember(t: Test) {
   const home = t.testdir({});
   const [image, collected] = [path.join(home, 'config.yaml'), path.join(home, 'platform.json')];
-  const places: ConfigPlaces = { image, bootPartition: null, collected, credentials: null };
+  const places: ConfigPaths = { image, bootPartition: null, collected, credentials: null };
   writeFileSync(image, JSON.stringify({ dataDirectory: home }));
   writeFileSync(memberFile(home), '{}');
   const setCloud = (text: string): void =>

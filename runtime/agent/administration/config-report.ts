@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { type Settings, settableFields, settingsParts } from '../../config/cluster-settings.ts';
 import { type ConfigReport, configWarnings, explainConfig } from '../../config/explain.ts';
 import { type OpenConfig, withSettings } from '../../config/layers.ts';
-import { type ConfigPlaces, type LoadedConfig, loadConfig } from '../../config/load.ts';
+import { type ConfigPaths, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { joinFile, memberFile, settingsFile } from '../../config/member-file.ts';
 
 /**
@@ -51,7 +51,7 @@ function settingsInForce(now: LoadedConfig, inForce: LoadedConfig): Settings | n
  * Reports the configuration in force. Reads the sources again, so that a cloud is no longer reported as
  * unreachable if it has answered meanwhile.
  */
-export function reportConfig(inForce: LoadedConfig, places: ConfigPlaces): ConfigReport {
+export function reportConfig(inForce: LoadedConfig, places: ConfigPaths): ConfigReport {
   try {
     const now = loadConfig(places);
     const present = withSettings(inForce, settingsInForce(now, inForce));
@@ -77,10 +77,10 @@ const lookMilliseconds = 30_000;
 /** Reports the configuration of a running agent. */
 export class ConfigReporter {
   readonly #inForce: () => LoadedConfig;
-  readonly #places: ConfigPlaces;
+  readonly #places: ConfigPaths;
   #seen: Seen | null = null;
 
-  constructor(inForce: () => LoadedConfig, places: ConfigPlaces) {
+  constructor(inForce: () => LoadedConfig, places: ConfigPaths) {
     this.#inForce = inForce;
     this.#places = places;
   }
@@ -108,7 +108,7 @@ export class ConfigReporter {
 }
 
 /** Returns the times and sizes of the sources' files. */
-function stampOf({ image, bootPartition, collected, credentials }: ConfigPlaces, home: string): string {
+function stampOf({ image, bootPartition, collected, credentials }: ConfigPaths, home: string): string {
   const settings = settingsParts.map((part) => settingsFile(home, part));
   const files = [image, collected, credentials, ...settings, memberFile(home), joinFile(home)];
   // The file on the boot partition can have several names.

@@ -1,15 +1,15 @@
 import t from 'tap';
-import type { JournalWishes } from '../../journal/read-journal.ts';
+import type { JournalOptions } from '../../journal/read-journal.ts';
 import { answerLogs, type DeviceLogOptions } from './device-log.ts';
 
 t.test('answerLogs reads the journal on a device, and elsewhere says where the log is', async (t) => {
-  const asked: JournalWishes[] = [];
+  const asked: JournalOptions[] = [];
   const device: DeviceLogOptions = {
     dataDirectory: t.testdir(),
     isDevice: true,
     boot: 'a'.repeat(32),
-    read: async (wishes) => {
-      asked.push(wishes);
+    read: async (options) => {
+      asked.push(options);
       return { text: 'one\n', cursor: 's=1' };
     },
   };

@@ -7,7 +7,7 @@ import path from 'node:path';
 import * as z from 'zod';
 import type { LogsAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
-import { places } from '../../install/places.ts';
+import { installPaths } from '../../install/places.ts';
 import {
   cursorPattern,
   type LogUnit,
@@ -32,7 +32,7 @@ const logsParams = z.object({
 });
 
 /** The answer is a single message, so it is limited to this size. Only the end of a longer log is sent. */
-const mostBytes = 2 * 1024 * 1024;
+const maxBytes = 2 * 1024 * 1024;
 
 export interface DeviceLogOptions {
   /** The agent's data directory. */
@@ -66,7 +66,7 @@ export function keepDeviceLog(options: DeviceLogOptions, log: Log): Saving | nul
     // Do not log a warning here. Each warning triggers another save, so a persistent error would cause an
     // endless loop.
     save: () => saved.save().catch((error) => log.debug(`the log could not be saved: ${messageOf(error)}`)),
-    nowMs: () => performance.now(),
+    nowMilliseconds: () => performance.now(),
     after: (milliseconds, run) => {
       const timer = setTimeout(run, milliseconds).unref();
       return () => clearTimeout(timer);
@@ -85,7 +85,7 @@ export async function answerLogs(
     throw new AdminRefusal('invalid', problems.join('; '));
   }
   const isDevice =
-    options.isDevice ?? [devicePaths.imageFacts, places.record].some((file) => existsSync(file));
+    options.isDevice ?? [devicePaths.imageFacts, installPaths.record].some((file) => existsSync(file));
   if (!isDevice) {
     const instead =
       'its log is where it was started: in the terminal, or for a service in "journalctl --unit=NAME"';
@@ -95,7 +95,7 @@ export async function answerLogs(
   try {
     if (previous) return { text: lastLines(openSavedLog(options).readEarlier(), lines), cursor: null };
     const { read = readJournal } = options;
-    return await read({ choice: logUnits[unit], after, lines, mostBytes });
+    return await read({ choice: logUnits[unit], after, lines, maxBytes });
   } catch (error) {
     throw new AdminRefusal('unreadable', `The log cannot be read: ${messageOf(error)}.`);
   }

@@ -8,7 +8,7 @@ import type { OperatorHello } from '../../admin/protocol.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { RpcError, serveRpc } from '../../peers/rpc.ts';
 
-export interface OperatorDesk {
+export interface OperatorHandler {
   /**
    * @param isAlone whether this connection uses the self-signed certificate of a machine that is not a member
    */
@@ -29,7 +29,7 @@ const idleMilliseconds = 60_000;
  * Serves the connection until it ends.
  * @param publicKey the operator's key, which the caller has verified
  */
-export function serveOperator(socket: TLSSocket, publicKey: string, desk: OperatorDesk): void {
+export function serveOperator(socket: TLSSocket, publicKey: string, handler: OperatorHandler): void {
   socket.setTimeout(idleMilliseconds, () => socket.destroy());
   // Look at the certificate of this connection, because the machine may become a member while the connection
   // is open.
@@ -38,11 +38,11 @@ export function serveOperator(socket: TLSSocket, publicKey: string, desk: Operat
   serveRpc(socket, strangerFrameLimitBytes, async (method) => {
     switch (method) {
       case 'hello':
-        return desk.hello(isAlone);
+        return handler.hello(isAlone);
       case 'status':
-        return desk.status();
+        return handler.status();
       case 'certificate':
-        return desk.certificate(publicKey);
+        return handler.certificate(publicKey);
       default:
         throw new RpcError('unknownMethod', `This version does not support "${method}" for operators.`);
     }

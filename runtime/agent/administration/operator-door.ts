@@ -4,16 +4,16 @@ import type { TLSSocket } from 'node:tls';
 import type { Config } from '../../config/schema.ts';
 import { alpn } from '../../peers/alpn.ts';
 import type { PeerPortHandlers } from '../../peers/listener.ts';
-import { type OperatorDesk, serveOperator } from './operator-desk.ts';
+import { type OperatorHandler, serveOperator } from './operator-desk.ts';
 import { relayOperator } from './operator-relay.ts';
 
 /**
  * Returns the handlers for operators. If the configuration lists no operators, there are no handlers, and the
  * peer port refuses all operators.
  */
-export function openOperatorDoor(
+export function openOperatorListener(
   { operators, admin }: Pick<Config, 'operators' | 'admin'>,
-  desk: OperatorDesk,
+  handler: OperatorHandler,
 ): Pick<PeerPortHandlers, 'operators'> {
   const names = new Map(operators.map(({ key, name }) => [key, name]));
   if (names.size === 0) return {};
@@ -21,7 +21,7 @@ export function openOperatorDoor(
     const name = names.get(publicKey) ?? '';
     if (socket.alpnProtocol === alpn.administration) relayOperator(socket, admin.socket, name);
     else if (socket.alpnProtocol === alpn.update) relayOperator(socket, updateSocketOf(admin.socket), name);
-    else serveOperator(socket, publicKey, desk);
+    else serveOperator(socket, publicKey, handler);
   };
   return { operators: { isKnown: (publicKey) => names.has(publicKey), onOperator } };
 }

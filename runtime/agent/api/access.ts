@@ -38,7 +38,7 @@ import { rbacAuthorizer } from '../../apiserver/authorization/rbac.ts';
 import { createRbacIndex, type RbacKind } from '../../apiserver/authorization/rbac-index.ts';
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
 import type { SpecialHandlers } from '../../apiserver/handlers/special.ts';
-import type { Surroundings } from '../../apiserver/handlers/surroundings.ts';
+import type { WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
 import type { Access } from '../../apiserver/http/api-server.ts';
 import type { HttpRequest } from '../../apiserver/http/exchange.ts';
 import type { Registry } from '../../apiserver/schemas/registry.ts';
@@ -60,7 +60,7 @@ export interface ApiAccessOptions {
   readonly store: Store;
   readonly log: Log;
   readonly kinds: Kinds;
-  readonly surroundings: Surroundings;
+  readonly dependencies: WriteDependencies;
   /** The credentials in force. */
   readonly credentials: () => Credentials;
   readonly keys: () => ApiKeys;
@@ -72,7 +72,7 @@ export interface ApiAccessOptions {
   readonly evictAfterSeconds: () => number;
   readonly config: Config['api'];
   /** Milliseconds since 1970. */
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 export interface ApiAccess extends Access {
@@ -91,7 +91,7 @@ const issuer = 'https://kubernetes.default.svc.cluster.local';
 const ownAudiences = [issuer];
 
 export function openApiAccess(options: ApiAccessOptions): ApiAccess {
-  const { registry, kinds, store, surroundings, nowMs } = options;
+  const { registry, kinds, store, dependencies, nowMilliseconds } = options;
   const rules = followRules(store);
   const authorizer = (): Promise<Authorizer> => rules.authorizer;
   const objects = readBoundObjects(kinds);
@@ -112,13 +112,13 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     tokens,
     ownAudiences,
     allowAnonymous: true,
-    nowMs,
+    nowMilliseconds,
   });
   const policies = openApiAdmission({
     registry,
     store,
     kinds,
-    surroundings,
+    dependencies,
     authorizer,
     evictAfterSeconds: options.evictAfterSeconds,
     more: [
@@ -140,10 +140,10 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
         issuer,
         ownAudiences,
         objects,
-        longestSeconds: null,
+        maxSeconds: null,
         key: () => signing().signing,
-        nowMs,
-        makeId: surroundings.makeUid,
+        nowMilliseconds,
+        makeId: dependencies.makeUid,
       },
     }),
     accountTokens: {
@@ -200,7 +200,7 @@ function identifyQuickly(options: ApiAccessOptions, authentication: () => Authen
   if (options.config.frontProxy !== undefined) return check;
   return rememberIdentities(check, {
     authorities: () => options.credentials().caCertificate,
-    nowMs: Date.now,
+    nowMilliseconds: Date.now,
   });
 }
 

@@ -9,7 +9,7 @@ import {
 import { allowMasters } from '../../apiserver/authorization/authorizer.ts';
 import { noAdmission } from '../../apiserver/handlers/admission.ts';
 import { openKinds } from '../../apiserver/handlers/kinds.ts';
-import { realSurroundings } from '../../apiserver/handlers/surroundings.ts';
+import { realDependencies } from '../../apiserver/handlers/surroundings.ts';
 import { registry } from '../../apiserver/handlers/testing/open-kind.ts';
 import type { Access } from '../../apiserver/http/api-server.ts';
 import { openServer } from '../../apiserver/http/testing/open-server.ts';
@@ -45,7 +45,7 @@ async function open(t: Test) {
     registry,
     store,
     kinds,
-    surroundings: realSurroundings,
+    dependencies: realDependencies,
     authorizer,
     evictAfterSeconds: () => 30,
     more: [],

@@ -9,8 +9,8 @@ import type { FindParams } from '../../apiserver/admission/policies/params.ts';
 import type { QuotaStore } from '../../apiserver/admission/resource-quota.ts';
 import type { Authorizer } from '../../apiserver/authorization/authorizer.ts';
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { normalized, normalizeObject, placeOf } from '../../apiserver/handlers/served-kind.ts';
-import type { Surroundings } from '../../apiserver/handlers/surroundings.ts';
+import { normalized, normalizeObject, storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
+import type { WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
 import type { Access } from '../../apiserver/http/api-server.ts';
 import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
 import type { Resource } from '../../apiserver/resources/resource.ts';
@@ -23,7 +23,7 @@ export interface ApiAdmissionOptions {
   readonly registry: Registry;
   readonly store: Store;
   readonly kinds: Kinds;
-  readonly surroundings: Surroundings;
+  readonly dependencies: WriteDependencies;
   readonly authorizer: () => Promise<Authorizer>;
   /** How many seconds new pods tolerate a lost node, unless they set their own time. */
   readonly evictAfterSeconds: () => number;
@@ -37,7 +37,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
   readonly admission: Access['admission'];
   readonly close: () => void;
 } {
-  const { registry, store, kinds, surroundings, authorizer, evictAfterSeconds, more } = options;
+  const { registry, store, kinds, dependencies, authorizer, evictAfterSeconds, more } = options;
   const reads = readStored(store, kinds);
   const admission = openAdmission({
     reads,
@@ -46,7 +46,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     more,
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),
-    makeSuffix: surroundings.makeSuffix,
+    makeSuffix: dependencies.makeSuffix,
     wait: () => pause(againMilliseconds),
     webhooks: {
       resolve: resolveServices(kinds),
@@ -58,9 +58,9 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
         if (resource.storage === null || object.kind !== resource.kind)
           return normalizeObject(registry, object);
         const kind = kinds.served(resource);
-        return normalized(kind, kind.strategy.fillIn, kind.normalize(object));
+        return normalized(kind, kind.strategy.setDefaults, kind.normalize(object));
       },
-      makeUid: surroundings.makeUid,
+      makeUid: dependencies.makeUid,
     },
   });
   return { admission, close: reads.close };
@@ -68,11 +68,11 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
 
 function quotaStore(kinds: Kinds): QuotaStore {
   return {
-    nowMs: Date.now,
+    nowMilliseconds: Date.now,
     change: async (namespace, name, decide) => {
       const resource = kinds.resource({ group: '', version: 'v1', resource: 'resourcequotas' });
       const kind = kinds.served(resource as Resource);
-      await kind.objects.change(placeOf(kind, namespace, name), (quota) => ({
+      await kind.objects.change(storageKeyOf(kind, namespace, name), (quota) => ({
         kind: 'store',
         object: decide(quota),
       }));
@@ -109,7 +109,7 @@ function findParams(kinds: Kinds): FindParams {
     const kind = kinds.served(resource);
     const { namespaced: isNamespaced } = resource;
     if (name !== '') {
-      const found = await kind.objects.get(placeOf(kind, namespace, name));
+      const found = await kind.objects.get(storageKeyOf(kind, namespace, name));
       return { isNamespaced, objects: found === null ? [] : [decodeFromStore(found.bytes, found.revision)] };
     }
     const below = isNamespaced ? `${namespace}/` : '';

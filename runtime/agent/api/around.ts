@@ -7,7 +7,7 @@ import { type FlowControl, openFlowControl } from '../../apiserver/flow-control/
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
 import { type Around, nested } from '../../apiserver/http/around.ts';
 import { measureFlows } from '../../apiserver/metrics/flow-measures.ts';
-import { type Measure, openCounter } from '../../apiserver/metrics/measures.ts';
+import { type Metric, openCounter } from '../../apiserver/metrics/measures.ts';
 import { measureRequests } from '../../apiserver/metrics/request-measures.ts';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { RequestInfo } from '../../apiserver/request/request-info.ts';
@@ -30,7 +30,7 @@ export interface ApiMiddlewareOptions {
   readonly registry: Registry;
   readonly log: Log;
   /** Milliseconds since 1970. */
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 /**
@@ -38,19 +38,19 @@ export interface ApiMiddlewareOptions {
  * time. A request may take 60 seconds, and may wait for a quarter of that time.
  */
 const totalSeats = 600;
-const longestWaitMs = 15_000;
+const maxWaitMilliseconds = 15_000;
 
 export function openApiMiddleware(options: ApiMiddlewareOptions): {
   readonly around: Around;
-  readonly measures: readonly Measure[];
+  readonly metrics: readonly Metric[];
   readonly close: () => Promise<void>;
 } {
   const flows = measureFlows();
   const control = openFlowControl({
     meter: flows.meter,
     totalSeats,
-    longestWaitMs,
-    nowMs: () => performance.now(),
+    maxWaitMilliseconds,
+    nowMilliseconds: () => performance.now(),
     after: (milliseconds, run) => {
       const timer = setTimeout(run, milliseconds);
       return () => clearTimeout(timer);
@@ -69,7 +69,7 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
   const around = [requests.around, ...audited, aroundRequests(control, counts), requests.aroundWork];
   return {
     around: nested(around),
-    measures: [...requests.measures, ...flows.measures, events],
+    metrics: [...requests.metrics, ...flows.metrics, events],
     close: async () => {
       stopFollowing();
       await audit?.close();
@@ -77,7 +77,7 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
   };
 }
 
-function auditOf({ config, registry, log, nowMs }: ApiMiddlewareOptions, onEvent: () => void): Audit | null {
+function auditOf({ config, registry, log, nowMilliseconds }: ApiMiddlewareOptions, onEvent: () => void): Audit | null {
   const { audit } = config.api;
   if (audit === undefined) return null;
   const { policy } = audit;
@@ -88,11 +88,11 @@ function auditOf({ config, registry, log, nowMs }: ApiMiddlewareOptions, onEvent
   return openAudit({
     policy,
     registry,
-    nowMs,
+    nowMilliseconds,
     onEvent,
     file: audit.file ?? path.join(config.dataDirectory, 'audit', 'audit.log'),
-    mostBytes: size.fileBytes,
-    mostFiles: size.maxFiles,
+    maxBytes: size.fileBytes,
+    maxFiles: size.maxFiles,
     onFault: (sentence) => log.error(sentence),
   });
 }
@@ -131,22 +131,22 @@ function followFlows(store: Store, control: FlowControl): () => void {
   };
 }
 
-const recountMs = 60_000;
+const recountMilliseconds = 60_000;
 
 /**
  * Returns a function that takes a list request, and returns the number of objects of the listed resource in
  * all namespaces. That function returns null for other requests, and while the number is unknown. The store
- * counts the objects at most once in `recountMs` for each resource.
+ * counts the objects at most once in `recountMilliseconds` for each resource.
  */
 function countObjects(store: Store, kinds: Kinds): (info: RequestInfo) => number | null {
-  const known = new Map<string, { count: number | null; atMs: number }>();
+  const known = new Map<string, { count: number | null; atMilliseconds: number }>();
   return (info) => {
     if (info.kind !== 'resource' || info.verb !== 'list') return null;
     const prefix = kinds.resource(info)?.storage?.prefix;
     if (prefix === undefined) return null;
     const last = known.get(prefix);
-    if (last !== undefined && performance.now() - last.atMs < recountMs) return last.count;
-    const next = { count: last?.count ?? null, atMs: performance.now() };
+    if (last !== undefined && performance.now() - last.atMilliseconds < recountMilliseconds) return last.count;
+    const next = { count: last?.count ?? null, atMilliseconds: performance.now() };
     known.set(prefix, next);
     const key = Buffer.from(prefix);
     const counting = store.range({ key, end: prefixEnd(key), countOnly: true });

@@ -11,12 +11,12 @@ export interface AuditSize {
 
 /** The fraction of the disk that all files together may use. */
 const share = 1 / 16;
-const leastFileBytes = 65_536;
+const minFileBytes = 65_536;
 
 export function limitAuditSize({ fileBytes, maxFiles }: AuditSize, diskBytes: number): AuditSize {
   const allBytes = diskBytes * share;
   if (fileBytes * (maxFiles + 1) <= allBytes) return { fileBytes, maxFiles };
-  const smaller = Math.max(leastFileBytes, Math.floor(allBytes / (maxFiles + 1)));
+  const smaller = Math.max(minFileBytes, Math.floor(allBytes / (maxFiles + 1)));
   return {
     fileBytes: smaller,
     maxFiles: Math.min(maxFiles, Math.max(0, Math.floor(allBytes / smaller) - 1)),

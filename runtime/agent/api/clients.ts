@@ -5,7 +5,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { CertificateTrust } from '../../apiserver/authentication/client-certificate.ts';
 import { groups, type UserInfo } from '../../apiserver/authentication/user.ts';
-import { type Credentials, judgeCertificate, splitBundle } from '../../peers/trust.ts';
+import { type Credentials, validateCertificate, splitBundle } from '../../peers/trust.ts';
 
 /** @param operatorKeys in DER (SPKI) as Base64 */
 export function clientTrust(
@@ -24,7 +24,7 @@ export function clientTrust(
 
 /** Returns the ID of the node that the certificate belongs to; null if it is not a node's certificate. */
 export function nodeIdOfClient(certificate: X509Certificate | undefined, own: Credentials): string | null {
-  const outcome = judgeCertificate(certificate, own);
+  const outcome = validateCertificate(certificate, own);
   return outcome.kind === 'trusted' ? outcome.peer.nodeId : null;
 }
 

@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { serveComponentStatuses } from '../../apiserver/component-statuses/component-statuses.ts';
 import { checkLease } from '../../apiserver/component-statuses/lease-check.ts';
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { placeOf } from '../../apiserver/handlers/served-kind.ts';
+import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
 import type { SpecialHandlers } from '../../apiserver/handlers/special.ts';
 import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
 import type { Resource } from '../../apiserver/resources/resource.ts';
@@ -31,7 +31,7 @@ export function componentStatuses({
   const runs = (claim: Pick<ExclusiveLease, 'isHeld'>, name: string, work: string) => async () => {
     if (!usesClaims()) {
       const read = (): Promise<ApiObject | null> => readLease(kinds, name);
-      return await checkLease({ name, work, read, nowMs: () => performance.now(), wait: pause });
+      return await checkLease({ name, work, read, nowMilliseconds: () => performance.now(), wait: pause });
     }
     // The Lease object is renewed too rarely to show within seconds whether its holder still runs.
     if (!(await claim.isHeld()))
@@ -53,6 +53,6 @@ export function componentStatuses({
 async function readLease(kinds: Kinds, name: string): Promise<ApiObject | null> {
   const leases = { group: 'coordination.k8s.io', version: 'v1', resource: 'leases' };
   const kind = kinds.served(kinds.resource(leases) as Resource);
-  const found = await kind.objects.get(placeOf(kind, 'kube-system', name));
+  const found = await kind.objects.get(storageKeyOf(kind, 'kube-system', name));
   return found === null ? null : decodeFromStore(found.bytes, found.revision);
 }

@@ -22,8 +22,8 @@ import { observeMachine } from './node-observation.ts';
 
 const megabyte = 1_000_000;
 /** With less memory or disk, there would not be enough for the datastore, the API and the pods together. */
-const leastMemoryMegabytes = 400;
-const leastDiskMegabytes = 1_000;
+const minMemoryMegabytes = 400;
+const minDiskMegabytes = 1_000;
 
 export interface ContainersOptions {
   readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory' | 'api' | 'peers'>;
@@ -111,7 +111,7 @@ function start(options: ContainersOptions, api: ContainersApi, observe: Containe
       isWanted: () => isCopyWanted(settings().localCopy, members.ownRole()),
     },
     allowedSysctls: config.node.allowedSysctls ?? [],
-    places: {
+    paths: {
       ...containers,
       pods: path.join(dataDirectory, 'pods'),
       registries: path.join(path.dirname(containers.network), 'registries'),
@@ -121,7 +121,7 @@ function start(options: ContainersOptions, api: ContainersApi, observe: Containe
       maxProcesses: readMaxProcesses(os.totalmem()),
       hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
     },
-    clock: { ...realClock, wallNow: members.nowMs },
+    clock: { ...realClock, wallNow: members.nowMilliseconds },
     log,
   });
 }
@@ -152,11 +152,11 @@ function whyNot({ node, containers, dataDirectory }: ContainersOptions['config']
   if (node.containers === 'off') return 'they are switched off (node.containers)';
   if (!existsSync(containers.images)) return 'this system has no container engine';
   const memory = Math.floor(os.totalmem() / megabyte);
-  if (memory < leastMemoryMegabytes)
-    return `the machine has ${memory} MB of memory, and containers need ${leastMemoryMegabytes} MB`;
+  if (memory < minMemoryMegabytes)
+    return `the machine has ${memory} MB of memory, and containers need ${minMemoryMegabytes} MB`;
   const { blocks, bsize } = statfsSync(dataDirectory);
   const disk = Math.floor((blocks * bsize) / megabyte);
-  if (disk < leastDiskMegabytes)
-    return `the data partition has ${disk} MB, and containers need ${leastDiskMegabytes} MB`;
+  if (disk < minDiskMegabytes)
+    return `the data partition has ${disk} MB, and containers need ${minDiskMegabytes} MB`;
   return null;
 }

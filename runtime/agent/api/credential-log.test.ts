@@ -5,14 +5,14 @@ import { logRefusedCredentials } from './credential-log.ts';
 
 function open() {
   const lines: string[] = [];
-  let [why, nowMs] = ['', 0];
+  let [why, nowMilliseconds] = ['', 0];
   const authenticate = logRefusedCredentials(
     async () => ({ kind: 'refused', why }),
     createLog((line) => lines.push(line), 'info'),
-    () => nowMs,
+    () => nowMilliseconds,
   );
-  const refuse = async (reason: string, atMs = 0): Promise<void> => {
-    [why, nowMs] = [reason, atMs];
+  const refuse = async (reason: string, atMilliseconds = 0): Promise<void> => {
+    [why, nowMilliseconds] = [reason, atMilliseconds];
     t.same(await authenticate({ remoteAddress: '192.0.2.1' } as HttpRequest), { kind: 'refused', why });
   };
   return { lines, refuse };

@@ -28,7 +28,7 @@ export function logRefusedCredentials(
   return async (request) => {
     const identity = await authenticate(request);
     if (identity.kind !== 'refused') return identity;
-    for (const [key, atMs] of logged) if (now() - atMs >= repeatMilliseconds) logged.delete(key);
+    for (const [key, atMilliseconds] of logged) if (now() - atMilliseconds >= repeatMilliseconds) logged.delete(key);
     const reason = identity.why.slice(0, maxReasonCharacters);
     // Reasons that differ only in numbers, such as times, count as the same.
     const key = reason.replace(/\d+/g, '0');

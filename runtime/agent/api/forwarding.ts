@@ -7,7 +7,7 @@ import type { RemoteService } from '../../apiserver/aggregation/remote-services.
 import { openServiceCaller, type ServiceCaller } from '../../apiserver/aggregation/service-caller.ts';
 import type { UserInfo } from '../../apiserver/authentication/user.ts';
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { placeOf } from '../../apiserver/handlers/served-kind.ts';
+import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
@@ -40,7 +40,7 @@ const nodes = { group: '', version: 'v1', resource: 'nodes' };
 export function portOfNode(kinds: Kinds): ForwardingOptions['portOf'] {
   return async (name) => {
     const kind = kinds.served(kinds.resource(nodes) as Resource);
-    const stored = await kind.objects.get(placeOf(kind, '', name));
+    const stored = await kind.objects.get(storageKeyOf(kind, '', name));
     const node = stored === null ? null : decodeFromStore(stored.bytes, stored.revision);
     return numberAt(node, 'status', 'daemonEndpoints', 'kubeletEndpoint', 'Port');
   };

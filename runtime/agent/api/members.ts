@@ -63,8 +63,8 @@ export interface FollowedMembers {
   /** Whether the cluster uses a feature (`cluster/members/features.ts`). */
   readonly hasFeature: (name: string) => boolean;
   /** The time on most members' clocks, in milliseconds since 1970. */
-  readonly nowMs: () => number;
-  /** False until a leader has answered. Until then, `nowMs` is the time of this machine. */
+  readonly nowMilliseconds: () => number;
+  /** False until a leader has answered. Until then, `nowMilliseconds` is the time of this machine. */
   readonly isTimeAgreed: () => boolean;
   readonly close: () => void;
 }
@@ -79,7 +79,7 @@ export function followMembers(
   let isFromLeader = false;
   let isTimeAgreed = false;
   /** Added to this machine's clock to get the time of most members. */
-  let correctionMs = 0;
+  let correctionMilliseconds = 0;
   let addresses: readonly string[] = [];
   let features: readonly string[] = [];
   const listeners: (() => void)[] = [];
@@ -98,7 +98,7 @@ export function followMembers(
     // feature is never switched off.
     features = seen.features ?? features;
     // Without a leader the time is unknown, so keep the last correction.
-    if (seen.time) correctionMs = correctionOf(seen.time, Date.now());
+    if (seen.time) correctionMilliseconds = correctionOf(seen.time, Date.now());
     const online = nodes.filter((node) => node.online).flatMap(addressesOf);
     if (online.length > 0) addresses = online;
   };
@@ -147,7 +147,7 @@ export function followMembers(
     },
     nodeName: async (id) => (await view()).nodes.find((node) => node.id === id)?.name ?? null,
     hasFeature: (name) => features.includes(name),
-    nowMs: () => Date.now() + correctionMs,
+    nowMilliseconds: () => Date.now() + correctionMilliseconds,
     isTimeAgreed: () => isTimeAgreed,
     close: () => clearInterval(timer),
   };

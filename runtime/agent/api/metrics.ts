@@ -3,23 +3,23 @@
  * stored objects, and the state of the store.
  */
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import type { Measure } from '../../apiserver/metrics/measures.ts';
+import type { Metric } from '../../apiserver/metrics/measures.ts';
 import { measureObjects, measureStore } from '../../apiserver/metrics/store-measures.ts';
-import { type WriteMeasures, writeMeasures } from '../../apiserver/metrics/write-measures.ts';
+import { type WriteMetrics, writeMetrics } from '../../apiserver/metrics/write-measures.ts';
 import type { Store } from '../../datastore/store.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 
-export function openApiMetrics(store: Store, kinds: Kinds, counted: readonly Measure[]): WriteMeasures {
-  const nowMs = (): number => performance.now();
-  return writeMeasures([
+export function openApiMetrics(store: Store, kinds: Kinds, counted: readonly Metric[]): WriteMetrics {
+  const nowMilliseconds = (): number => performance.now();
+  return writeMetrics([
     buildInfo(),
     ...counted,
-    measureObjects(store, kinds, nowMs),
-    ...measureStore(store, nowMs),
+    measureObjects(store, kinds, nowMilliseconds),
+    ...measureStore(store, nowMilliseconds),
   ]);
 }
 
-function buildInfo(): Measure {
+function buildInfo(): Metric {
   const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } =
     kubernetesVersion() as Record<string, string>;
   const labels = {

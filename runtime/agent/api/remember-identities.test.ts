@@ -4,14 +4,14 @@ import type { HttpRequest, RequestHeaders } from '../../apiserver/http/exchange.
 import { rememberIdentities } from './remember-identities.ts';
 
 function open() {
-  const state = { checks: 0, nowMs: 0, authorities: 'first', isFailing: false };
+  const state = { checks: 0, nowMilliseconds: 0, authorities: 'first', isFailing: false };
   const identify = rememberIdentities(
     async () => {
       state.checks += 1;
       if (state.isFailing) throw new Error('the store is unavailable');
       return { kind: 'refused', why: `check ${state.checks}` };
     },
-    { authorities: () => state.authorities, nowMs: () => state.nowMs },
+    { authorities: () => state.authorities, nowMilliseconds: () => state.nowMilliseconds },
   );
   const connect = (chain = [{} as X509Certificate]) => {
     const certificates = (): readonly X509Certificate[] => chain;
@@ -24,9 +24,9 @@ t.test('requests of one connection share a check, even if they arrive together',
   const { state, connect } = open();
   const [first, second] = [connect(), connect()];
   t.match(await Promise.all([first(), first(), second()]), [{ why: /1/ }, { why: /1/ }, { why: /2/ }]);
-  state.nowMs = 4_999;
+  state.nowMilliseconds = 4_999;
   t.match(await first(), { why: /1/ });
-  state.nowMs = 5_000;
+  state.nowMilliseconds = 5_000;
   t.match(await first(), { why: /3/ }, 'the check is repeated after five seconds');
   state.authorities = 'second';
   t.match(await first(), { why: /4/ }, 'and after a change of the CAs');

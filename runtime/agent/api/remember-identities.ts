@@ -11,7 +11,7 @@ export type Identify = (request: HttpRequest) => Promise<Identity>;
 export interface RememberOptions {
   /** The trusted CAs. If they change, certificates are checked again. */
   readonly authorities: () => string;
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 const rememberedMilliseconds = 5_000;
@@ -20,7 +20,7 @@ interface Remembered {
   /** A promise, so that requests that arrive together share one check. */
   readonly identity: Promise<Identity>;
   readonly authorities: string;
-  readonly untilMs: number;
+  readonly untilMilliseconds: number;
 }
 
 export function rememberIdentities(identify: Identify, options: RememberOptions): Identify {
@@ -28,11 +28,11 @@ export function rememberIdentities(identify: Identify, options: RememberOptions)
   return (request) => {
     const certificates = request.certificates();
     if (certificates.length === 0 || hasOtherCredential(request)) return identify(request);
-    const [authorities, nowMs] = [options.authorities(), options.nowMs()];
+    const [authorities, nowMilliseconds] = [options.authorities(), options.nowMilliseconds()];
     const known = remembered.get(certificates);
-    if (known?.authorities === authorities && nowMs < known.untilMs) return known.identity;
+    if (known?.authorities === authorities && nowMilliseconds < known.untilMilliseconds) return known.identity;
     const identity = identify(request);
-    remembered.set(certificates, { identity, authorities, untilMs: nowMs + rememberedMilliseconds });
+    remembered.set(certificates, { identity, authorities, untilMilliseconds: nowMilliseconds + rememberedMilliseconds });
     identity.catch(() => remembered.delete(certificates));
     return identity;
   };

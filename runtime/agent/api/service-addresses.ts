@@ -4,7 +4,7 @@
  */
 
 import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { placeOf } from '../../apiserver/handlers/served-kind.ts';
+import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
 import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, numberAt, objectAt, stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';
 import type { ResolveService } from '../../apiserver/outgoing/ask-webhook.ts';
@@ -16,7 +16,7 @@ const slices = { group: 'discovery.k8s.io', version: 'v1', resource: 'endpointsl
 export function resolveServices(kinds: Kinds): ResolveService {
   return async (namespace, name, port) => {
     const kind = kinds.served(kinds.resource(services) as Resource);
-    const stored = await kind.objects.get(placeOf(kind, namespace, name));
+    const stored = await kind.objects.get(storageKeyOf(kind, namespace, name));
     if (stored === null) throw new Error(`service "${name}" not found`);
     const service = decodeFromStore(stored.bytes, stored.revision);
     if (stringAt(service, 'spec', 'type') === 'ExternalName') {

@@ -8,13 +8,13 @@ import { webhookCaller } from '../../apiserver/custom-resources/conversion/call-
 import { openCustomKinds } from '../../apiserver/custom-resources/custom-kinds.ts';
 import { settleDefinitions } from '../../apiserver/custom-resources/settle-definitions.ts';
 import { openKinds } from '../../apiserver/handlers/kinds.ts';
-import { realSurroundings, type Surroundings } from '../../apiserver/handlers/surroundings.ts';
+import { realDependencies, type WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
 import { type ApiServer, apiServer } from '../../apiserver/http/api-server.ts';
 import type { HealthCheck } from '../../apiserver/http/health-routes.ts';
 import { measureAccess } from '../../apiserver/metrics/access-measures.ts';
 import { measureHealth } from '../../apiserver/metrics/health-measures.ts';
 import { measureQueues } from '../../apiserver/metrics/queue-measures.ts';
-import { writeMeasures } from '../../apiserver/metrics/write-measures.ts';
+import { writeMetrics } from '../../apiserver/metrics/write-measures.ts';
 import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
 import { readGenerated, typesFile } from '../../apiserver/schemas/generated-files.ts';
 import { Registry } from '../../apiserver/schemas/registry.ts';
@@ -115,8 +115,8 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ...encryption,
     onUnreadable: (sentence) => log.error(`${sentence} (to delete it: trivet kv del)`),
   });
-  const { nowMs } = members;
-  const surroundings: Surroundings = { ...realSurroundings, now: () => timeOf(nowMs()) };
+  const { nowMilliseconds } = members;
+  const dependencies: WriteDependencies = { ...realDependencies, now: () => timeOf(nowMilliseconds()) };
   const registry = new Registry(readGenerated(typesFile).toString('utf8'));
   const groupVersions = builtInGroupVersions;
   const strategyOf = strategiesIn(() => serviceRangeOf(ranges()));
@@ -125,7 +125,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const kinds = openCustomKinds({ registry, store, builtIn, callWebhook });
   const settling = settleDefinitions({
     kinds,
-    surroundings,
+    dependencies,
     onFault: (error) =>
       log.warn({ error: String(error) }, 'could not process custom resource definitions yet'),
   });
@@ -135,16 +135,16 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     store,
     log,
     kinds,
-    surroundings,
+    dependencies,
     credentials,
     keys,
     operatorKeys,
     evictAfterSeconds: () => options.settings().evictAfterSeconds,
     config: config.api,
     nodeName: members.nodeName,
-    nowMs,
+    nowMilliseconds,
   });
-  const middleware = openApiMiddleware({ config, store, kinds, registry, log, nowMs });
+  const middleware = openApiMiddleware({ config, store, kinds, registry, log, nowMilliseconds });
   const measured = measureAccess(access);
   const queues = measureQueues();
   const health = measureHealth();
@@ -174,7 +174,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     sharedUpdate: updates.share,
     readLog: async (unit, lines) => (await answerLogs(config, { unit, lines })).text,
   });
-  const identity = candidateIdentity(credentials().nodeId, surroundings.makeUid());
+  const identity = candidateIdentity(credentials().nodeId, dependencies.makeUid());
   const isLost = (holder: string): boolean => isLostHolder(holder, identity, members.known());
   const lockOf = (name: string) => openExclusiveLease({ store: options.store, name, identity, isLost });
   const claims = { controllers: lockOf('controllers'), workloads: lockOf('workloads') };
@@ -184,10 +184,10 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     store,
     kinds,
     access: measured.access,
-    surroundings,
+    dependencies,
     random: Math.random,
-    metrics: openApiMetrics(store, kinds, [...middleware.measures, ...measured.measures, ...queues.measures]),
-    slis: { write: writeMeasures(health.measures, false), meter: health.meter },
+    metrics: openApiMetrics(store, kinds, [...middleware.metrics, ...measured.metrics, ...queues.metrics]),
+    slis: { write: writeMetrics(health.metrics, false), meter: health.meter },
     health: healthChecks(store, cluster.serving),
     connections: {
       ...podConnections(ofPods),
@@ -219,7 +219,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
       );
     },
   });
-  const clock = { ...realClock, wallNow: nowMs };
+  const clock = { ...realClock, wallNow: nowMilliseconds };
   const check = aggregation.forControllers.checkApiService;
   const reportFailure = reportUnreachable({ server, log, clock, check });
   const controllers = startControllers({
@@ -284,7 +284,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const closing = new AbortController();
   const { dataDirectory } = config;
   const client = apiClient({ server, user: masterUser, userAgent: 'trivet' });
-  const explain = () => explainRestart(dataDirectory, readBoot(), nowMs());
+  const explain = () => explainRestart(dataDirectory, readBoot(), nowMilliseconds());
   void tellRestart({ client, nodeName, bootId: readBoot().id, explain, clock, signal: closing.signal });
   // Only an external etcd needs this: the embedded datastore compacts its history by itself.
   const stopCompacting = config.datastore.etcd ? compactHistory(options.store, storeClock) : () => {};

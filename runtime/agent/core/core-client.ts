@@ -7,7 +7,7 @@ import { AdminRefusal } from '../../admin/server.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import { realSurroundings } from '../../datastore/clock.ts';
+import { realDependencies } from '../../datastore/clock.ts';
 import { RemoteCore } from '../../datastore/core-port.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
 import type { Store } from '../../datastore/store.ts';
@@ -51,7 +51,7 @@ export class CoreClient {
   constructor(config: ConfigInForce, externalStore: Store | null, events: CoreEvents) {
     this.#events = events;
     const { port1, port2 } = new MessageChannel();
-    this.store = externalStore ?? new EmbeddedStore(new RemoteCore(port1), realSurroundings.random);
+    this.store = externalStore ?? new EmbeddedStore(new RemoteCore(port1), realDependencies.random);
     this.#worker = startWorker({ role: 'core', config, storePort: port2 }, [port2]);
     this.#worker.on('message', (message: FromCore) => this.#onMessage(message));
     this.#worker.on('error', (error) =>

@@ -38,7 +38,7 @@ import { parseToken, tokenIdOf } from '../../peers/token.ts';
 import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
 import { version } from '../../version.ts';
 import type { AdminTarget, Formation } from '../administration/admin-methods.ts';
-import { openOperatorDoor } from '../administration/operator-door.ts';
+import { openOperatorListener } from '../administration/operator-door.ts';
 import { followSuccessor, startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
 import type { ClusterRequest } from '../member/member-requests.ts';
@@ -246,15 +246,15 @@ export class Core implements AdminTarget {
       );
     this.#peerPort = await openPeerPort(config.peers, (name) => this.#findKey(name), {
       onRaft: (socket, peer) =>
-        this.#member ? this.#member.door.acceptRaft(socket, peer) : socket.destroy(),
-      onRpc: (socket, peer) => (this.#member ? this.#member.door.acceptRpc(socket, peer) : socket.destroy()),
+        this.#member ? this.#member.listener.acceptRaft(socket, peer) : socket.destroy(),
+      onRpc: (socket, peer) => (this.#member ? this.#member.listener.acceptRpc(socket, peer) : socket.destroy()),
       onEnrolment: (socket, name) => {
         const from = { remoteAddress: socket.remoteAddress ?? '', tokenId: tokenIdOf(name) };
         serveRpc(socket, strangerFrameLimitBytes, (method, params) =>
           this.#serveEnrolment(method, params, from),
         );
       },
-      ...openOperatorDoor(config, {
+      ...openOperatorListener(config, {
         hello: (isAlone) => this.#hello(isAlone),
         status: () => this.#main.askStatus(),
         certificate: async (publicKey) => this.#requireMember().requests.operatorCertificate(publicKey),

@@ -1,6 +1,6 @@
 /** Opens the datastore for users' data, if it is not the embedded one. */
 import type { Config } from '../../config/schema.ts';
-import { realSurroundings } from '../../datastore/clock.ts';
+import { realDependencies } from '../../datastore/clock.ts';
 import type { Store } from '../../datastore/store.ts';
 
 /**
@@ -12,5 +12,5 @@ export async function openExternalStore({ datastore }: Config): Promise<Store | 
   if (datastore.etcd === undefined) return null;
   // The gRPC client is loaded only here, because it needs several megabytes.
   const { EtcdStore } = await import('../../datastore/etcd/etcd-store.ts');
-  return new EtcdStore({ ...datastore.etcd, surroundings: realSurroundings });
+  return new EtcdStore({ ...datastore.etcd, dependencies: realDependencies });
 }

@@ -10,7 +10,7 @@ import type { MemberContext } from '../../cluster/member-context.ts';
 import type { RemovedKeeper } from '../../cluster/members/removed-keeper.ts';
 import { openRangesKeeper } from '../../cluster/network/ranges-keeper.ts';
 import { openSettingsKeeper } from '../../cluster/settings-keeper.ts';
-import { realSurroundings } from '../../datastore/clock.ts';
+import { realDependencies } from '../../datastore/clock.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
 import type { Replica } from '../../datastore/replica.ts';
 import type { ReplicatedCore } from '../../datastore/replicated-core.ts';
@@ -56,7 +56,7 @@ export function openMemberContext(
   const { config, identity, membership, port, log } = options;
   const { replica, rpc, raftLinks, addresses, removed, credentials } = parts;
   const view = (): StateView => replica.machine.view;
-  const store = new EmbeddedStore(parts.core, realSurroundings.random);
+  const store = new EmbeddedStore(parts.core, realDependencies.random);
   const settings = openSettingsKeeper(config, parts.files, log, options.onSettings);
   const ranges = openRangesKeeper(config.dataDirectory, parts.files, log, options.onRanges);
   const sealing = new SealingKeeper({

@@ -15,7 +15,7 @@ import type { ProvedPeer } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { OwnAddress } from './own-address.ts';
 
-export interface MemberDoorOptions {
+export interface MemberListenerOptions {
   readonly context: MemberContext;
   readonly gate: PeerGate;
   readonly lifetimeSeconds: () => number;
@@ -35,11 +35,11 @@ export interface MemberDoorOptions {
  */
 const refusalMilliseconds = 1_000;
 
-export class MemberDoor {
-  readonly #options: MemberDoorOptions;
+export class MemberListener {
+  readonly #options: MemberListenerOptions;
   readonly #accepted: AcceptedConnections;
 
-  constructor(options: MemberDoorOptions) {
+  constructor(options: MemberListenerOptions) {
     this.#options = options;
     this.#accepted = new AcceptedConnections(options.gate);
   }

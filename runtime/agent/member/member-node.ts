@@ -20,7 +20,7 @@ import { readMember, readRoster } from '../../cluster/members/roster.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import { readCharter } from '../../cluster/vouchers/records.ts';
 import { filesWithBallast } from '../../datastore/ballast.ts';
-import { realSurroundings } from '../../datastore/clock.ts';
+import { realDependencies } from '../../datastore/clock.ts';
 import { readDiskBudget } from '../../datastore/free-space.ts';
 import { Replica } from '../../datastore/replica.ts';
 import { ReplicatedCore } from '../../datastore/replicated-core.ts';
@@ -42,7 +42,7 @@ import { type LogEnd, planRecovery, type RecoveryPlan } from '../administration/
 import { startWorker } from '../core/start-worker.ts';
 import { handOver } from './hand-over.ts';
 import { type MemberParts, openMemberContext } from './member-context.ts';
-import { MemberDoor } from './member-door.ts';
+import { MemberListener } from './member-door.ts';
 import type { MemberNodeOptions } from './member-options.ts';
 import { logEndOf, MemberRequests } from './member-requests.ts';
 import { OwnAddress } from './own-address.ts';
@@ -63,7 +63,7 @@ export class MemberNode {
   readonly #apiKeys: ApiKeyKeeper;
   readonly #finder: PeerFinder;
   /** Accepts connections from other members. */
-  readonly door: MemberDoor;
+  readonly listener: MemberListener;
   /** Answers requests to the cluster that arrive at this node. */
   readonly requests: MemberRequests;
 
@@ -87,7 +87,7 @@ export class MemberNode {
     const replica = await Replica.open({
       ...config.datastore,
       id: identity.id,
-      surroundings: realSurroundings,
+      dependencies: realDependencies,
       logStorage: {
         directory: paths.log,
         segmentBytes: budget.segmentBytes,
@@ -119,7 +119,7 @@ export class MemberNode {
     };
     const { spaceLimitBytes, keepRevisions, historySeconds } = config.datastore;
     core = new ReplicatedCore(replica, network, {
-      ...realSurroundings,
+      ...realDependencies,
       version,
       spaceLimitBytes: Math.min(spaceLimitBytes, budget.databaseBytes),
       keepRevisions,
@@ -198,7 +198,7 @@ export class MemberNode {
       reporter: this.#reporter,
       duties: this.#duties,
     });
-    this.door = new MemberDoor({
+    this.listener = new MemberListener({
       context,
       gate,
       lifetimeSeconds,

@@ -16,7 +16,7 @@ import {
 } from '../../cluster/certificates/operators.ts';
 import { renew, renewParams } from '../../cluster/certificates/renewer.ts';
 import { certificateParams, certifyRequest } from '../../cluster/certificates/requests.ts';
-import { deskParams, serveDesk } from '../../cluster/enrolment/desk.ts';
+import { enrolmentActionParams, serveEnrolmentAction } from '../../cluster/enrolment/desk.ts';
 import { admit } from '../../cluster/enrolment/enrolling.ts';
 import { type Introduction, introductionParams, relaySchema } from '../../cluster/enrolment/enrolment.ts';
 import { readToken } from '../../cluster/enrolment/records.ts';
@@ -122,7 +122,7 @@ export class MemberRequests {
       case 'cluster.settings':
         return serveSettings(this.#context, settingsParams.parse(params));
       case 'cluster.enrolment':
-        return serveDesk(this.#context, deskParams.parse(params));
+        return serveEnrolmentAction(this.#context, enrolmentActionParams.parse(params));
       case 'cluster.renew':
         return renew(this.#context, from, renewParams.parse(params).publicKey);
       case 'cluster.authority':

@@ -17,7 +17,7 @@ import { type Membership, saveMembership } from '../../cluster/members/membershi
 import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
 import { rangesToKeep } from '../../cluster/network/ranges-record.ts';
 import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
-import { realSurroundings } from '../../datastore/clock.ts';
+import { realDependencies } from '../../datastore/clock.ts';
 import { openLogStorage } from '../../datastore/log/log-storage.ts';
 import { storagePaths } from '../../datastore/state-files.ts';
 import { countValues, renewState } from '../../datastore/state-machine/renewal.ts';
@@ -116,7 +116,7 @@ export function countEncrypted(dataDirectory: string): number {
  */
 export async function copyOwnState(dataDirectory: string): Promise<void> {
   const paths = storagePaths(dataDirectory);
-  const log = await openLogStorage({ directory: paths.log, surroundings: realSurroundings });
+  const log = await openLogStorage({ directory: paths.log, dependencies: realDependencies });
   try {
     const { damaged, entries } = log.recovered;
     if (damaged !== null)

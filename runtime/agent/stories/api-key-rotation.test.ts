@@ -21,8 +21,8 @@ const run = promisify(execFile);
 
 /** Returns a function that reads the id of the key that encrypts each Secret of the default namespace. */
 async function keysInUse(t: Test, node: TestNode): Promise<() => Promise<Record<string, string>>> {
-  const surroundings = { clock: realClock, random: Math.random };
-  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], surroundings });
+  const dependencies = { clock: realClock, random: Math.random };
+  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
   t.teardown(() => store.close());
   return async () => {
     const [key, end] = ['/registry/secrets/default/', '/registry/secrets/default0'].map(Buffer.from);

@@ -19,8 +19,8 @@ const key = (name: string): Uint8Array => Buffer.from(`/registry/secrets/default
 
 /** Connects to etcd's API, which returns the stored values without decrypting them. */
 function rawStore(t: Test, node: TestNode): EtcdStore {
-  const surroundings = { clock: realClock, random: Math.random };
-  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], surroundings });
+  const dependencies = { clock: realClock, random: Math.random };
+  const store = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
   t.teardown(() => store.close());
   return store;
 }

@@ -322,7 +322,7 @@ await t.test('an informer lists objects again if the events that it missed were 
   );
   const store = new EtcdStore({
     endpoints: [`unix:${second.etcdSocket}`],
-    surroundings: { clock: realClock, random: Math.random },
+    dependencies: { clock: realClock, random: Math.random },
   });
   t.teardown(() => store.close());
   await store.compact(Number(changed.metadata?.resourceVersion));
@@ -397,13 +397,13 @@ await t.test('only one of many clients at different nodes gets a lease', async (
   });
   for (let term = 1; term <= 5; term += 1) {
     const lease = await api.readNamespacedLease(named);
-    const wishes = [0, 1, 2, 3, 4, 5].map((wish) => {
-      const spec = { ...lease.spec, holderIdentity: `${term}-${wish}`, leaseTransitions: term };
+    const options = [0, 1, 2, 3, 4, 5].map((wanted) => {
+      const spec = { ...lease.spec, holderIdentity: `${term}-${wanted}`, leaseTransitions: term };
       return codeOf(
-        (apis[wish % 3] as CoordinationV1Api).replaceNamespacedLease({ ...named, body: { ...lease, spec } }),
+        (apis[wanted % 3] as CoordinationV1Api).replaceNamespacedLease({ ...named, body: { ...lease, spec } }),
       );
     });
-    const codes = await Promise.all(wishes);
+    const codes = await Promise.all(options);
     t.same(codes.toSorted(), [200, 409, 409, 409, 409, 409]);
     const { spec } = await (apis[term % 3] as CoordinationV1Api).readNamespacedLease(named);
     t.equal(spec?.holderIdentity, `${term}-${codes.indexOf(200)}`, 'every node knows the holder');

@@ -33,7 +33,7 @@ t.test(
     const node = await startFollower(t as Test);
     const store = new EtcdStore({
       endpoints: [`unix:${node.etcdSocket}`],
-      surroundings: { clock: realClock, random: Math.random },
+      dependencies: { clock: realClock, random: Math.random },
     });
     t.teardown(() => store.close());
     await until('the API answers', async () => (await store.status()).leader);
@@ -54,9 +54,9 @@ t.test(
     await until('the node is a member', async () => (await node.status()).self.state === 'member');
     await node.put('greeting', 'hello');
     t.equal(await node.get('greeting'), 'hello');
-    const surroundings = { clock: realClock, random: Math.random };
-    const direct = new EtcdStore({ endpoints: external.endpoints, surroundings });
-    const through = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], surroundings });
+    const dependencies = { clock: realClock, random: Math.random };
+    const direct = new EtcdStore({ endpoints: external.endpoints, dependencies });
+    const through = new EtcdStore({ endpoints: [`unix:${node.etcdSocket}`], dependencies });
     t.teardown(() => Promise.all([direct.close(), through.close()]));
     for (const store of [direct, through]) {
       const { items } = await store.range({ key: Buffer.from('greeting') });

@@ -141,7 +141,7 @@ async function upgradeMembers(t: Test, release: Release): Promise<void> {
   await untilHighlyAvailable(nodes);
   const store = new EtcdStore({
     endpoints: nodes.map((node) => `unix:${node.etcdSocket}`),
-    surroundings: { clock: realClock, random: Math.random },
+    dependencies: { clock: realClock, random: Math.random },
   });
   t.teardown(() => store.close());
   const clients = startClients(store);

@@ -36,7 +36,7 @@ t.test('a node with a wrong clock serves the API with the time of the others', a
     'jsonpath={.metadata.creationTimestamp}',
   ]);
   t.ok(Math.abs(Date.parse(timed.out) - Date.now()) < 600_000, `the object was created at ${timed.out}`);
-  for (const [issuer, judge] of [
+  for (const [issuer, decide] of [
     [right, wrong],
     [wrong, right],
   ] as const) {
@@ -44,7 +44,7 @@ t.test('a node with a wrong clock serves the API with the time of the others', a
       const said = await kubectl(issuer, ['create', 'token', 'default', '--duration=1h']);
       return said.code === 0 ? said.out.trim() : null;
     });
-    const answer = await whoami(judge, {}, { authorization: `Bearer ${token}` });
+    const answer = await whoami(decide, {}, { authorization: `Bearer ${token}` });
     const username = 'system:serviceaccount:default:default';
     t.match(answer, { code: 201, status: { userInfo: { username } } }, 'the other node accepts the token');
   }

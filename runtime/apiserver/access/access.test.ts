@@ -43,7 +43,7 @@ async function open(t: Test) {
     clientCertificates: null,
     ownAudiences: audiences,
     allowAnonymous: true,
-    nowMs: Date.now,
+    nowMilliseconds: Date.now,
     tokens: serviceAccountTokens({
       issuers: ['https://issuer'],
       keys: () => [key.verification],
@@ -64,8 +64,8 @@ async function open(t: Test) {
       key: () => key.signing,
       ownAudiences: audiences,
       objects: bound,
-      longestSeconds: null,
-      nowMs: Date.now,
+      maxSeconds: null,
+      nowMilliseconds: Date.now,
       makeId: () => 'id-1',
     },
   });

@@ -1,7 +1,7 @@
 /** Looks up in the store the objects that service account tokens are bound to. */
 import type { BoundObjects } from '../authentication/bound-objects.ts';
 import type { Kinds } from '../handlers/kinds.ts';
-import { placeOf } from '../handlers/served-kind.ts';
+import { storageKeyOf } from '../handlers/served-kind.ts';
 import { type ApiObject, decodeFromStore } from '../objects/object-bytes.ts';
 
 export function readBoundObjects(kinds: Kinds): BoundObjects {
@@ -25,6 +25,6 @@ async function read(
   const isPlace = objectName !== '' && ![namespace, objectName].some((part) => part.includes('/'));
   if (resource === null || !isPlace) return null;
   const kind = kinds.served(resource);
-  const stored = await kind.objects.get(placeOf(kind, namespace, objectName));
+  const stored = await kind.objects.get(storageKeyOf(kind, namespace, objectName));
   return stored === null ? null : decodeFromStore(stored.bytes, stored.revision);
 }

@@ -54,7 +54,7 @@ function reviewHandler(
     const { object, warnings } = readObjectOf(asked, { group, version: 'v1', kind });
     const admitted = await admitCreate(asked, object);
     await admitted.validate();
-    const context = { authorizer: await authorizer(), reader, tokens, now: service.surroundings.now };
+    const context = { authorizer: await authorizer(), reader, tokens, now: service.dependencies.now };
     const { resource, namespace } = request.info;
     const { user } = request;
     const answer = await answerReview(context, { resource, namespace, user, object: admitted.object });

@@ -26,13 +26,13 @@ export type ChargeDecision =
   | { readonly kind: 'refused'; readonly why: string };
 
 /** Returns null if quotas do not count the request. */
-export function chargeOf(asked: Asked, nowMs: number): Charge | null {
+export function chargeOf(asked: Asked, nowMilliseconds: number): Charge | null {
   const { operation, resource, object, old, subresource } = asked;
   const grows = isOf(asked, 'services', 'persistentvolumeclaims', 'pods/resize');
   const isCounted = (operation === 'CREATE' && subresource === '') || (operation === 'UPDATE' && grows);
   if (object === null || !isCounted) return null;
-  const usage = usageOf(resource, object, nowMs);
-  const before = old === null ? {} : usageOf(resource, old, nowMs);
+  const usage = usageOf(resource, object, nowMilliseconds);
+  const before = old === null ? {} : usageOf(resource, old, nowMilliseconds);
   return { of: resource, object, names: Object.keys(usage), more: moreThan(usage, before) };
 }
 

@@ -18,7 +18,7 @@ function open(hard: object, used: object, spec: object = {}) {
       if (seen !== quota) throw new Error('two requests changed the quota at the same time');
       quota = decide(quota);
     },
-    nowMs: () => 0,
+    nowMilliseconds: () => 0,
   });
   return {
     run: (asked: Asked) => refusal(plugin.validate?.(asked) as Promise<void>),

@@ -19,7 +19,7 @@ export interface QuotaStore {
     name: string,
     decide: (quota: ApiObject) => ApiObject,
   ) => Promise<void>;
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 export function resourceQuota(reads: Reads, quotas: QuotaStore): Plugin {
@@ -29,7 +29,7 @@ export function resourceQuota(reads: Reads, quotas: QuotaStore): Plugin {
       if (asked.namespace === '' || asked.object === null) return;
       const found = await reads.list('resourceQuotas', asked.namespace);
       if (found.length === 0) return;
-      const charge = chargeOf(asked, quotas.nowMs());
+      const charge = chargeOf(asked, quotas.nowMilliseconds());
       if (charge === null) return;
       await inTurn(asked.namespace, () => chargeAll(quotas, asked, charge, found));
     },

@@ -15,10 +15,10 @@ t.test('a new object gets a warning unless the cluster has a controller for it',
   t.equal(await warned(policies, {}, {}, { resource: { group: 'ex.io', kind: 'NetworkPolicy' } }), '');
   t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
   t.match(await warned('csidrivers.storage.k8s.io', {}), /CSI/);
-  const door = { 'ingressClasses door': {} };
+  const listener = { 'ingressClasses door': {} };
   t.match(await warned(ingresses, {}), /no IngressClass/);
-  t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, door), /no IngressClass/);
-  t.equal(await warned(ingresses, { spec: { ingressClassName: 'door' } }, door), '');
+  t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, listener), /no IngressClass/);
+  t.equal(await warned(ingresses, { spec: { ingressClassName: 'door' } }, listener), '');
   const balanced = { spec: { type: 'LoadBalancer' } };
   const status = { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } };
   t.equal(await warned('services', {}), '');

@@ -51,7 +51,7 @@ export const aggregatorUser: UserInfo = {
 const everyMilliseconds = 60_000;
 const afterFailureMilliseconds = 5_000;
 const timeoutMilliseconds = 5_000;
-const mostBytes = 8 * 1024 * 1024;
+const maxBytes = 8 * 1024 * 1024;
 
 interface Known {
   readonly fingerprint: string;
@@ -134,7 +134,7 @@ async function ask(
     const headers = ['Accept', accept];
     const request = { method: 'GET', path, headers, user: aggregatorUser, signal };
     const response = await caller.call(service, request);
-    const text = (await readAnswer(response, mostBytes)).toString('utf8');
+    const text = (await readAnswer(response, maxBytes)).toString('utf8');
     if (response.statusCode !== 200) throw new Error(`${path} returned status ${response.statusCode}`);
     return parseJson(text);
   };

@@ -11,9 +11,9 @@ export interface AuditFileOptions {
    * Size limit of a file. The file is rotated before a write would exceed this limit. An empty file is never
    * rotated.
    */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
   /** Limit on old files that are kept besides the current one. Above it, the oldest is deleted. */
-  readonly mostFiles: number;
+  readonly maxFiles: number;
   /** Called with a message when lines are lost. */
   readonly onFault: (sentence: string) => void;
 }
@@ -25,7 +25,7 @@ export interface AuditFile {
 }
 
 /** Limit on the total size of the lines that wait for the disk. Above it, new lines are dropped. */
-const mostWaitingBytes = 16 * 1024 * 1024;
+const maxWaitingBytes = 16 * 1024 * 1024;
 
 export function openAuditFile(options: AuditFileOptions): AuditFile {
   let waiting: string[] = [];
@@ -58,7 +58,7 @@ export function openAuditFile(options: AuditFileOptions): AuditFile {
     write: (line) => {
       const text = `${line}\n`;
       const bytes = Buffer.byteLength(text);
-      if (waitingBytes + bytes > mostWaitingBytes) {
+      if (waitingBytes + bytes > maxWaitingBytes) {
         lost += 1;
         if (!isBehind) options.onFault('audit events are lost because the disk is too slow');
         isBehind = true;
@@ -82,16 +82,16 @@ async function beginFile(file: string): Promise<number> {
 
 /** @returns the size of the file that the next lines are written to */
 async function makeRoom(
-  { file, mostBytes, mostFiles }: AuditFileOptions,
+  { file, maxBytes, maxFiles }: AuditFileOptions,
   size: number,
   bytes: number,
 ): Promise<number> {
-  if (size === 0 || size + bytes <= mostBytes) return size;
-  await rm(`${file}.${mostFiles}`, { force: true });
-  for (let number = mostFiles - 1; number >= 1; number -= 1) {
+  if (size === 0 || size + bytes <= maxBytes) return size;
+  await rm(`${file}.${maxFiles}`, { force: true });
+  for (let number = maxFiles - 1; number >= 1; number -= 1) {
     await rename(`${file}.${number}`, `${file}.${number + 1}`).catch(ignoreMissing);
   }
-  if (mostFiles > 0) await rename(file, `${file}.1`);
+  if (maxFiles > 0) await rename(file, `${file}.1`);
   else await rm(file);
   return 0;
 }

@@ -68,10 +68,10 @@ t.test('openAudit writes events as the policy demands', async (t) => {
   const file = path.join(t.testdir(), 'deep', 'audit.log');
   const audit = openAudit({
     file,
-    mostBytes: 1e6,
-    mostFiles: 1,
+    maxBytes: 1e6,
+    maxFiles: 1,
     registry,
-    nowMs: () => 1_700_000_000_123,
+    nowMilliseconds: () => 1_700_000_000_123,
     onFault: (sentence) => t.fail(sentence),
     policy: {
       rules: [
@@ -130,8 +130,8 @@ t.test('openAuditFile deletes the oldest files, and reports lost lines', async (
   const file = path.join(folder, 'a.log');
   const writer = openAuditFile({
     file,
-    mostBytes: 100,
-    mostFiles: 2,
+    maxBytes: 100,
+    maxFiles: 2,
     onFault: (sentence) => t.fail(sentence),
   });
   for (let number = 0; number < 20; number += 1) {
@@ -149,8 +149,8 @@ t.test('openAuditFile deletes the oldest files, and reports lost lines', async (
   const faults: string[] = [];
   const broken = openAuditFile({
     file: path.join(folder, 'blocked', 'a.log'),
-    mostBytes: 100,
-    mostFiles: 2,
+    maxBytes: 100,
+    maxFiles: 2,
     onFault: (sentence) => faults.push(sentence),
   });
   broken.write('x');

@@ -15,12 +15,12 @@ export interface AuditedRequest {
   readonly user: UserInfo;
   readonly sourceIps: readonly string[];
   readonly userAgent: string;
-  readonly receivedMs: number;
+  readonly receivedMilliseconds: number;
 }
 
 export interface Stated {
   readonly stage: Stage;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
   /** The status code; null before the response. */
   readonly code: number | null;
   /** The parsed body; undefined if there is none, or if the event does not need it. */
@@ -30,8 +30,8 @@ export interface Stated {
 }
 
 export function auditEvent(request: AuditedRequest, stated: Stated): object {
-  const { plan, auditId, uri, info, asker, user, sourceIps, userAgent, receivedMs } = request;
-  const { stage, nowMs, code, requestObject, responseObject, annotations } = stated;
+  const { plan, auditId, uri, info, asker, user, sourceIps, userAgent, receivedMilliseconds } = request;
+  const { stage, nowMilliseconds, code, requestObject, responseObject, annotations } = stated;
   const isShown = plan.level === 'Request' || plan.level === 'RequestResponse';
   const shows = (object: unknown, name: string): object =>
     object === undefined ? {} : { [name]: plan.omitManagedFields ? withoutManagedFields(object) : object };
@@ -51,8 +51,8 @@ export function auditEvent(request: AuditedRequest, stated: Stated): object {
     ...(code === null ? {} : { responseStatus: statusOf(code, responseObject) }),
     ...(isShown ? shows(requestObject, 'requestObject') : {}),
     ...(plan.level === 'RequestResponse' ? shows(responseObject, 'responseObject') : {}),
-    requestReceivedTimestamp: microTime(receivedMs),
-    stageTimestamp: microTime(nowMs),
+    requestReceivedTimestamp: microTime(receivedMilliseconds),
+    stageTimestamp: microTime(nowMilliseconds),
     ...(Object.keys(annotations).length === 0 ? {} : { annotations }),
   };
 }

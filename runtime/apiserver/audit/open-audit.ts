@@ -15,7 +15,7 @@ import { type AuditPolicy, planAudit, type Stage } from './policy.ts';
 export interface AuditOptions extends AuditFileOptions {
   readonly policy: AuditPolicy;
   readonly registry: Registry;
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
   /** Called for every event. */
   readonly onEvent?: () => void;
 }
@@ -37,10 +37,10 @@ async function audited(
   asked: Surrounded,
   run: Parameters<Around>[1],
 ): Promise<HttpAnswer> {
-  const { nowMs } = options;
+  const { nowMilliseconds } = options;
   const plan = planAudit(options.policy, asked.asker, asked.info);
   if (plan.level === 'None') return await run(asked.request);
-  const request = describe(asked, plan, nowMs());
+  const request = describe(asked, plan, nowMilliseconds());
   const sees = plan.level === 'Request' || plan.level === 'RequestResponse';
   let body: Uint8Array | null = null;
   const annotations = asked.annotations;
@@ -50,7 +50,7 @@ async function audited(
     const nothing = { code: null, responseObject: undefined };
     const stated = {
       stage,
-      nowMs: nowMs(),
+      nowMilliseconds: nowMilliseconds(),
       ...nothing,
       requestObject,
       annotations: { ...annotations },
@@ -91,7 +91,7 @@ async function audited(
 function describe(
   { request, auditId, info, asker, user }: Surrounded,
   plan: AuditedRequest['plan'],
-  receivedMs: number,
+  receivedMilliseconds: number,
 ): AuditedRequest {
   const query = request.query.toString();
   const uri = query === '' ? request.path : `${request.path}?${query}`;
@@ -99,7 +99,7 @@ function describe(
   const named = [...forwarded.map((one) => one.trim()), request.remoteAddress ?? ''];
   const sourceIps = [...new Set(named.filter((one) => one !== ''))];
   const userAgent = fromHeaderText(request.headers['user-agent'] ?? '');
-  return { plan, auditId, uri, info, asker, user, sourceIps, userAgent, receivedMs };
+  return { plan, auditId, uri, info, asker, user, sourceIps, userAgent, receivedMilliseconds };
 }
 
 /** Returns undefined for a body that cannot be parsed. Such a body is not logged. */

@@ -36,7 +36,7 @@ const options: AuthenticationOptions = {
   tokens,
   ownAudiences: ['api'],
   allowAnonymous: true,
-  nowMs: () => Date.now(),
+  nowMilliseconds: () => Date.now(),
 };
 
 async function ask(

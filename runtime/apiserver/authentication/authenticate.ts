@@ -50,7 +50,7 @@ export interface AuthenticationOptions {
   /** The audiences of this server. A token must be valid for one of them. */
   readonly ownAudiences: readonly string[];
   readonly allowAnonymous: boolean;
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 export async function authenticate(
@@ -90,10 +90,10 @@ export async function authenticateToken(
  * joined.
  */
 export function firstOf(authenticators: readonly TokenAuthenticator[]): TokenAuthenticator {
-  return async (token, audiences, nowMs) => {
+  return async (token, audiences, nowMilliseconds) => {
     const refusals: string[] = [];
     for (const authenticator of authenticators) {
-      const verdict = await authenticator(token, audiences, nowMs);
+      const verdict = await authenticator(token, audiences, nowMilliseconds);
       if (verdict.kind === 'user') return verdict;
       if (verdict.kind === 'refused') refusals.push(verdict.why);
     }
@@ -106,10 +106,10 @@ type Step = Identity | { readonly kind: 'none' };
 const nothing: Step = { kind: 'none' };
 const invalidToken = 'invalid bearer token';
 
-function byFrontProxy({ frontProxy, nowMs }: AuthenticationOptions, request: AuthenticationRequest): Step {
+function byFrontProxy({ frontProxy, nowMilliseconds }: AuthenticationOptions, request: AuthenticationRequest): Step {
   const [leaf] = request.certificates;
   if (frontProxy === null || leaf === undefined) return nothing;
-  const why = checkCertificate(request.certificates, frontProxy, nowMs());
+  const why = checkCertificate(request.certificates, frontProxy, nowMilliseconds());
   if (why !== null) return { kind: 'refused', why };
   const name = commonNameOf(leaf);
   const { allowedNames, headers } = frontProxy;
@@ -121,10 +121,10 @@ function byFrontProxy({ frontProxy, nowMs }: AuthenticationOptions, request: Aut
 }
 
 function byCertificate(options: AuthenticationOptions, { certificates }: AuthenticationRequest): Step {
-  const { clientCertificates, nowMs } = options;
+  const { clientCertificates, nowMilliseconds } = options;
   const [leaf] = certificates;
   if (clientCertificates === null || leaf === undefined) return nothing;
-  const why = checkCertificate(certificates, clientCertificates, nowMs());
+  const why = checkCertificate(certificates, clientCertificates, nowMilliseconds());
   if (why !== null) return { kind: 'refused', why };
   const user = userOfCertificate(leaf);
   return user === null ? nothing : { kind: 'user', user, audiences: [] };
@@ -139,7 +139,7 @@ function byProtocol(options: AuthenticationOptions, { headers }: AuthenticationR
 }
 
 async function byToken(
-  { tokens, nowMs }: AuthenticationOptions,
+  { tokens, nowMilliseconds }: AuthenticationOptions,
   presented: PresentedToken,
   audiences: readonly string[],
 ): Promise<Step> {
@@ -149,7 +149,7 @@ async function byToken(
     case 'malformed':
       return { kind: 'refused', why: presented.why };
     case 'token': {
-      const verdict = await tokens(presented.token, audiences, nowMs());
+      const verdict = await tokens(presented.token, audiences, nowMilliseconds());
       if (verdict.kind === 'user') return verdict;
       const why = verdict.kind === 'unknown' ? invalidToken : `[${invalidToken}, ${verdict.why}]`;
       return { kind: 'refused', why };

@@ -3,7 +3,7 @@ import { bootstrapTokens } from './bootstrap-token.ts';
 import { makeObject, readsOf } from './testing/accounts.ts';
 import type { TokenVerdict } from './token-authenticator.ts';
 
-const nowMs = Date.UTC(2026, 0, 1);
+const nowMilliseconds = Date.UTC(2026, 0, 1);
 const token = 'abcdef.0123456789abcdef';
 const good: Readonly<Record<string, string>> = {
   'token-id': 'abcdef',
@@ -11,7 +11,7 @@ const good: Readonly<Record<string, string>> = {
   'usage-bootstrap-authentication': 'true',
 };
 
-async function judge(
+async function decide(
   data: Readonly<Record<string, string>>,
   given = token,
   more: Readonly<Record<string, unknown>> = {},
@@ -23,17 +23,17 @@ async function judge(
     ...more,
   });
   const authenticate = bootstrapTokens({ secret: readsOf([secret]).secret, ownAudiences: ['api'] });
-  return await authenticate(given, ['api'], nowMs);
+  return await authenticate(given, ['api'], nowMilliseconds);
 }
 
 t.test('bootstrapTokens accepts a token that matches its Secret, and adds the extra groups', async (t) => {
-  t.same(await judge(good), {
+  t.same(await decide(good), {
     kind: 'user',
     user: { name: 'system:bootstrap:abcdef', uid: '', groups: ['system:bootstrappers'], extra: {} },
     audiences: ['api'],
   });
   const groups = 'system:bootstrappers:worker,system:bootstrappers:a:b';
-  t.match(await judge({ ...good, 'auth-extra-groups': groups, expiration: '2026-01-01T00:00:01Z' }), {
+  t.match(await decide({ ...good, 'auth-extra-groups': groups, expiration: '2026-01-01T00:00:01Z' }), {
     user: {
       groups: ['system:bootstrappers', 'system:bootstrappers:a:b', 'system:bootstrappers:worker'],
     },
@@ -41,7 +41,7 @@ t.test('bootstrapTokens accepts a token that matches its Secret, and adds the ex
 });
 
 t.test('bootstrapTokens treats every invalid token as unknown', async (t) => {
-  const cases: readonly (readonly [string, Parameters<typeof judge>])[] = [
+  const cases: readonly (readonly [string, Parameters<typeof decide>])[] = [
     ['a wrong secret', [good, 'abcdef.0123456789abcdee']],
     [
       'a secret that is only a prefix of the stored secret',
@@ -66,5 +66,5 @@ t.test('bootstrapTokens treats every invalid token as unknown', async (t) => {
     ],
     ['an ID without a Secret', [good, 'abcdeg.0123456789abcdef']],
   ];
-  for (const [name, given] of cases) t.same(await judge(...given), { kind: 'unknown' }, name);
+  for (const [name, given] of cases) t.same(await decide(...given), { kind: 'unknown' }, name);
 });

@@ -20,12 +20,12 @@ export interface BootstrapTokenOptions {
 
 /** Every invalid token is reported as unknown, so that an attacker learns nothing from the result. */
 export function bootstrapTokens({ secret, ownAudiences }: BootstrapTokenOptions): TokenAuthenticator {
-  return async (token, audiences, nowMs) => {
+  return async (token, audiences, nowMilliseconds) => {
     const [, id, password] = tokenPattern.exec(token) ?? [];
     const goodFor = ownAudiences.filter((one) => audiences.includes(one));
     if (id === undefined || password === undefined || goodFor.length === 0) return unknownToken;
     const found = await secret('kube-system', `bootstrap-token-${id}`);
-    const extraGroups = found === null ? null : readGroups(found, id, password, nowMs);
+    const extraGroups = found === null ? null : readGroups(found, id, password, nowMilliseconds);
     if (extraGroups === null) return unknownToken;
     const groups = [...new Set([commonGroup, ...extraGroups])].sort();
     const user = { name: `system:bootstrap:${id}`, uid: '', groups, extra: {} };
@@ -38,7 +38,7 @@ function readGroups(
   secret: ApiObject,
   id: string,
   password: string,
-  nowMs: number,
+  nowMilliseconds: number,
 ): readonly string[] | null {
   const data = (key: string): string => Buffer.from(stringAt(secret, 'data', key), 'base64').toString();
   const isGood =
@@ -46,7 +46,7 @@ function readGroups(
     stringAt(secret, 'type') === secretType &&
     isSame(data('token-secret'), password) &&
     data('token-id') === id &&
-    expiresIn(data('expiration'), nowMs) !== 0 &&
+    expiresIn(data('expiration'), nowMilliseconds) !== 0 &&
     data('usage-bootstrap-authentication') === 'true';
   if (!isGood) return null;
   const written = data('auth-extra-groups');
@@ -68,8 +68,8 @@ const rfc3339 = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/;
 /**
  * Milliseconds until a token expires, at least 0; null if it never does. An invalid date counts as expired.
  */
-export function expiresIn(expiration: string, nowMs: number): number | null {
+export function expiresIn(expiration: string, nowMilliseconds: number): number | null {
   if (expiration === '') return null;
   const time = rfc3339.test(expiration) ? Date.parse(expiration) : Number.NaN;
-  return Number.isNaN(time) ? 0 : Math.max(0, time - nowMs);
+  return Number.isNaN(time) ? 0 : Math.max(0, time - nowMilliseconds);
 }

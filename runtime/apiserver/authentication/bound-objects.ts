@@ -25,19 +25,19 @@ const invalidSinceLabel = 'kubernetes.io/legacy-token-invalid-since';
 export async function checkBoundObjects(
   objects: BoundObjects,
   claims: AccountClaims,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<string | null> {
   const { namespace, account, secret, pod, node } = claims;
-  const wrong = await checkAccount(objects, namespace, account, nowMs);
+  const wrong = await checkAccount(objects, namespace, account, nowMilliseconds);
   if (wrong !== null) return wrong;
   if (secret !== null) {
-    const why = checkOne('secret', await objects.secret(namespace, secret.name), secret, nowMs);
+    const why = checkOne('secret', await objects.secret(namespace, secret.name), secret, nowMilliseconds);
     if (why !== null) return why;
   }
-  if (pod !== null) return checkOne('pod', await objects.pod(namespace, pod.name), pod, nowMs);
+  if (pod !== null) return checkOne('pod', await objects.pod(namespace, pod.name), pod, nowMilliseconds);
   // The token of a pod also names the pod's node. That node is not checked, because the pod may outlive its
   // node.
-  return node === null ? null : checkOne('node', await objects.node(node.name), node, nowMs);
+  return node === null ? null : checkOne('node', await objects.node(node.name), node, nowMilliseconds);
 }
 
 /** Returns why a legacy token is invalid, or null if it is valid. */
@@ -45,17 +45,17 @@ export async function checkLegacyObjects(
   objects: BoundObjects,
   claims: LegacyClaims,
   token: string,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<string | null> {
   const malformed = checkLegacyClaims(claims);
   if (malformed !== null) return malformed;
   const { namespace, account } = claims;
   const secret = await objects.secret(namespace, claims.secret);
-  if (secret === null || isLongDeleted(secret, nowMs)) return 'service account token has been invalidated';
+  if (secret === null || isLongDeleted(secret, nowMilliseconds)) return 'service account token has been invalidated';
   if (Buffer.from(stringAt(secret, 'data', 'token'), 'base64').toString() !== token) {
     return "service account token does not match server's copy";
   }
-  const wrong = await checkAccount(objects, namespace, account, nowMs);
+  const wrong = await checkAccount(objects, namespace, account, nowMilliseconds);
   if (wrong !== null) return wrong;
   if (stringAt(secret, 'metadata', 'labels', invalidSinceLabel) === '') return null;
   return `the token in secret ${namespace}/${claims.secret} for service account ${namespace}/${account.name} has been marked invalid. Use tokens from the TokenRequest API or manually created secret-based tokens, or remove the '${invalidSinceLabel}' label from the secret to temporarily allow use of this token`;
@@ -76,11 +76,11 @@ async function checkAccount(
   objects: BoundObjects,
   namespace: string,
   { name, uid }: BoundReference,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<string | null> {
   const account = await objects.serviceAccount(namespace, name);
   if (account === null) return notFound({ group: '', resource: 'serviceaccounts' }, name).message;
-  if (isLongDeleted(account, nowMs)) return `service account ${namespace}/${name} has been deleted`;
+  if (isLongDeleted(account, nowMilliseconds)) return `service account ${namespace}/${name} has been deleted`;
   const found = account.metadata.uid ?? '';
   return found === uid ? null : `service account UID (${found}) does not match claim (${uid})`;
 }
@@ -89,9 +89,9 @@ function checkOne(
   kind: 'secret' | 'pod' | 'node',
   object: ApiObject | null,
   { uid }: BoundReference,
-  nowMs: number,
+  nowMilliseconds: number,
 ): string | null {
-  if (object === null || isLongDeleted(object, nowMs)) return 'service account token has been invalidated';
+  if (object === null || isLongDeleted(object, nowMilliseconds)) return 'service account token has been invalidated';
   const found = object.metadata.uid ?? '';
   return found === uid
     ? null
@@ -102,9 +102,9 @@ function checkOne(
  * Whether the object was deleted more than `leewaySeconds` ago. The leeway is needed because the clocks of
  * two machines may differ.
  */
-function isLongDeleted(object: ApiObject, nowMs: number): boolean {
+function isLongDeleted(object: ApiObject, nowMilliseconds: number): boolean {
   const { deletionTimestamp } = object.metadata;
   return (
-    typeof deletionTimestamp === 'string' && Date.parse(deletionTimestamp) < nowMs - leewaySeconds * 1_000
+    typeof deletionTimestamp === 'string' && Date.parse(deletionTimestamp) < nowMilliseconds - leewaySeconds * 1_000
   );
 }

@@ -3,10 +3,10 @@ import t from 'tap';
 import { checkCertificate, userOfCertificate } from './client-certificate.ts';
 import { clientUsage, makeAuthority, serverUsage } from './testing/certificates.ts';
 
-const nowMs = Date.now();
+const nowMilliseconds = Date.now();
 const day = 24 * 60 * 60 * 1_000;
 function check(chain: readonly X509Certificate[], authorities: readonly X509Certificate[]): string | null {
-  return checkCertificate(chain, { authorities }, nowMs);
+  return checkCertificate(chain, { authorities }, nowMilliseconds);
 }
 const unknown = 'x509: certificate signed by unknown authority';
 
@@ -19,25 +19,25 @@ t.test('checkCertificate follows a chain to a trusted authority', async (t) => {
   const direct = await second.issue('CN=jane');
   const faked = await direct.issue('CN=root-user', { usages: [clientUsage] });
   const foreign = await stranger.issue('CN=jane');
-  const judge = (...chain: readonly (typeof leaf)[]): string | null =>
+  const decide = (...chain: readonly (typeof leaf)[]): string | null =>
     check(
       chain.map(({ certificate }) => certificate),
       trusted,
     );
-  t.equal(judge(leaf, between), null, 'a chain may have an intermediate certificate');
-  t.equal(judge(leaf, stranger, between), null, 'certificates that the chain does not need are ignored');
-  t.equal(judge(direct), null, 'every authority in the list is trusted');
-  t.equal(judge(leaf), unknown, 'a chain without its intermediate certificate is refused');
-  t.equal(judge(foreign), unknown, 'an untrusted authority is refused, even with the name of a trusted one');
+  t.equal(decide(leaf, between), null, 'a chain may have an intermediate certificate');
+  t.equal(decide(leaf, stranger, between), null, 'certificates that the chain does not need are ignored');
+  t.equal(decide(direct), null, 'every authority in the list is trusted');
+  t.equal(decide(leaf), unknown, 'a chain without its intermediate certificate is refused');
+  t.equal(decide(foreign), unknown, 'an untrusted authority is refused, even with the name of a trusted one');
   t.equal(
-    judge(foreign, stranger),
+    decide(foreign, stranger),
     unknown,
     'an untrusted authority is refused, even if the chain includes it',
   );
-  t.equal(judge(faked, direct), unknown, 'a client certificate cannot sign another certificate');
-  t.equal(judge(), 'x509: no certificate');
+  t.equal(decide(faked, direct), unknown, 'a client certificate cannot sign another certificate');
+  t.equal(decide(), 'x509: no certificate');
   const refuses = (): string => 'revoked';
-  const refused = checkCertificate([direct.certificate], { authorities: trusted, refuses }, nowMs);
+  const refused = checkCertificate([direct.certificate], { authorities: trusted, refuses }, nowMilliseconds);
   t.equal(refused, 'revoked', '`refuses` can refuse a certificate with a valid chain');
   t.equal(check([direct.certificate], []), unknown);
 });
@@ -61,7 +61,7 @@ t.test(
     const made = Array.from({ length: 9 }, () => ({
       ca: true,
       validFrom: new Date(0).toString(),
-      validTo: new Date(nowMs + day).toString(),
+      validTo: new Date(nowMilliseconds + day).toString(),
       checkIssued: (issuer: X509Certificate) => issuer !== authority.certificate,
       verify: () => {
         verifications += 1;
@@ -77,12 +77,12 @@ t.test('checkCertificate checks validity dates and key usages', async (t) => {
   const root = await makeAuthority('CN=root');
   const trusted = [root.certificate];
   const old = await root.issue('CN=a', {
-    validFrom: new Date(nowMs - 3 * day),
-    validTo: new Date(nowMs - day),
+    validFrom: new Date(nowMilliseconds - 3 * day),
+    validTo: new Date(nowMilliseconds - day),
   });
   const early = await root.issue('CN=a', {
-    validFrom: new Date(nowMs + day),
-    validTo: new Date(nowMs + 3 * day),
+    validFrom: new Date(nowMilliseconds + day),
+    validTo: new Date(nowMilliseconds + 3 * day),
   });
   const server = await root.issue('CN=a', { usages: [serverUsage] });
   const both = await root.issue('CN=a', { usages: [serverUsage, clientUsage] });

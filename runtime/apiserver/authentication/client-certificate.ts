@@ -24,14 +24,14 @@ const anyUsage = '2.5.29.37.0';
 export function checkCertificate(
   chain: readonly X509Certificate[],
   trust: CertificateTrust,
-  nowMs: number,
+  nowMilliseconds: number,
 ): string | null {
   const [leaf, ...others] = chain;
   if (leaf === undefined) return 'x509: no certificate';
-  if (!isCurrent(leaf, nowMs)) return 'x509: certificate has expired or is not yet valid';
+  if (!isCurrent(leaf, nowMilliseconds)) return 'x509: certificate has expired or is not yet valid';
   if (!isForClients(leaf)) return 'x509: certificate specifies an incompatible key usage';
   const between = others.slice(0, maxIntermediates);
-  const isKnown = leadsToAuthority(leaf, between, trust.authorities, nowMs);
+  const isKnown = leadsToAuthority(leaf, between, trust.authorities, nowMilliseconds);
   if (!isKnown) return 'x509: certificate signed by unknown authority';
   return trust.refuses?.(leaf) ?? null;
 }
@@ -62,14 +62,14 @@ function leadsToAuthority(
   leaf: X509Certificate,
   between: readonly X509Certificate[],
   authorities: readonly X509Certificate[],
-  nowMs: number,
+  nowMilliseconds: number,
 ): boolean {
-  const usable = between.filter((one) => isCurrent(one, nowMs) && isForClients(one));
+  const usable = between.filter((one) => isCurrent(one, nowMilliseconds) && isForClients(one));
   // Visit each certificate only once. An attacker can send certificates that have all signed each other.
   // Trying them in every order would take seconds.
   const reached = new Set([leaf]);
   for (const certificate of reached) {
-    if (authorities.some((one) => isCurrent(one, nowMs) && vouchesFor(one, certificate))) return true;
+    if (authorities.some((one) => isCurrent(one, nowMilliseconds) && vouchesFor(one, certificate))) return true;
     for (const one of usable) if (!reached.has(one) && vouchesFor(one, certificate)) reached.add(one);
   }
   return false;
@@ -79,8 +79,8 @@ function vouchesFor(issuer: X509Certificate, certificate: X509Certificate): bool
   return issuer.ca && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
 }
 
-function isCurrent({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
-  return Date.parse(validFrom) <= nowMs && nowMs <= Date.parse(validTo);
+function isCurrent({ validFrom, validTo }: X509Certificate, nowMilliseconds: number): boolean {
+  return Date.parse(validFrom) <= nowMilliseconds && nowMilliseconds <= Date.parse(validTo);
 }
 
 /** A certificate without extended key usages is valid for all uses. */

@@ -27,11 +27,11 @@ export type FetchDocument = (url: string) => Promise<unknown>;
  * The shortest time between two attempts to fetch the keys. Without this pause, every token with an unknown
  * key would cause a request to the provider.
  */
-const shortestPauseMs = 10_000;
+const minPauseMilliseconds = 10_000;
 /** Cached keys are fetched again after this time, so that a revoked key does not stay trusted. */
-const longestAgeMs = 60 * 60 * 1_000;
-const largestDocumentBytes = 1024 * 1024;
-const requestTimeoutMs = 10_000;
+const maxAgeMilliseconds = 60 * 60 * 1_000;
+const maxDocumentBytes = 1024 * 1024;
+const requestTimeoutMilliseconds = 10_000;
 /**
  * Limit on the keys of a provider. Further keys are ignored. The limit is needed because a token without a
  * key ID is checked against every key.
@@ -40,21 +40,21 @@ const maxKeys = 64;
 
 export function providerKeys(issuer: string, fetchDocument: FetchDocument): ProviderKeys {
   let known: readonly ProviderKey[] = [];
-  let fetchedAtMs = Number.NEGATIVE_INFINITY;
-  let askedAtMs = Number.NEGATIVE_INFINITY;
+  let fetchedAtMilliseconds = Number.NEGATIVE_INFINITY;
+  let askedAtMilliseconds = Number.NEGATIVE_INFINITY;
   let running: Promise<void> | null = null;
   const find = (keyId: string): readonly KeyObject[] =>
     known.filter((one) => keyId === '' || one.keyId === keyId).map(({ key }) => key);
-  const refresh = async (nowMs: number): Promise<void> => {
-    askedAtMs = nowMs;
+  const refresh = async (nowMilliseconds: number): Promise<void> => {
+    askedAtMilliseconds = nowMilliseconds;
     known = await fetchKeys(issuer, fetchDocument);
-    fetchedAtMs = nowMs;
+    fetchedAtMilliseconds = nowMilliseconds;
   };
-  return async (keyId, nowMs) => {
+  return async (keyId, nowMilliseconds) => {
     // The clock may have been set back.
-    const isWanted = find(keyId).length === 0 || Math.abs(nowMs - fetchedAtMs) > longestAgeMs;
-    if (isWanted && running === null && Math.abs(nowMs - askedAtMs) >= shortestPauseMs) {
-      running = refresh(nowMs).finally(() => {
+    const isWanted = find(keyId).length === 0 || Math.abs(nowMilliseconds - fetchedAtMilliseconds) > maxAgeMilliseconds;
+    if (isWanted && running === null && Math.abs(nowMilliseconds - askedAtMilliseconds) >= minPauseMilliseconds) {
+      running = refresh(nowMilliseconds).finally(() => {
         running = null;
       });
     }
@@ -77,12 +77,12 @@ export function fetchFrom({ issuer, ca }: ProviderOptions): FetchDocument {
       const request = https.get(url, {
         ...(ca === null ? {} : { ca }),
         agent: proxyAgentFor(new URL(url).hostname),
-        signal: AbortSignal.timeout(requestTimeoutMs),
+        signal: AbortSignal.timeout(requestTimeoutMilliseconds),
         headers: { accept: 'application/json' },
       });
       request.on('error', reject);
       request.on('response', (response) => {
-        readAnswer(response, largestDocumentBytes)
+        readAnswer(response, maxDocumentBytes)
           .then((bytes) => {
             if (response.statusCode !== 200) throw new Error(`${url} answered ${response.statusCode}`);
             return JSON.parse(bytes.toString()) as unknown;

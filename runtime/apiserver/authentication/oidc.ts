@@ -36,26 +36,26 @@ export interface OidcOptions {
  * Returns the provider's keys that may have signed a token. Rejects if the keys are not cached and cannot be
  * fetched.
  */
-export type ProviderKeys = (keyId: string, nowMs: number) => Promise<readonly KeyObject[]>;
+export type ProviderKeys = (keyId: string, nowMilliseconds: number) => Promise<readonly KeyObject[]>;
 
 /** A token is accepted this long before its `nbf`, because the provider's clock may be ahead. */
 const notBeforeLeewaySeconds = 300;
 
 export function oidcTokens(options: OidcOptions, keys: ProviderKeys): TokenAuthenticator {
   const algorithms: readonly string[] = options.algorithms ?? ['RS256'];
-  return async (text, audiences, nowMs) => {
+  return async (text, audiences, nowMilliseconds) => {
     const token = readToken(text);
     if (token === null || issuerOf(token.claims) !== options.issuer) return unknownToken;
     const goodFor = options.ownAudiences.filter((one) => audiences.includes(one));
     if (goodFor.length === 0) return unknownToken;
     // Check the claims before the signature, so that a useless token causes no request to the provider.
-    const wrong = checkClaims(token.claims, options, nowMs);
+    const wrong = checkClaims(token.claims, options, nowMilliseconds);
     if (wrong !== null) return refusedToken(`oidc: verify token: ${wrong}`);
     if (!algorithms.includes(token.algorithm)) {
       const sentence = `oidc: id token signed with unsupported algorithm, expected [${algorithms.map((one) => JSON.stringify(one)).join(' ')}] got ${JSON.stringify(token.algorithm)}`;
       return refusedToken(`oidc: verify token: ${sentence}`);
     }
-    const candidates = await askProvider(keys, token.keyId, nowMs);
+    const candidates = await askProvider(keys, token.keyId, nowMilliseconds);
     if (typeof candidates === 'string') return refusedToken(candidates);
     if (!candidates.some((key) => hasSignatureOf(token, key))) {
       return refusedToken(
@@ -69,10 +69,10 @@ export function oidcTokens(options: OidcOptions, keys: ProviderKeys): TokenAuthe
 async function askProvider(
   keys: ProviderKeys,
   keyId: string,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<readonly KeyObject[] | string> {
   try {
-    return await keys(keyId, nowMs);
+    return await keys(keyId, nowMilliseconds);
   } catch (error) {
     return `oidc: verify token: failed to verify signature: fetching keys ${(error as Error).message}`;
   }
@@ -83,15 +83,15 @@ function issuerOf(claims: Claims): unknown {
   return claims.iss === 'accounts.google.com' ? 'https://accounts.google.com' : claims.iss;
 }
 
-function checkClaims(claims: Claims, { clientIds }: OidcOptions, nowMs: number): string | null {
+function checkClaims(claims: Claims, { clientIds }: OidcOptions, nowMilliseconds: number): string | null {
   const named = audiencesOf(claims);
   if (!named.some((one) => clientIds.includes(one))) {
     return `oidc: expected audience in ${JSON.stringify(clientIds)} got ${JSON.stringify(named)}`;
   }
   const { exp, nbf } = claims;
-  if (typeof exp !== 'number' || nowMs > exp * 1_000) return 'oidc: token is expired';
+  if (typeof exp !== 'number' || nowMilliseconds > exp * 1_000) return 'oidc: token is expired';
   if (nbf === undefined) return null;
-  const isEarly = typeof nbf !== 'number' || nowMs + notBeforeLeewaySeconds * 1_000 < nbf * 1_000;
+  const isEarly = typeof nbf !== 'number' || nowMilliseconds + notBeforeLeewaySeconds * 1_000 < nbf * 1_000;
   return isEarly ? 'oidc: current time before the nbf (not before) time' : null;
 }
 

@@ -7,8 +7,8 @@ import { serviceAccountTokens } from './service-account-token.ts';
 import { makeKey, makeObject, readsOf, type TestKey } from './testing/accounts.ts';
 import type { TokenVerdict } from './token-authenticator.ts';
 
-const nowMs = Date.UTC(2026, 0, 1);
-const nowSeconds = nowMs / 1_000;
+const nowMilliseconds = Date.UTC(2026, 0, 1);
+const nowSeconds = nowMilliseconds / 1_000;
 const [current, former, foreign] = [makeKey(), makeKey('P-256'), makeKey()];
 const own = ['https://kubernetes.default.svc'];
 
@@ -40,7 +40,7 @@ function sign(token: Partial<NewToken>, key: TestKey = current): string {
   return signToken(accountClaims({ ...plain, ...token }), key.signing.key, key.signing.keyId);
 }
 
-async function judge(
+async function decide(
   token: string,
   objects: readonly ApiObject[] = all,
   audiences: readonly string[] = own,
@@ -51,11 +51,11 @@ async function judge(
     ownAudiences: own,
     objects: readsOf(objects),
   });
-  return await authenticate(token, audiences, nowMs);
+  return await authenticate(token, audiences, nowMilliseconds);
 }
 
 t.test('serviceAccountTokens identifies the user of a token', async (t) => {
-  t.same(await judge(sign({})), {
+  t.same(await decide(sign({})), {
     kind: 'user',
     user: {
       name: 'system:serviceaccount:shop:web',
@@ -65,7 +65,7 @@ t.test('serviceAccountTokens identifies the user of a token', async (t) => {
     },
     audiences: own,
   });
-  const bound = await judge(sign({ pod: reference(pod), node: { name: 'n1', uid: '' } }));
+  const bound = await decide(sign({ pod: reference(pod), node: { name: 'n1', uid: '' } }));
   t.equal(bound.kind, 'user');
   t.match(bound, {
     user: {
@@ -79,15 +79,15 @@ t.test('serviceAccountTokens identifies the user of a token', async (t) => {
 });
 
 t.test('serviceAccountTokens accepts former keys and issuers during a rotation', async (t) => {
-  t.match(await judge(sign({}, former)), { kind: 'user' });
-  t.match(await judge(sign({ issuer: 'https://old-issuer' })), { kind: 'user' });
+  t.match(await decide(sign({}, former)), { kind: 'user' });
+  t.match(await decide(sign({ issuer: 'https://old-issuer' })), { kind: 'user' });
   const unnamed = signToken(accountClaims(plain), former.signing.key, '');
-  t.match(await judge(unnamed), { kind: 'user' }, 'all keys are tried for a token without a kid');
+  t.match(await decide(unnamed), { kind: 'user' }, 'all keys are tried for a token without a kid');
 });
 
 t.test('serviceAccountTokens ignores tokens of other issuers and in other formats', async (t) => {
   for (const text of ['', 'abcdef.0123456789abcdef', sign({ issuer: 'https://issuer/' }), 'a.b.c']) {
-    t.same(await judge(text), { kind: 'unknown' }, text.slice(0, 20));
+    t.same(await decide(text), { kind: 'unknown' }, text.slice(0, 20));
   }
 });
 
@@ -98,7 +98,7 @@ t.test(
       ...object,
       metadata: {
         ...object.metadata,
-        deletionTimestamp: new Date(nowMs - secondsAgo * 1_000).toISOString(),
+        deletionTimestamp: new Date(nowMilliseconds - secondsAgo * 1_000).toISOString(),
       },
     });
     const renewed = (object: ApiObject): ApiObject => ({
@@ -156,20 +156,20 @@ t.test(
       ],
     ];
     for (const [name, token, why, objects = all] of cases) {
-      t.same(await judge(token, objects), { kind: 'refused', why }, name);
+      t.same(await decide(token, objects), { kind: 'refused', why }, name);
     }
     t.match(
-      await judge(sign({ validSeconds: -59 })),
+      await decide(sign({ validSeconds: -59 })),
       { kind: 'user' },
       'a token that expired less than a minute ago is accepted',
     );
     t.match(
-      await judge(sign({}), [deleted(account, 59)]),
+      await decide(sign({}), [deleted(account, 59)]),
       { kind: 'user' },
       'an account that was deleted less than a minute ago is accepted',
     );
     t.match(
-      await judge(sign({ pod: reference(pod), node: reference(node) }), [account, pod]),
+      await decide(sign({ pod: reference(pod), node: reference(node) }), [account, pod]),
       { kind: 'user' },
       'the token of a pod stays valid after its node is deleted',
     );
@@ -178,14 +178,14 @@ t.test(
 
 t.test('serviceAccountTokens returns only the requested audiences', async (t) => {
   const token = sign({ audiences: ['vault', 'ci'] });
-  t.match(await judge(token, all, ['ci', 'x']), { kind: 'user', audiences: ['ci'] });
+  t.match(await decide(token, all, ['ci', 'x']), { kind: 'user', audiences: ['ci'] });
 });
 
 t.test('serviceAccountTokens accepts legacy tokens only with valid account, Secret and claims', async (t) => {
   const token = signToken(legacyClaims(account, 'old'), current.signing.key, current.signing.keyId);
   const data = { token: Buffer.from(token).toString('base64') };
   const holder = makeObject('Secret', 'shop', 'old', { data });
-  const found = await judge(token, [account, holder]);
+  const found = await decide(token, [account, holder]);
   t.match(found, { kind: 'user', user: { name: 'system:serviceaccount:shop:web' }, audiences: own });
   const marked = makeObject('Secret', 'shop', 'old', {
     data,
@@ -203,7 +203,7 @@ t.test('serviceAccountTokens accepts legacy tokens only with valid account, Secr
     [odd({ sub: 'system:admin' }), all, /sub claim is invalid/],
     [odd({ 'kubernetes.io/serviceaccount/secret.name': '' }), all, /secretName claim is missing/],
   ] as const) {
-    t.match(await judge(text, objects), { kind: 'refused', why });
+    t.match(await decide(text, objects), { kind: 'refused', why });
   }
 });
 

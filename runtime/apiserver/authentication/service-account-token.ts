@@ -19,7 +19,7 @@ import {
   unknownToken,
 } from './token-authenticator.ts';
 import { keysFor, type VerificationKey } from './token-keys.ts';
-import { judgeTimes } from './token-times.ts';
+import { validateTimes } from './token-times.ts';
 import { credentialKey, type UserInfo } from './user.ts';
 
 export interface ServiceAccountTokenOptions {
@@ -33,7 +33,7 @@ export interface ServiceAccountTokenOptions {
 
 export function serviceAccountTokens(options: ServiceAccountTokenOptions): TokenAuthenticator {
   const { issuers, keys, ownAudiences, objects } = options;
-  return async (text, audiences, nowMs) => {
+  return async (text, audiences, nowMilliseconds) => {
     const token = readToken(text);
     const issuer = token?.claims.iss;
     const isOld = issuer === legacyIssuer;
@@ -48,21 +48,21 @@ export function serviceAccountTokens(options: ServiceAccountTokenOptions): Token
     const goodFor = (named.length === 0 ? ownAudiences : named).filter((one) => audiences.includes(one));
     if (goodFor.length === 0) return refusedToken(audienceRefusal(named, audiences));
     return isOld
-      ? await judgeOld(objects, claims, text, goodFor, nowMs)
-      : await judge(objects, claims, goodFor, nowMs);
+      ? await judgeOld(objects, claims, text, goodFor, nowMilliseconds)
+      : await decide(objects, claims, goodFor, nowMilliseconds);
   };
 }
 
-async function judge(
+async function decide(
   objects: BoundObjects,
   claims: Claims,
   audiences: readonly string[],
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<TokenVerdict> {
-  const times = judgeTimes(claims, nowMs);
+  const times = validateTimes(claims, nowMilliseconds);
   if (times !== 'good') return refusedToken(timeRefusals[times]);
   const account = readAccountClaims(claims);
-  const wrong = await checkBoundObjects(objects, account, nowMs);
+  const wrong = await checkBoundObjects(objects, account, nowMilliseconds);
   if (wrong !== null) return refusedToken(wrong);
   return { kind: 'user', user: accountUser(account, claims.jti), audiences };
 }
@@ -72,10 +72,10 @@ async function judgeOld(
   claims: Claims,
   text: string,
   audiences: readonly string[],
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<TokenVerdict> {
   const old = readLegacyClaims(claims);
-  const wrong = await checkLegacyObjects(objects, old, text, nowMs);
+  const wrong = await checkLegacyObjects(objects, old, text, nowMilliseconds);
   if (wrong !== null) return refusedToken(wrong);
   const nothing = { pod: null, secret: null, node: null, warnAfter: null };
   return { kind: 'user', user: accountUser({ ...old, ...nothing }, undefined), audiences };

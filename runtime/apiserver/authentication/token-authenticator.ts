@@ -14,7 +14,7 @@ export type TokenVerdict =
 export type TokenAuthenticator = (
   token: string,
   audiences: readonly string[],
-  nowMs: number,
+  nowMilliseconds: number,
 ) => Promise<TokenVerdict>;
 
 export const unknownToken: TokenVerdict = { kind: 'unknown' };

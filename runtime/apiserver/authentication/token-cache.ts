@@ -6,31 +6,31 @@
 import { createHmac } from 'node:crypto';
 import type { TokenAuthenticator, TokenVerdict } from './token-authenticator.ts';
 
-const lifetimeMs = 10_000;
+const lifetimeMilliseconds = 10_000;
 /** Limit on cached tokens. Above it, the oldest one is dropped. */
 const capacity = 4_096;
 
 interface CachedVerdict {
   readonly verdict: TokenVerdict;
-  readonly untilMs: number;
+  readonly untilMilliseconds: number;
 }
 
 /** @param secret a random key of this process, for the hashes */
 export function cachedTokens(authenticator: TokenAuthenticator, secret: Buffer): TokenAuthenticator {
   const cache = new Map<string, CachedVerdict>();
   const running = new Map<string, Promise<TokenVerdict>>();
-  return async (token, audiences, nowMs) => {
+  return async (token, audiences, nowMilliseconds) => {
     const parts = JSON.stringify([token, audiences]);
     const key = createHmac('sha256', secret).update(parts).digest('base64');
     const cached = cache.get(key);
-    if (cached !== undefined && nowMs < cached.untilMs) return cached.verdict;
+    if (cached !== undefined && nowMilliseconds < cached.untilMilliseconds) return cached.verdict;
     const already = running.get(key);
     if (already !== undefined) return await already;
-    const asked = authenticator(token, audiences, nowMs).finally(() => running.delete(key));
+    const asked = authenticator(token, audiences, nowMilliseconds).finally(() => running.delete(key));
     running.set(key, asked);
     const verdict = await asked;
     cache.delete(key);
-    if (verdict.kind === 'user') keep(cache, key, { verdict, untilMs: nowMs + lifetimeMs });
+    if (verdict.kind === 'user') keep(cache, key, { verdict, untilMilliseconds: nowMilliseconds + lifetimeMilliseconds });
     return verdict;
   };
 }

@@ -9,9 +9,9 @@ export const leewaySeconds = 60;
 export type TimeVerdict = 'good' | 'expired' | 'notYet' | 'fromTheFuture' | 'malformed';
 
 /** A missing claim is not checked. */
-export function judgeTimes(claims: Claims, nowMs: number): TimeVerdict {
+export function validateTimes(claims: Claims, nowMilliseconds: number): TimeVerdict {
   const { exp, nbf, iat } = claims;
-  const now = nowMs / 1_000;
+  const now = nowMilliseconds / 1_000;
   if (![exp, nbf, iat].every((time) => time === undefined || Number.isFinite(time))) return 'malformed';
   if (nbf !== undefined && now + leewaySeconds < (nbf as number)) return 'notYet';
   if (exp !== undefined && now - leewaySeconds > (exp as number)) return 'expired';

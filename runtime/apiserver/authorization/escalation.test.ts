@@ -11,7 +11,7 @@ import { asks, asksPath, indexOf, makeBinding, makeRole, makeUser } from './test
 const jane = makeUser('jane', ['dev']);
 
 /** The error if `user` writes the object `next`; null if this is allowed. The user jane has `rules`. */
-function judge(
+function decide(
   rules: readonly string[],
   next: ApiObject,
   old: ApiObject | null = null,
@@ -33,10 +33,10 @@ function judge(
 
 t.test('checkEscalation refuses a role with rights that the user does not have', async (t) => {
   const role = makeRole('d', 'r', 'get,list - pods,pods/log', 'update apps deployments a');
-  t.equal(judge(['get,list - pods', 'get,list - pods/log', 'update apps deployments'], role), null);
-  t.equal(judge(['* * *'], role), null);
+  t.equal(decide(['get,list - pods', 'get,list - pods/log', 'update apps deployments'], role), null);
+  t.equal(decide(['* * *'], role), null);
   t.equal(
-    judge(['get - pods'], role),
+    decide(['get - pods'], role),
     [
       'roles.rbac.authorization.k8s.io "r" is forbidden: user "jane" (groups=["dev"]) is attempting to grant RBAC permissions not currently held:',
       '{APIGroups:[""], Resources:["pods"], Verbs:["list"]}',
@@ -45,44 +45,44 @@ t.test('checkEscalation refuses a role with rights that the user does not have',
     ].join('\n'),
   );
   t.match(
-    judge(['get - secrets a'], makeRole('', 'r', 'get - secrets')),
+    decide(['get - secrets a'], makeRole('', 'r', 'get - secrets')),
     /not currently held/,
     'a right for one name does not cover a rule for all names',
   );
-  t.match(judge(['get * *'], makeRole('', 'r', 'get /metrics')), /NonResourceURLs:\["\/metrics"\]/);
-  t.equal(judge(['get /metrics*'], makeRole('', 'r', 'get /metrics/slis')), null);
+  t.match(decide(['get * *'], makeRole('', 'r', 'get /metrics')), /NonResourceURLs:\["\/metrics"\]/);
+  t.equal(decide(['get /metrics*'], makeRole('', 'r', 'get /metrics/slis')), null);
 });
 
 t.test('checkEscalation allows users with the verb escalate to write any rules', async (t) => {
   const role = makeRole('', 'r', '* * *');
   const rbac = 'rbac.authorization.k8s.io';
-  t.equal(judge([], role, null, makeUser('root', ['system:masters'])), null);
-  t.equal(judge([`escalate ${rbac} clusterroles`], role), null);
-  t.match(judge([`escalate ${rbac} roles`], role), /not currently held/);
+  t.equal(decide([], role, null, makeUser('root', ['system:masters'])), null);
+  t.equal(decide([`escalate ${rbac} clusterroles`], role), null);
+  t.match(decide([`escalate ${rbac} roles`], role), /not currently held/);
   t.match(
-    judge([`escalate ${rbac} clusterroles r`], role),
+    decide([`escalate ${rbac} clusterroles r`], role),
     /not currently held/,
     'a right for one name does not allow creating the role by POST',
   );
   t.equal(
-    judge([`escalate ${rbac} clusterroles r`], role, null, jane, 'r'),
+    decide([`escalate ${rbac} clusterroles r`], role, null, jane, 'r'),
     null,
     'a right for one name allows creating the role by PUT or apply',
   );
-  t.equal(judge([`escalate ${rbac} clusterroles r`], role, makeRole('', 'r')), null);
+  t.equal(decide([`escalate ${rbac} clusterroles r`], role, makeRole('', 'r')), null);
 });
 
 t.test('checkEscalation lets only users with all rights write an aggregation rule', async (t) => {
   const role = makeRole('', 'r');
   const gathering = { ...role, aggregationRule: { clusterRoleSelectors: [{}] } };
   const sentence = /must have cluster-admin privileges to use the aggregationRule/;
-  t.match(judge(['get,update * *'], gathering), sentence);
+  t.match(decide(['get,update * *'], gathering), sentence);
   t.match(
-    judge(['get,update * *'], role, gathering),
+    decide(['get,update * *'], role, gathering),
     sentence,
     'removing an aggregation rule requires all rights too',
   );
-  t.equal(judge(['* * *', '* url*'], gathering), null);
+  t.equal(decide(['* * *', '* url*'], gathering), null);
 });
 
 t.test(
@@ -90,9 +90,9 @@ t.test(
   async (t) => {
     const role = makeRole('d', 'r', '* * *');
     const changed = { ...role, metadata: { ...role.metadata, finalizers: ['x'], resourceVersion: '5' } };
-    t.equal(judge([], changed, role), null);
+    t.equal(decide([], changed, role), null);
     const labelled = { ...role, metadata: { ...role.metadata, labels: { a: 'b' } } };
-    t.match(judge([], labelled, role), /not currently held/);
+    t.match(decide([], labelled, role), /not currently held/);
   },
 );
 
@@ -100,20 +100,20 @@ t.test('checkEscalation requires the rights of a bound role, or the verb bind fo
   const rbac = 'rbac.authorization.k8s.io';
   const big = makeBinding('d', 'b', 'ClusterRole/big', 'User/joe');
   t.match(
-    judge(['get - secrets'], big),
+    decide(['get - secrets'], big),
     /^rolebindings.rbac.authorization.k8s.io "b" is forbidden: .*\n\{APIGroups:\[""\], Resources:\["secrets"\], Verbs:\["list"\]\}$/,
   );
-  t.equal(judge(['get,list - secrets'], big), null);
-  t.equal(judge([`bind ${rbac} clusterroles big`], big), null);
-  t.match(judge([`bind ${rbac} clusterroles other`], big), /not currently held/);
-  t.match(judge([`bind ${rbac} roles big`], big), /not currently held/);
-  t.equal(judge(['get - pods'], makeBinding('d', 'b', 'Role/small', 'User/joe')), null);
+  t.equal(decide(['get,list - secrets'], big), null);
+  t.equal(decide([`bind ${rbac} clusterroles big`], big), null);
+  t.match(decide([`bind ${rbac} clusterroles other`], big), /not currently held/);
+  t.match(decide([`bind ${rbac} roles big`], big), /not currently held/);
+  t.equal(decide(['get - pods'], makeBinding('d', 'b', 'Role/small', 'User/joe')), null);
   t.match(
-    judge(['get * *'], makeBinding('', 'b', 'ClusterRole/gone', 'User/joe')),
+    decide(['get * *'], makeBinding('', 'b', 'ClusterRole/gone', 'User/joe')),
     /clusterroles.rbac.authorization.k8s.io "gone" not found/,
   );
-  t.equal(judge([`bind ${rbac} *`], makeBinding('', 'b', 'ClusterRole/gone', 'User/joe')), null);
-  t.equal(judge([], { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' } }), null);
+  t.equal(decide([`bind ${rbac} *`], makeBinding('', 'b', 'ClusterRole/gone', 'User/joe')), null);
+  t.equal(decide([], { kind: 'ConfigMap', apiVersion: 'v1', metadata: { name: 'a' } }), null);
 });
 
 t.test('missingRules returns an empty list only if every wanted right is allowed', async (t) => {

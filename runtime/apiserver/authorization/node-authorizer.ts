@@ -18,8 +18,8 @@ export function nodeAuthorizer(isRelated: IsRelated, rules: readonly PolicyRule[
     if (!isNode(user)) return noOpinion;
     const node = user.name.slice(prefix.length);
     if (node === '') return because(`unknown node for user ${JSON.stringify(user.name)}`);
-    const judge = attributes.kind === 'resource' ? special[placeOf(attributes)] : undefined;
-    if (judge !== undefined) return judge({ node, isRelated, asked: attributes as ResourceAttributes });
+    const decide = attributes.kind === 'resource' ? special[placeOf(attributes)] : undefined;
+    if (decide !== undefined) return decide({ node, isRelated, asked: attributes as ResourceAttributes });
     return rules.some((rule) => allows(rule, attributes)) ? allowed : noOpinion;
   };
 }
@@ -38,12 +38,12 @@ interface Question {
   readonly asked: ResourceAttributes;
 }
 
-type Judge = (question: Question) => Decision;
+type Decide = (question: Question) => Decision;
 
 const allowed: Decision = { isAllowed: true, reason: '' };
 const noOpinion: Decision = { isAllowed: false, reason: '' };
 
-const special: Readonly<Record<string, Judge>> = {
+const special: Readonly<Record<string, Decide>> = {
   '/secrets': (question) => judgeRead(question, 'secret'),
   '/configmaps': (question) => judgeRead(question, 'configMap'),
   '/persistentvolumeclaims': (question) =>

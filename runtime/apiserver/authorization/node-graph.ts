@@ -6,7 +6,7 @@
  */
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { isSet, stringAt } from '../objects/read-path.ts';
-import { podReferences, volumeSecretPlaces } from './pod-references.ts';
+import { podReferences, volumeSecretRefs } from './pod-references.ts';
 
 export type RelatedKind =
   | 'secret'
@@ -141,7 +141,7 @@ function podNeeds(pod: ApiObject): PodNeeds | null {
 function volumeNeeds(volume: ApiObject): VolumeNeeds | null {
   if (!isSet(volume, 'spec', 'claimRef')) return null;
   const [namespace, name] = ['namespace', 'name'].map((field) => stringAt(volume, 'spec', 'claimRef', field));
-  const places = volumeSecretPlaces(volume);
+  const places = volumeSecretRefs(volume);
   return {
     claim: keyOf('claim', namespace ?? '', name ?? ''),
     secrets: places.map((place) => keyOf('secret', place.namespace, place.name)),

@@ -61,7 +61,7 @@ export function podReferences(pod: ApiObject): PodReferences {
   };
 }
 
-export interface SecretPlace {
+export interface SecretRef {
   readonly namespace: string;
   readonly name: string;
 }
@@ -79,7 +79,7 @@ const persistentSecrets: readonly (readonly string[])[] = [
  * The Secrets that a node needs to mount a persistent volume. A reference without a namespace means the
  * claim's namespace.
  */
-export function volumeSecretPlaces(volume: ApiObject): readonly SecretPlace[] {
+export function volumeSecretRefs(volume: ApiObject): readonly SecretRef[] {
   const spec = objectAt(volume, 'spec');
   const own = stringAt(spec, 'claimRef', 'namespace');
   const azure = {

@@ -3,16 +3,16 @@
  * (cel-spec, doc/langdef.md) Pure.
  */
 import { type FoldMacro, type Node, type OptionalNode, SyntaxFault } from './syntax.ts';
-import { leastInt, type Token, tokenize } from './tokens.ts';
+import { minInt, type Token, tokenize } from './tokens.ts';
 
 /** The limits of cel-go, in characters and in levels of nesting. */
-const longestText = 100_000;
-const deepestNesting = 250;
+const maxText = 100_000;
+const maxNestingDepth = 250;
 /**
  * Limits the recursion of functions that walk the tree. Chains such as `a + b + c` count too, because each
  * operator adds a level.
  */
-const deepestTree = 600;
+const maxTreeDepth = 600;
 
 const precedence: readonly (readonly string[])[] = [
   ['<', '<=', '>=', '>', '==', '!=', 'in'],
@@ -43,8 +43,8 @@ const reserved: ReadonlySet<string> = new Set([
 
 /** Throws `SyntaxFault`. */
 export function parse(text: string): Node {
-  if (text.length > longestText) {
-    const why = `expression code point size exceeds limit: size: ${text.length}, limit ${longestText}`;
+  if (text.length > maxText) {
+    const why = `expression code point size exceeds limit: size: ${text.length}, limit ${maxText}`;
     throw new SyntaxFault(0, why);
   }
   const parser = new Parser(tokenize(text));
@@ -56,7 +56,7 @@ type Unmeasured<Any> = Any extends Node ? Omit<Any, 'depth'> : never;
 /** Adds the depth to a new node, and refuses a tree that is too deep for the functions that walk it. */
 function made(node: Unmeasured<Node>, ...within: readonly Node[]): Node {
   const depth = 1 + within.reduce((most, one) => Math.max(most, one.depth), 0);
-  if (depth > deepestTree) throw new SyntaxFault(node.at, 'expression recursion limit exceeded');
+  if (depth > maxTreeDepth) throw new SyntaxFault(node.at, 'expression recursion limit exceeded');
   return { ...node, depth } as Node;
 }
 
@@ -106,8 +106,8 @@ class Parser {
 
   #expression(): Node {
     this.#nesting += 1;
-    if (this.#nesting > deepestNesting)
-      throw new SyntaxFault(this.#next.at, `expression recursion limit exceeded: ${deepestNesting}`);
+    if (this.#nesting > maxNestingDepth)
+      throw new SyntaxFault(this.#next.at, `expression recursion limit exceeded: ${maxNestingDepth}`);
     const test = this.#logical('or');
     const { at } = this.#next;
     let node = test;
@@ -202,7 +202,7 @@ class Parser {
     const { at } = token;
     if (token.kind === 'literal') {
       this.#place += 1;
-      if (token.value === -leastInt) throw new SyntaxFault(at, 'invalid int literal');
+      if (token.value === -minInt) throw new SyntaxFault(at, 'invalid int literal');
       return made({ op: 'literal', at, value: token.value });
     }
     if (this.#accept('(')) {

@@ -2,36 +2,36 @@
 import type { Value } from './values.ts';
 
 export type Node =
-  | (Placed & { readonly op: 'literal'; readonly value: Value })
-  | (Placed & { readonly op: 'name'; readonly name: string })
+  | (Positioned & { readonly op: 'literal'; readonly value: Value })
+  | (Positioned & { readonly op: 'name'; readonly name: string })
   /** `isTest` is true for `has(…)`, `isOptional` for `.?`. */
-  | (Placed & {
+  | (Positioned & {
       readonly op: 'select';
       readonly operand: Node;
       readonly field: string;
       readonly isTest: boolean;
       readonly isOptional: boolean;
     })
-  | (Placed & {
+  | (Positioned & {
       readonly op: 'index';
       readonly operand: Node;
       readonly index: Node;
       readonly isOptional: boolean;
     })
-  | (Placed & {
+  | (Positioned & {
       readonly op: 'call';
       readonly name: string;
       readonly target: Node | null;
       readonly args: readonly Node[];
     })
-  | (Placed & { readonly op: 'list'; readonly items: readonly OptionalNode[] })
-  | (Placed & {
+  | (Positioned & { readonly op: 'list'; readonly items: readonly OptionalNode[] })
+  | (Positioned & {
       readonly op: 'map';
       readonly entries: readonly (OptionalNode & { readonly key: Node })[];
     })
-  | (Placed & { readonly op: 'and' | 'or'; readonly operands: readonly Node[] })
-  | (Placed & { readonly op: 'if'; readonly test: Node; readonly then: Node; readonly otherwise: Node })
-  | (Placed & {
+  | (Positioned & { readonly op: 'and' | 'or'; readonly operands: readonly Node[] })
+  | (Positioned & { readonly op: 'if'; readonly test: Node; readonly then: Node; readonly otherwise: Node })
+  | (Positioned & {
       readonly op: 'fold';
       readonly macro: FoldMacro;
       readonly range: Node;
@@ -40,7 +40,7 @@ export type Node =
       readonly filter: Node | null;
       readonly body: Node;
     })
-  | (Placed & {
+  | (Positioned & {
       readonly op: 'optionalMap';
       readonly isFlat: boolean;
       readonly target: Node;
@@ -62,7 +62,7 @@ export interface OptionalNode {
   readonly isOptional: boolean;
 }
 
-interface Placed {
+interface Positioned {
   /** The offset in the text at which the node begins, or at which its operator is. */
   readonly at: number;
   /** The number of levels of the tree from this node down. */

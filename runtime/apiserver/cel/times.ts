@@ -114,11 +114,11 @@ const units: Readonly<Record<string, bigint>> = {
   h: 3600n * nanosecondsPerSecond,
 };
 const durationPart = /(?:(\d{1,19})(?:\.(\d{0,40}))?|\.(\d{1,40}))(ns|us|µs|μs|ms|s|m|h)/y;
-const longestDuration = 2n ** 63n - 1n;
+const maxDuration = 2n ** 63n - 1n;
 
 /**
  * Parses the text like Go's `time.ParseDuration`. Returns null if the text is not a duration, or if the
- * duration is longer than `longestDuration`.
+ * duration is longer than `maxDuration`.
  */
 export function parseDuration(text: string): DurationValue | null {
   const isNegative = text.startsWith('-');
@@ -135,7 +135,7 @@ export function parseDuration(text: string): DurationValue | null {
     total += BigInt(match[1] ?? 0) * unit + (BigInt(fraction) * unit) / 10n ** 12n;
     at += match[0].length;
   }
-  if (at === 0 || total > longestDuration) return null;
+  if (at === 0 || total > maxDuration) return null;
   return { kind: 'duration', nanoseconds: isNegative ? -total : total };
 }
 

@@ -65,19 +65,19 @@ function readPlain(at: number, match: Match): Token | null {
  * The smallest int. Its absolute value does not fit into an int, so the parser accepts these digits only
  * after a minus sign.
  */
-export const leastInt = -(2n ** 63n);
-const mostUint = 2n ** 64n - 1n;
+export const minInt = -(2n ** 63n);
+const maxUint = 2n ** 64n - 1n;
 
 function readNumber(digits: string, at: number): Value {
   const isHex = /^0x/i.test(digits);
   if (/u$/i.test(digits)) {
     const value = BigInt(digits.slice(0, -1));
-    if (value > mostUint) throw new SyntaxFault(at, 'invalid uint literal');
+    if (value > maxUint) throw new SyntaxFault(at, 'invalid uint literal');
     return { kind: 'uint', value };
   }
   if (!isHex && /[.eE]/.test(digits)) return Number(digits);
   const value = BigInt(digits);
-  if (value > -leastInt) throw new SyntaxFault(at, 'invalid int literal');
+  if (value > -minInt) throw new SyntaxFault(at, 'invalid int literal');
   return value;
 }
 

@@ -82,12 +82,12 @@ function leaseOf(holderIdentity: string, resourceVersion: string): ApiObject {
 /** @param states what successive reads return; the last one repeats */
 function checkReads(...states: readonly (ApiObject | null)[]) {
   let reads = 0;
-  let nowMs = 0;
+  let nowMilliseconds = 0;
   const wait = async (milliseconds: number): Promise<void> => {
-    nowMs += milliseconds;
+    nowMilliseconds += milliseconds;
   };
   const read = async () => states[Math.min(reads++, states.length - 1)] ?? null;
-  return checkLease({ read, wait, nowMs: () => nowMs, name: 'l', work: 'the work' });
+  return checkLease({ read, wait, nowMilliseconds: () => nowMilliseconds, name: 'l', work: 'the work' });
 }
 
 t.test('checkLease succeeds only if a holder renews the lease', async (t) => {

@@ -85,12 +85,12 @@ function tableOf(
   form: AnswerForm,
   objects: readonly ApiObject[],
 ): object {
-  const { includeObject, nowMs } = answerOptionsOf(service, request, form);
+  const { includeObject, nowMilliseconds } = answerOptionsOf(service, request, form);
   const printer = printerOf({ group: '', resource: 'componentstatuses' });
   return makeTable(
     printer,
     objects,
     { resourceVersion: '' },
-    { includeObject, nowMs: nowMs(), withColumns: true },
+    { includeObject, nowMilliseconds: nowMilliseconds(), withColumns: true },
   );
 }

@@ -9,7 +9,7 @@ export interface LeaseCheckOptions {
   /** Null if there is no such lease. */
   readonly read: () => Promise<ApiObject | null>;
   /** A monotonic clock. */
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
   readonly wait: (milliseconds: number) => Promise<void>;
   /** The name of the lease, for error messages. */
   readonly name: string;
@@ -24,15 +24,15 @@ const pollMilliseconds = 250;
  * not used, because the clocks of nodes differ.
  * @throws Error with the reason if nobody holds or renews the lease
  */
-export async function checkLease({ read, nowMs, wait, name, work }: LeaseCheckOptions): Promise<void> {
+export async function checkLease({ read, nowMilliseconds, wait, name, work }: LeaseCheckOptions): Promise<void> {
   const first = await read();
   const holder = stringAt(first, 'spec', 'holderIdentity');
   if (first === null || holder === '') {
     throw new Error(`nobody holds the lease kube-system/${name}: ${work} does not run in this cluster`);
   }
-  const longestMs = numberAt(first, 'spec', 'leaseDurationSeconds') * 1000;
-  const beganMs = nowMs();
-  while (nowMs() - beganMs < longestMs) {
+  const maxMilliseconds = numberAt(first, 'spec', 'leaseDurationSeconds') * 1000;
+  const beganMilliseconds = nowMilliseconds();
+  while (nowMilliseconds() - beganMilliseconds < maxMilliseconds) {
     await wait(pollMilliseconds);
     const next = await read();
     if (next?.metadata.resourceVersion !== first.metadata.resourceVersion) {

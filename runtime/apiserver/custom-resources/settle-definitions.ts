@@ -7,7 +7,7 @@
 import { noAdmission } from '../handlers/admission.ts';
 import { deleteObject } from '../handlers/delete.ts';
 import type { ServedKind } from '../handlers/served-kind.ts';
-import type { Surroundings } from '../handlers/surroundings.ts';
+import type { WriteDependencies } from '../handlers/surroundings.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import type { CustomResourceDefinition } from '../schemas/generated/types/apiextensions-v1.ts';
 import { ApiError } from '../status.ts';
@@ -17,7 +17,7 @@ import { cleanupFinalizer, planCleanup, planDefinition, withCondition } from './
 
 export interface SettleOptions {
   readonly kinds: CustomKinds;
-  readonly surroundings: Surroundings;
+  readonly dependencies: WriteDependencies;
   /** Called after an error. The work is then repeated. */
   readonly onFault: (error: unknown) => void;
 }
@@ -74,17 +74,17 @@ async function settleAll(options: SettleOptions): Promise<boolean> {
 }
 
 async function settle(
-  { kinds, surroundings }: SettleOptions,
+  { kinds, dependencies }: SettleOptions,
   definition: CustomResourceDefinition,
   all: readonly CustomResourceDefinition[],
 ): Promise<void> {
-  const now = surroundings.now();
+  const now = dependencies.now();
   if (planDefinition(definition, all, now) === (definition.status ?? {})) return;
   await change(kinds, definition, (current) => ({ ...current, status: planDefinition(current, all, now) }));
 }
 
 async function cleanUp(options: SettleOptions, definition: CustomResourceDefinition): Promise<boolean> {
-  const { kinds, surroundings } = options;
+  const { kinds, dependencies } = options;
   const objects = await objectsOf(kinds, definition);
   const step = planCleanup(definition, objects?.places.length ?? 0);
   switch (step.kind) {
@@ -100,7 +100,7 @@ async function cleanUp(options: SettleOptions, definition: CustomResourceDefinit
           ...current.metadata,
           finalizers: current.metadata?.finalizers?.filter((name) => name !== cleanupFinalizer) ?? [],
         },
-        status: withCondition(current.status ?? {}, step.condition, surroundings.now()),
+        status: withCondition(current.status ?? {}, step.condition, dependencies.now()),
       }));
       return false;
   }
@@ -121,7 +121,7 @@ async function objectsOf(kinds: CustomKinds, definition: CustomResourceDefinitio
 const self = { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} };
 
 async function deleteAll(
-  { surroundings }: SettleOptions,
+  { dependencies }: SettleOptions,
   kind: ServedKind,
   places: readonly string[],
 ): Promise<void> {
@@ -139,7 +139,7 @@ async function deleteAll(
       admission: noAdmission,
       warn: () => {},
     };
-    await deleteObject(kind, request, surroundings).catch((error: unknown) => {
+    await deleteObject(kind, request, dependencies).catch((error: unknown) => {
       if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
     });
   }

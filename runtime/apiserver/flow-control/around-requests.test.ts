@@ -12,8 +12,8 @@ const user = { name: 'me', uid: '', groups: ['system:authenticated'], extra: {} 
 async function open(t: Parameters<typeof openServer>[0]) {
   const control = openFlowControl({
     totalSeats: 1,
-    longestWaitMs: 60_000,
-    nowMs: () => 0,
+    maxWaitMilliseconds: 60_000,
+    nowMilliseconds: () => 0,
     after: () => () => {},
   });
   const catchAll: PriorityLevelConfiguration = {

@@ -56,12 +56,12 @@ function hasBeginning(query: URLSearchParams): boolean {
  * The longest time that a watch holds its seat. A watch that begins with the existing objects releases its
  * seat when it sends its first bytes. If there are no objects, it sends nothing, so this limit applies.
  */
-const maxBeginningMs = 1_000;
+const maxBeginningMilliseconds = 1_000;
 
 function beginning(body: Stream, ticket: Ticket, isLong: boolean): Stream {
   return async (sink, signal) => {
     if (!isLong) ticket.release();
-    const timer = setTimeout(ticket.release, maxBeginningMs);
+    const timer = setTimeout(ticket.release, maxBeginningMilliseconds);
     try {
       await body((bytes) => {
         ticket.release();

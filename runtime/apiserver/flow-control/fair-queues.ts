@@ -36,7 +36,7 @@ export interface FairQueues {
    * of a queue's waiting and running requests.
    * @returns null if that queue is full
    */
-  readonly add: (hash: bigint, waiting: Waiting) => Place | null;
+  readonly add: (hash: bigint, waiting: Waiting) => QueueEntry | null;
   /** The next request, which stays in its queue. */
   readonly peek: () => Waiting | null;
   /**
@@ -47,7 +47,7 @@ export interface FairQueues {
   readonly waiting: () => number;
 }
 
-export interface Place {
+export interface QueueEntry {
   /** Removes the request from its queue. */
   readonly leave: () => void;
 }

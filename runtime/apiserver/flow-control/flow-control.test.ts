@@ -18,21 +18,21 @@ const forever = new AbortController().signal;
 
 /** Opens flow control with a clock that a test moves forward. */
 function open(totalSeats: number) {
-  let nowMs = 0;
+  let nowMilliseconds = 0;
   const timers: { at: number; run: () => void }[] = [];
   const control = openFlowControl({
     totalSeats,
-    longestWaitMs: 1_000,
-    nowMs: () => nowMs,
+    maxWaitMilliseconds: 1_000,
+    nowMilliseconds: () => nowMilliseconds,
     after: (milliseconds, run) => {
-      const timer = { at: nowMs + milliseconds, run };
+      const timer = { at: nowMilliseconds + milliseconds, run };
       timers.push(timer);
       return () => void timers.splice(timers.indexOf(timer), timers.includes(timer) ? 1 : 0);
     },
   });
   const pass = (milliseconds: number) => {
-    nowMs += milliseconds;
-    for (const timer of timers.filter(({ at }) => at <= nowMs)) timer.run();
+    nowMilliseconds += milliseconds;
+    for (const timer of timers.filter(({ at }) => at <= nowMilliseconds)) timer.run();
   };
   return { control, pass };
 }

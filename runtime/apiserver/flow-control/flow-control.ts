@@ -15,7 +15,7 @@ import type {
   FlowSchema,
   PriorityLevelConfiguration,
 } from '../schemas/generated/types/api-flowcontrol-v1.ts';
-import { createFairQueues, type FairQueues, type Place } from './fair-queues.ts';
+import { createFairQueues, type FairQueues, type QueueEntry } from './fair-queues.ts';
 import { type LevelPlan, maySeat, planLevels } from './level-plan.ts';
 import { type Flow, flowOf, sortSchemas } from './match-flow.ts';
 import { hashFlow } from './shuffle-shard.ts';
@@ -23,8 +23,8 @@ import { hashFlow } from './shuffle-shard.ts';
 export interface FlowControlOptions {
   /** The number of seats for all requests that run at the same time. */
   readonly totalSeats: number;
-  readonly longestWaitMs: number;
-  readonly nowMs: () => number;
+  readonly maxWaitMilliseconds: number;
+  readonly nowMilliseconds: () => number;
   /**
    * Calls `run` after `milliseconds`.
    * @returns a function that cancels the call
@@ -172,7 +172,7 @@ async function waitForTurn(options: FlowControlOptions, turn: Turn): Promise<Out
   }
   const queues = level.queues;
   return await new Promise((resolve) => {
-    let place: Place | null = null;
+    let place: QueueEntry | null = null;
     let stop = (): void => {};
     const settle = (outcome: Outcome): void => {
       stop();
@@ -184,16 +184,16 @@ async function waitForTurn(options: FlowControlOptions, turn: Turn): Promise<Out
       settle(signal.aborted ? 'cancelled' : 'time-out');
     };
     const start = (finish: (milliseconds: number) => void): void => {
-      const beganMs = options.nowMs();
+      const beganMilliseconds = options.nowMilliseconds();
       settle(() => {
-        finish(options.nowMs() - beganMs);
+        finish(options.nowMilliseconds() - beganMilliseconds);
         end();
       });
     };
     const hash = hashFlow(flow?.schema.metadata?.name ?? '', flow?.distinguisher ?? '');
     place = signal.aborted ? null : queues.add(hash, { seats: width, start });
     if (place === null) return settle(signal.aborted ? 'cancelled' : 'queue-full');
-    stop = options.after(options.longestWaitMs, giveUp);
+    stop = options.after(options.maxWaitMilliseconds, giveUp);
     signal.addEventListener('abort', giveUp);
     startNext(levels, level);
   });

@@ -3,11 +3,11 @@ import { measureFlows } from '../metrics/flow-measures.ts';
 import { openFlowControl } from './flow-control.ts';
 
 t.test('measureFlows counts the waiting, the running and the refused requests', async (t) => {
-  const { meter, measures } = measureFlows();
+  const { meter, metrics } = measureFlows();
   const control = openFlowControl({
     totalSeats: 1,
-    longestWaitMs: 1,
-    nowMs: () => 0,
+    maxWaitMilliseconds: 1,
+    nowMilliseconds: () => 0,
     meter,
     // Every wait times out at once.
     after: (_, run) => {
@@ -27,7 +27,7 @@ t.test('measureFlows counts the waiting, the running and the refused requests', 
   const count = admitted.length;
   t.ok(count > 0 && count < 100);
   const read = async (name: string) =>
-    (await measures.find((one) => one.name === `apiserver_flowcontrol_${name}`)?.read())?.filter(
+    (await metrics.find((one) => one.name === `apiserver_flowcontrol_${name}`)?.read())?.filter(
       ({ value }) => value !== 0,
     );
   const flow = { flow_schema: 'global-default', priority_level: 'global-default' };

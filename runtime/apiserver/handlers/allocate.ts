@@ -7,7 +7,7 @@ import type { ApiObject } from '../objects/object-bytes.ts';
 import { ApiError, invalid } from '../status.ts';
 import { ClaimsTakenError } from '../storage/object-store.ts';
 import { normalized, type ServedKind } from './served-kind.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { WriteDependencies } from './surroundings.ts';
 
 /**
  * Limit on attempts to find free values. When one value is needed, this many attempts almost always find it,
@@ -29,7 +29,7 @@ export type FreeClaims = Set<string>;
 export function allocated(
   kind: ServedKind,
   object: ApiObject,
-  { random }: Surroundings,
+  { random }: WriteDependencies,
   free: FreeClaims,
 ): ApiObject {
   const { allocate, claimsOf } = kind.strategy;
@@ -77,8 +77,8 @@ function refuseRequestedValues(
   taken: readonly string[],
 ): void {
   const { claimsOf, claimError } = kind.strategy;
-  const wishes = claimsOf?.(wanted) ?? [];
-  const errors = taken.filter((claim) => wishes.includes(claim)).map((claim) => claimError?.(wanted, claim));
+  const options = claimsOf?.(wanted) ?? [];
+  const errors = taken.filter((claim) => options.includes(claim)).map((claim) => claimError?.(wanted, claim));
   const known = errors.filter((error) => error !== undefined);
   if (known.length > 0) throw invalid(kind.resource, name, known);
 }

@@ -25,7 +25,7 @@ function options(accept: string) {
     registry,
     form: formOf(accept),
     includeObject: 'Metadata',
-    nowMs: () => Date.UTC(2026, 0, 2),
+    nowMilliseconds: () => Date.UTC(2026, 0, 2),
   } as const;
 }
 

@@ -21,7 +21,7 @@ export interface AnswerOptions {
   /** How much of each object a table includes. */
   readonly includeObject: IncludedObject;
   /** Returns the time from which the ages in a table are computed. A watch calls it again for each event. */
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
 }
 
 /** Buffers to be sent one after the other. */
@@ -139,12 +139,12 @@ export function makeTableOf(
   { printer }: ServedKind,
   objects: readonly ApiObject[],
   metadata: TableMetadata,
-  { includeObject, nowMs }: AnswerOptions,
+  { includeObject, nowMilliseconds }: AnswerOptions,
   withColumns = true,
 ): JsonValue {
   const table = makeTable(printer, objects, metadata, {
     includeObject,
-    nowMs: nowMs(),
+    nowMilliseconds: nowMilliseconds(),
     withColumns,
   });
   return table as unknown as JsonValue;

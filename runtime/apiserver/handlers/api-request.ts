@@ -8,7 +8,7 @@ import { ApiError } from '../status.ts';
 import { includedObjects } from '../tables/table.ts';
 import type { Admission } from './admission.ts';
 import type { AnswerOptions } from './answer.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { WriteDependencies } from './surroundings.ts';
 
 export interface ApiRequest {
   readonly info: ResourceRequest;
@@ -23,7 +23,7 @@ export interface ApiRequest {
 
 export interface Service {
   readonly registry: Registry;
-  readonly surroundings: Surroundings;
+  readonly dependencies: WriteDependencies;
 }
 
 /** The properties of the answer that decide which forms are possible. */
@@ -58,7 +58,7 @@ export function answerOptionsOf(service: Service, { query }: ApiRequest, form: A
     registry: service.registry,
     form,
     includeObject,
-    nowMs: () => Date.parse(service.surroundings.now()),
+    nowMilliseconds: () => Date.parse(service.dependencies.now()),
   };
 }
 

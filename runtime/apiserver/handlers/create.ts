@@ -8,9 +8,9 @@ import type { StoredObject } from '../storage/object-store.ts';
 import { accountUpdate } from './account.ts';
 import { allocated, type FreeClaims, withAllocation } from './allocate.ts';
 import { checkBody } from './check-body.ts';
-import { normalized, placeOf, type ServedKind } from './served-kind.ts';
+import { normalized, storageKeyOf, type ServedKind } from './served-kind.ts';
 import { withoutServerFields } from './server-fields.ts';
-import type { Surroundings, WriteOptions } from './surroundings.ts';
+import type { WriteDependencies, WriteOptions } from './surroundings.ts';
 
 /** The number of attempts to generate a name that is free. */
 const nameTries = 8;
@@ -27,7 +27,7 @@ export async function createObject(
   namespace: string,
   body: ApiObject,
   options: WriteOptions,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Promise<StoredObject> {
   checkBody(kind, body, { namespace, name: null });
   const { generateName = '', name = '' } = body.metadata as { generateName?: string; name?: string };
@@ -35,12 +35,12 @@ export async function createObject(
   for (let number = 1; ; number += 1) {
     const given =
       name === '' && generateName !== ''
-        ? generateName.slice(0, prefixLength) + surroundings.makeSuffix()
+        ? generateName.slice(0, prefixLength) + dependencies.makeSuffix()
         : name;
-    const place = placeOf(kind, namespace, given);
+    const place = storageKeyOf(kind, namespace, given);
     let wanted = body;
     const write = async (free: FreeClaims): Promise<StoredObject | null> => {
-      const prepared = await prepare(kind, namespace, given, body, options, surroundings, free);
+      const prepared = await prepare(kind, namespace, given, body, options, dependencies, free);
       wanted = prepared.wanted;
       // The kube-apiserver finds this fault only when it stores the object, so admission answers first.
       if ((body.metadata.resourceVersion ?? '') !== '')
@@ -60,16 +60,16 @@ async function prepare(
   name: string,
   body: ApiObject,
   options: WriteOptions,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
   free: FreeClaims,
 ): Promise<{ readonly object: ApiObject; readonly wanted: ApiObject }> {
   const { strategy, resource } = kind;
-  const time = surroundings.now();
+  const time = dependencies.now();
   const metadata: ObjectMetadata = {
     ...withoutServerFields(body.metadata),
     name,
     ...(resource.namespaced ? { namespace } : {}),
-    uid: surroundings.makeUid(),
+    uid: dependencies.makeUid(),
     creationTimestamp: time,
     ...(strategy.countsGenerations ? { generation: 1 } : {}),
   };
@@ -80,7 +80,7 @@ async function prepare(
   const { dryRun, sent = {}, warn, nameInPath } = options;
   const asked = { ...about, nameInPath, dryRun, warn, options: sent };
   const given = kind.normalize(wanted);
-  const filled = normalized(kind, strategy.fillIn, given);
+  const filled = normalized(kind, strategy.setDefaults, given);
   // Update the managed fields first, so that the client does not become the owner of the fields that the
   // server sets below.
   const accounted = options.isAccounted
@@ -91,7 +91,7 @@ async function prepare(
   const first = normalized(kind, prepareCreate && ((open) => prepareCreate(open, body)), admitted);
   const writer = { user: options.user, now: time, subresource: '' };
   const prepared = normalized(kind, stamp && ((open) => stamp(open, null, writer)), first);
-  const object = allocated(kind, prepared, surroundings, free);
+  const object = allocated(kind, prepared, dependencies, free);
   const { name: rule, takesPlainFinalizers } = strategy;
   const rules = { isNamespaced: resource.namespaced, name: rule, takesPlainFinalizers };
   const errors = [

@@ -5,9 +5,9 @@
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { conflict, notFound } from '../status.ts';
 import type { Decision, Outcome } from '../storage/object-store.ts';
-import { normalized, placeOf, type ServedKind } from './served-kind.ts';
+import { normalized, storageKeyOf, type ServedKind } from './served-kind.ts';
 import { finalizersOf } from './server-fields.ts';
-import type { RequestOptions, Surroundings } from './surroundings.ts';
+import type { RequestOptions, WriteDependencies } from './surroundings.ts';
 
 export interface DeleteRequest extends RequestOptions {
   /** '' for cluster-scoped resources. */
@@ -34,11 +34,11 @@ export interface Deletion {
 export async function deleteObject(
   kind: ServedKind,
   request: DeleteRequest,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Promise<Deletion> {
-  const place = placeOf(kind, request.namespace, request.name);
+  const place = storageKeyOf(kind, request.namespace, request.name);
   const decide = async (current: ApiObject): Promise<Decision> => {
-    const decision = decideDeletion(kind, request, current, surroundings);
+    const decision = decideDeletion(kind, request, current, dependencies);
     await request.admission.validate(admissionOf(kind, request, current));
     return decision;
   };
@@ -65,7 +65,7 @@ function decideDeletion(
   kind: ServedKind,
   request: DeleteRequest,
   current: ApiObject,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Decision {
   checkPreconditions(kind, request, current);
   const { strategy } = kind;
@@ -73,7 +73,7 @@ function decideDeletion(
   const grace = graceOf(kind, request, current);
   const waits = grace > 0 || strategy.isHeld?.(current) === true || finalizers.length > 0;
   if (!waits) return { kind: 'delete' };
-  const mark = markOf(kind, current, grace, surroundings);
+  const mark = markOf(kind, current, grace, dependencies);
   const metadata = { ...current.metadata, ...mark, finalizers };
   const marked = { ...current, metadata };
   return { kind: 'store', object: normalized(kind, strategy.markDeleted, kind.normalize(marked)) };
@@ -91,14 +91,14 @@ function markOf(
   { strategy }: ServedKind,
   { metadata }: ApiObject,
   grace: number,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): object {
   const isMarked = metadata.deletionTimestamp !== undefined && metadata.deletionTimestamp !== null;
   if (isMarked && grace === Number(metadata.deletionGracePeriodSeconds ?? 0)) return {};
-  const endMs = Date.parse(surroundings.now()) + grace * 1000;
+  const endMilliseconds = Date.parse(dependencies.now()) + grace * 1000;
   const generation = Number(metadata.generation ?? 0) + 1;
   return {
-    deletionTimestamp: `${new Date(endMs).toISOString().slice(0, 19)}Z`,
+    deletionTimestamp: `${new Date(endMilliseconds).toISOString().slice(0, 19)}Z`,
     deletionGracePeriodSeconds: grace,
     ...(strategy.countsGenerations && !isMarked ? { generation } : {}),
   };

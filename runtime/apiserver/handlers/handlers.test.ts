@@ -4,7 +4,7 @@ import { openSoloStore } from '../../datastore/testing/solo-store.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import type { JsonObject } from '../schemas/protobuf/json-value.ts';
 import { type ServedKind, serveKind } from './served-kind.ts';
-import { realSurroundings } from './surroundings.ts';
+import { realDependencies } from './surroundings.ts';
 import { configMap, deployment, merging, openKind, registry } from './testing/open-kind.ts';
 
 t.test('createObject sets the fields that belong to the server, and refuses an existing name', async (t) => {
@@ -107,11 +107,11 @@ t.test(
 );
 
 t.test('updateObject sees no change if the client leaves out a field that has a default', async (t) => {
-  const fillIn = (object: ApiObject): ApiObject => {
+  const setDefaults = (object: ApiObject): ApiObject => {
     const spec = object.spec as Record<string, unknown>;
     return { ...object, spec: { ...spec, replicas: spec.replicas ?? 1 } };
   };
-  const { create, update } = await openKind(t, 'apps', 'deployments', true, { fillIn });
+  const { create, update } = await openKind(t, 'apps', 'deployments', true, { setDefaults });
   const { replicas: _, ...spec } = deployment.spec;
   const made = await create({ ...deployment, spec });
   t.match(made, { metadata: { generation: 1 }, spec: { replicas: 1 } });
@@ -245,10 +245,10 @@ t.test('serveKind refuses a resource that is not stored', async (t) => {
   );
 });
 
-t.test('realSurroundings gives times, UIDs and suffixes in the format of the API', async (t) => {
-  t.match(realSurroundings.now(), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
-  t.match(realSurroundings.makeUid(), /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
-  t.match(realSurroundings.makeSuffix(), /^[bcdfghjklmnpqrstvwxz2456789]{5}$/);
+t.test('realDependencies gives times, UIDs and suffixes in the format of the API', async (t) => {
+  t.match(realDependencies.now(), /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ$/);
+  t.match(realDependencies.makeUid(), /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/);
+  t.match(realDependencies.makeSuffix(), /^[bcdfghjklmnpqrstvwxz2456789]{5}$/);
 });
 
 t.test(
@@ -277,12 +277,12 @@ t.test(
     const made = await Promise.all(['a', 'b', 'c', 'e'].map((name) => create(named(name))));
     t.same(made.map(numberOf).toSorted(), ['0', '1', '2', '3'], 'each object gets its own number');
     await t.rejects(create(named('f')), { code: 500, message: /no free value was found for configmaps "f"/ });
-    const wish = numberOf(made[1] as ApiObject);
-    await t.rejects(create(named('f', { number: wish })), {
+    const wanted = numberOf(made[1] as ApiObject);
+    await t.rejects(create(named('f', { number: wanted })), {
       code: 422,
       message: /data\.number: .*already allocated/,
     });
-    await t.rejects(update(merging({ data: { number: wish } })), { code: 422, message: /already allocated/ });
+    await t.rejects(update(merging({ data: { number: wanted } })), { code: 422, message: /already allocated/ });
     t.match(await update(merging({ data: { x: 'y' } })), {
       data: { x: 'y', number: numberOf(made[0] as ApiObject) },
     });
@@ -295,7 +295,7 @@ t.test(
     await remove({ name: 'b' });
     t.match(
       await create(named('g')),
-      { data: { number: wish } },
+      { data: { number: wanted } },
       'the number of a deleted object is allocated again',
     );
     t.equal((await kind.objects.list('', { kind: 'newest', limit: 0 })).items.length, 5);

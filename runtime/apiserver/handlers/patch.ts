@@ -17,7 +17,7 @@ import { asApiObject, checkBody } from './check-body.ts';
 import { createObject } from './create.ts';
 import { type FieldValidation, inOneLine } from './read-body.ts';
 import type { ServedKind } from './served-kind.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { WriteDependencies } from './surroundings.ts';
 import { type UpdateRequest, updateObject } from './update.ts';
 
 export type PatchKind = 'json' | 'merge' | 'strategic' | 'apply';
@@ -70,9 +70,9 @@ export interface Patched {
 export async function patchObject(
   kind: ServedKind,
   request: PatchRequest,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Promise<Patched> {
-  if (request.patchKind === 'apply') return await applyObject(kind, request, surroundings);
+  if (request.patchKind === 'apply') return await applyObject(kind, request, dependencies);
   const change = (current: ApiObject): JsonValue => {
     const next = patchedBy(kind.type, request.patchKind, request.patch, current);
     validate(kind, request, next);
@@ -80,7 +80,7 @@ export async function patchObject(
   };
   const explain = (error: ApiError): ApiError =>
     error.reason === 'BadRequest' ? invalidPatch(request.patch, error.message) : error;
-  return { stored: await updateObject(kind, { ...request, change, explain }, surroundings), isNew: false };
+  return { stored: await updateObject(kind, { ...request, change, explain }, dependencies), isNew: false };
 }
 
 /**
@@ -155,32 +155,32 @@ function toApiError({ code, message }: PatchError): ApiError {
 async function applyObject(
   kind: ServedKind,
   request: PatchRequest,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Promise<Patched> {
   const applied = asApiObject(request.patch);
   checkBody(kind, applied, request);
   const merge = (live: ApiObject | null): ApiObject => {
-    const merged = mergeApplied(kind, request, live, applied, surroundings);
+    const merged = mergeApplied(kind, request, live, applied, dependencies);
     checkRepeated(request);
     return merged;
   };
   const update = { ...request, isAccounted: true, change: (live: ApiObject) => merge(live) as JsonObject };
   for (;;) {
     try {
-      return { stored: await updateObject(kind, update, surroundings), isNew: false };
+      return { stored: await updateObject(kind, update, dependencies), isNew: false };
     } catch (error) {
       if (!isReason(error, 'NotFound') || request.subresource !== '') throw error;
     }
     try {
       const named = { ...applied, metadata: { ...applied.metadata, name: request.name } };
-      const made = mergeApplied(kind, request, null, named, surroundings);
+      const made = mergeApplied(kind, request, null, named, dependencies);
       checkRepeated(request);
       const stored = await createObject(
         kind,
         request.namespace,
         made,
         { ...request, nameInPath: request.name, isAccounted: true },
-        surroundings,
+        dependencies,
       );
       return { stored, isNew: true };
     } catch (error) {
@@ -203,9 +203,9 @@ function mergeApplied(
   { fieldManager, subresource, force }: PatchRequest,
   live: ApiObject | null,
   applied: ApiObject,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): ApiObject {
-  const accounting = { manager: fieldManager, subresource, time: surroundings.now(), force };
+  const accounting = { manager: fieldManager, subresource, time: dependencies.now(), force };
   return accountApply(kind, live, applied, accounting);
 }
 

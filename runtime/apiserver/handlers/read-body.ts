@@ -1,7 +1,7 @@
 /** Decodes the body of a request from any encoding, and validates its fields. */
 
 import { duplicateFields } from '../objects/duplicate-fields.ts';
-import { deepestNesting, isNestedDeeper } from '../objects/nesting.ts';
+import { maxNestingDepth, isNestedDeeper } from '../objects/nesting.ts';
 import type { ApiObject } from '../objects/object-bytes.ts';
 import { type Encoding, encodingOfBody } from '../request/accept.ts';
 import { parseJson, stringifyJson } from '../schemas/json-text.ts';
@@ -131,7 +131,7 @@ function withKind(object: ApiObject, impliedKind: BodyKind['impliedKind']): ApiO
 
 function readJson(text: string, bytes: Uint8Array): BodyText {
   if (isNestedDeeper(bytes)) {
-    throw new ApiError('BadRequest', `the body is nested more than ${deepestNesting} levels deep`);
+    throw new ApiError('BadRequest', `the body is nested more than ${maxNestingDepth} levels deep`);
   }
   try {
     const value = parseJson(text);
@@ -145,7 +145,7 @@ function readJson(text: string, bytes: Uint8Array): BodyText {
 function readTextOfYaml(text: string): BodyText {
   try {
     const { value, repeated } = readYaml(text);
-    // Convert the value to JSON text and back, so that dates become strings, and `deepestNesting` applies.
+    // Convert the value to JSON text and back, so that dates become strings, and `maxNestingDepth` applies.
     const json = stringifyJson(value ?? null);
     return { ...readJson(json, Buffer.from(json)), repeated };
   } catch (error) {

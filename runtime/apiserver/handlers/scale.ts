@@ -11,7 +11,7 @@ import { placed } from './check-body.ts';
 import { patchedBy, patchKindOf } from './patch.ts';
 import { readText } from './read-body.ts';
 import type { ApiAnswer } from './serve.ts';
-import { placeOf, type ScaleView, type ServedKind } from './served-kind.ts';
+import { storageKeyOf, type ScaleView, type ServedKind } from './served-kind.ts';
 import { answerWith, kindOf, readObjectOf, type SpecialHandler, type SpecialRequest } from './special.ts';
 import { updateObject } from './update.ts';
 import { readWriteOptions } from './write-options.ts';
@@ -42,7 +42,7 @@ async function serveScale(view: ScaleView, asked: SpecialRequest): Promise<ApiAn
       name: info.name,
       change: (current) => view.write(current, change(view.read(current))) as JsonObject,
     },
-    asked.service.surroundings,
+    asked.service.dependencies,
   );
   return answerWith(asked, view.read(decodeFromStore(stored.bytes, stored.revision)), {
     warnings: [...said],
@@ -90,7 +90,7 @@ function readPatch({ request, service }: SpecialRequest): ScaleChange {
 }
 
 async function read(kind: ServedKind, { request: { info } }: SpecialRequest): Promise<ApiObject> {
-  const stored = await kind.objects.get(placeOf(kind, info.namespace, info.name));
+  const stored = await kind.objects.get(storageKeyOf(kind, info.namespace, info.name));
   if (stored === null) throw notFound(kind.resource, info.name);
   return decodeFromStore(stored.bytes, stored.revision);
 }

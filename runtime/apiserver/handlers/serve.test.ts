@@ -24,7 +24,7 @@ async function open(
   strategy: Partial<Strategy> = {},
   admission: Partial<Admission> = {},
 ) {
-  const { kind, surroundings } = await openKind(t, group, resource, group !== '', strategy);
+  const { kind, dependencies } = await openKind(t, group, resource, group !== '', strategy);
   const ask = async (method: string, url: string, sent: Sent = {}): Promise<ApiAnswer> => {
     const { pathname, searchParams } = new URL(url, 'https://server');
     const info = readRequest(method, pathname, searchParams) as RequestInfo;
@@ -44,7 +44,7 @@ async function open(
       user: { name: 'ada', uid: '', groups: [], extra: {} },
       admission: { ...noAdmission, ...admission },
     };
-    return await serve({ registry, surroundings }, kind, request);
+    return await serve({ registry, dependencies }, kind, request);
   };
   const json = async (...request: Parameters<typeof ask>) => {
     const { code, pieces, warnings } = await ask(...request);

@@ -15,7 +15,7 @@ import { readDeleteOptions } from './delete-options.ts';
 import { patchKindOf, patchObject } from './patch.ts';
 import { readBody, readEncoding, readFieldValidation, readText } from './read-body.ts';
 import { listSelected, readSelection } from './select.ts';
-import { placeOf, type ServedKind } from './served-kind.ts';
+import { storageKeyOf, type ServedKind } from './served-kind.ts';
 import { updateObject } from './update.ts';
 import { readWriteOptions } from './write-options.ts';
 
@@ -72,7 +72,7 @@ async function get(service: Service, kind: ServedKind, request: Served): Promise
   const { name, namespace } = request.info;
   const form = formOf(request, kind);
   const version = request.query.get('resourceVersion') ?? '';
-  const stored = await kind.objects.get(placeOf(kind, namespace, name), version);
+  const stored = await kind.objects.get(storageKeyOf(kind, namespace, name), version);
   if (stored === null) throw notFound(kind.resource, name);
   return answered(service, kind, request, form, stored, 200);
 }
@@ -108,7 +108,7 @@ async function create(service: Service, kind: ServedKind, request: Served): Prom
     namespace,
     object,
     { ...callerOf(request), ...options },
-    service.surroundings,
+    service.dependencies,
   );
   return answered(service, kind, request, form, stored, 201);
 }
@@ -120,14 +120,14 @@ async function update(service: Service, kind: ServedKind, request: Served): Prom
   const change = (): JsonObject => object as JsonObject;
   const wanted = { ...callerOf(request), ...options, ...targetOf(request), change };
   try {
-    const stored = await updateObject(kind, wanted, service.surroundings);
+    const stored = await updateObject(kind, wanted, service.dependencies);
     return answered(service, kind, request, form, stored, 200);
   } catch (error) {
     const { namespace, subresource } = request.info;
     const creates = kind.strategy.createsOnUpdate === true && subresource === '';
     if (!creates || !(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
     const named = { ...wanted, nameInPath: wanted.name };
-    const stored = await createObject(kind, namespace, object, named, service.surroundings);
+    const stored = await createObject(kind, namespace, object, named, service.dependencies);
     return answered(service, kind, request, form, stored, 201);
   }
 }
@@ -140,7 +140,7 @@ async function patch(service: Service, kind: ServedKind, request: Served): Promi
   const validation = readFieldValidation(request.query.get('fieldValidation') ?? '');
   const what = { patch: value, patchKind, duplicates, repeated, validation };
   const wanted = { ...callerOf(request), ...options, ...targetOf(request), ...what };
-  const { stored, isNew } = await patchObject(kind, wanted, service.surroundings);
+  const { stored, isNew } = await patchObject(kind, wanted, service.dependencies);
   return answered(service, kind, request, form, stored, isNew ? 201 : 200);
 }
 
@@ -151,7 +151,7 @@ async function remove(service: Service, kind: ServedKind, request: Served): Prom
   const { isGone, object } = await deleteObject(
     kind,
     { ...callerOf(request), ...options, name, namespace },
-    service.surroundings,
+    service.dependencies,
   );
   if (!isGone) return answered(service, kind, request, form, object, 200);
   const { group, resource } = kind.resource;
@@ -177,7 +177,7 @@ async function removeAll(service: Service, kind: ServedKind, request: Served): P
   for (const { place } of found.items) {
     const at = place.lastIndexOf('/');
     const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
-    await deleteObject(kind, { ...callerOf(request), ...options, ...target }, service.surroundings).catch(
+    await deleteObject(kind, { ...callerOf(request), ...options, ...target }, service.dependencies).catch(
       (error: unknown) => {
         // Ignore the error if another request has deleted the object already.
         if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;

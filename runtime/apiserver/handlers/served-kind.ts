@@ -54,7 +54,7 @@ export interface Strategy {
   /** Objects expire this many seconds after their last change, or up to a minute later. Default: never. */
   readonly livesSeconds?: number;
   /** Fills in the API's defaults for fields that the client left out. Called for every write. */
-  readonly fillIn?: (object: ApiObject) => ApiObject;
+  readonly setDefaults?: (object: ApiObject) => ApiObject;
   /**
    * Adds constant fields that clients see, but that the protobuf schema lacks. They are never stored, because
    * members of earlier versions would take their absence in an update for a change.
@@ -230,7 +230,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
 /** Table columns read fields of the storage version, so objects of other versions are converted first. */
 function printerOfStored(printer: Printer, toStored: ((object: ApiObject) => ApiObject) | null): Printer {
   if (toStored === null) return printer;
-  return { ...printer, cells: (object, nowMs) => printer.cells(toStored(object as ApiObject), nowMs) };
+  return { ...printer, cells: (object, nowMilliseconds) => printer.cells(toStored(object as ApiObject), nowMilliseconds) };
 }
 
 function conversionOf(
@@ -288,6 +288,6 @@ export function normalized(
 /**
  * The key of an object below the prefix of its resource: `NAMESPACE/NAME`, or `NAME` if it is cluster-scoped.
  */
-export function placeOf({ resource }: ServedKind, namespace: string, name: string): string {
+export function storageKeyOf({ resource }: ServedKind, namespace: string, name: string): string {
   return resource.namespaced ? `${namespace}/${name}` : name;
 }

@@ -2,7 +2,7 @@ import type { UserInfo } from '../authentication/user.ts';
 import type { Admission } from './admission.ts';
 
 /** The clock and the random values that writes need. Tests provide their own. */
-export interface Surroundings {
+export interface WriteDependencies {
   /** RFC 3339 in UTC with whole seconds, like `metav1.Time`. */
   readonly now: () => string;
   readonly makeUid: () => string;
@@ -17,7 +17,7 @@ export interface Surroundings {
  */
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 
-export const realSurroundings: Surroundings = {
+export const realDependencies: WriteDependencies = {
   now: () => `${new Date().toISOString().slice(0, 19)}Z`,
   makeUid: () => crypto.randomUUID(),
   random: Math.random,

@@ -11,9 +11,9 @@ import type { Decision, StoredObject } from '../storage/object-store.ts';
 import { accountUpdate, withoutNewTimes } from './account.ts';
 import { allocated, type FreeClaims, withAllocation } from './allocate.ts';
 import { asApiObject, checkBody } from './check-body.ts';
-import { normalized, placeOf, type ServedKind, type Strategy } from './served-kind.ts';
+import { normalized, storageKeyOf, type ServedKind, type Strategy } from './served-kind.ts';
 import { finalizersOf, withServerFields } from './server-fields.ts';
-import type { Surroundings, WriteOptions } from './surroundings.ts';
+import type { WriteDependencies, WriteOptions } from './surroundings.ts';
 
 export interface UpdateRequest extends WriteOptions {
   /** '' for cluster-scoped resources. */
@@ -31,13 +31,13 @@ export interface UpdateRequest extends WriteOptions {
 export async function updateObject(
   kind: ServedKind,
   request: UpdateRequest,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): Promise<StoredObject> {
-  const place = placeOf(kind, request.namespace, request.name);
+  const place = storageKeyOf(kind, request.namespace, request.name);
   let wanted: ApiObject | null = null;
   const write = (free: FreeClaims) => {
     const decide = async (current: ApiObject): Promise<Decision> => {
-      const decided = await decideUpdate(kind, request, current, surroundings, free);
+      const decided = await decideUpdate(kind, request, current, dependencies, free);
       wanted = decided.wanted;
       return decided.decision;
     };
@@ -52,21 +52,21 @@ async function decideUpdate(
   kind: ServedKind,
   request: UpdateRequest,
   current: ApiObject,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
   free: FreeClaims,
 ): Promise<{ readonly decision: Decision; readonly wanted: ApiObject }> {
   const sent = asApiObject(request.change(current));
   checkBody(kind, sent, request);
   checkPreconditions(kind, request.name, sent, current);
   const inherited = read(kind, request, inherit(kind, request.subresource, sent, current));
-  const filled = normalized(kind, kind.strategy.fillIn, inherited);
-  const accounted = request.isAccounted ? filled : account(kind, request, filled, current, surroundings);
+  const filled = normalized(kind, kind.strategy.setDefaults, inherited);
+  const accounted = request.isAccounted ? filled : account(kind, request, filled, current, dependencies);
   const asked = admissionOf(kind, request, current);
   const admitted = await request.admission.mutate({ ...asked, object: accounted });
   // The next steps compare the new object with the stored one. Defaults are filled in first, so that a field
   // that the client left out does not count as a change.
-  const prepared = stamped(kind, request, prepare(kind, request, admitted, current), current, surroundings);
-  const chosen = request.subresource === '' ? allocated(kind, prepared, surroundings, free) : prepared;
+  const prepared = stamped(kind, request, prepare(kind, request, admitted, current), current, dependencies);
+  const chosen = request.subresource === '' ? allocated(kind, prepared, dependencies, free) : prepared;
   const next = withoutNewTimes(raiseGeneration(kind, request, chosen, current), current);
   const errors = checkAll(kind, request, next, current);
   if (errors.length > 0) throw invalid(kind.resource, request.name, errors);
@@ -125,10 +125,10 @@ function stamped(
   { user, subresource }: UpdateRequest,
   next: ApiObject,
   current: ApiObject,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): ApiObject {
   const { stamp } = kind.strategy;
-  const writer = { user, subresource, now: surroundings.now() };
+  const writer = { user, subresource, now: dependencies.now() };
   return normalized(kind, stamp && ((open) => stamp(open, current, writer)), next);
 }
 
@@ -137,9 +137,9 @@ function account(
   { fieldManager, subresource }: UpdateRequest,
   next: ApiObject,
   current: ApiObject,
-  surroundings: Surroundings,
+  dependencies: WriteDependencies,
 ): ApiObject {
-  const accounting = { manager: fieldManager, subresource, time: surroundings.now() };
+  const accounting = { manager: fieldManager, subresource, time: dependencies.now() };
   return accountUpdate(kind, current, next, accounting);
 }
 

@@ -33,7 +33,7 @@ const bookmarkMilliseconds = 60_000;
  * If the client names no timeout, a watch ends after a random time between 30 and 60 minutes, so that clients
  * do not all reconnect at the same time.
  */
-const shortestSeconds = 1_800;
+const minSeconds = 1_800;
 
 /**
  * @param random from 0 to 1.
@@ -169,7 +169,7 @@ function planOf(query: URLSearchParams): WatchPlan {
 }
 
 function readTimeout(text: string, random: number): number {
-  if (text === '' || /^0+$/.test(text)) return shortestSeconds * (1 + random);
+  if (text === '' || /^0+$/.test(text)) return minSeconds * (1 + random);
   if (/^\d{1,9}$/.test(text)) return Math.min(Number(text), 2_000_000);
   throw new ApiError(
     'BadRequest',

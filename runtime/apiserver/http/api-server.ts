@@ -22,7 +22,7 @@ import { type ApiAnswer, serve } from '../handlers/serve.ts';
 import { type SpecialHandlers, specialName } from '../handlers/special.ts';
 import { openWatch } from '../handlers/watch.ts';
 import type { HealthMeter } from '../metrics/health-measures.ts';
-import type { WriteMeasures } from '../metrics/write-measures.ts';
+import type { WriteMetrics } from '../metrics/write-measures.ts';
 import { type RequestInfo, type ResourceRequest, readRequest } from '../request/request-info.ts';
 import type { Resource } from '../resources/resource.ts';
 import { ApiError } from '../status.ts';
@@ -75,7 +75,7 @@ export interface ApiServerOptions extends Service {
    * `write` answers `/metrics/slis`, and `meter` records the results of health checks. Default: there is no
    * such path.
    */
-  readonly slis?: { readonly write: WriteMeasures; readonly meter: HealthMeter };
+  readonly slis?: { readonly write: WriteMetrics; readonly meter: HealthMeter };
   /**
    * Whether this node can serve watches. `obstacle` is null if it can, and otherwise gives the reason. `lost`
    * aborts when the node can no longer serve watches. Default: watches are always served.

@@ -1,12 +1,12 @@
 /** Counts authentication attempts and authorization decisions. (k8s.io/apiserver/pkg/endpoints/filters) */
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
-import { type Measure, openCounter } from './measures.ts';
+import { type Metric, openCounter } from './measures.ts';
 
 /** Wraps `access` so that its decisions are counted. */
 export function measureAccess(access: Access): {
   readonly access: Access;
-  readonly measures: readonly Measure[];
+  readonly metrics: readonly Metric[];
 } {
   const attempts = openCounter({
     name: 'authentication_attempts',
@@ -43,7 +43,7 @@ export function measureAccess(access: Access): {
       },
       authorizer: async () => counted(await access.authorizer()),
     },
-    measures: [attempts, decisions],
+    metrics: [attempts, decisions],
   };
 }
 

@@ -2,7 +2,7 @@
  * The metrics of flow control, named like those of kube-apiserver.
  * (k8s.io/apiserver/pkg/util/flowcontrol/metrics)
  */
-import { type Measure, openCounter, openGauge } from './measures.ts';
+import { type Metric, openCounter, openGauge } from './measures.ts';
 
 export type Refusal = 'concurrency-limit' | 'queue-full' | 'time-out' | 'cancelled';
 
@@ -22,7 +22,7 @@ export interface FlowMeter {
 
 const labels = ['flow_schema', 'priority_level'];
 
-export function measureFlows(): { readonly meter: FlowMeter; readonly measures: readonly Measure[] } {
+export function measureFlows(): { readonly meter: FlowMeter; readonly metrics: readonly Metric[] } {
   const named = (what: string, help: string, more: readonly string[] = []) => ({
     name: `apiserver_flowcontrol_${what}`,
     help,
@@ -47,7 +47,7 @@ export function measureFlows(): { readonly meter: FlowMeter; readonly measures: 
     named('rejected_requests_total', 'Number of requests that flow control has refused.', ['reason']),
   );
   return {
-    measures: [inQueue, executing, seats, dispatched, rejected],
+    metrics: [inQueue, executing, seats, dispatched, rejected],
     meter: {
       waiting: ({ schema, level }, by) => inQueue.of(schema, level).add(by),
       running: ({ schema, level }, by, count) => {

@@ -1,12 +1,12 @@
 /**
  * Records the results of health checks for `/metrics/slis`. (k8s.io/component-base/metrics/prometheus/slis)
  */
-import { type Measure, openCounter, openGauge } from './measures.ts';
+import { type Metric, openCounter, openGauge } from './measures.ts';
 
 /** @param type the endpoint: `healthz`, `livez` or `readyz` */
 export type HealthMeter = (name: string, type: string, isWell: boolean) => void;
 
-export function measureHealth(): { readonly meter: HealthMeter; readonly measures: readonly Measure[] } {
+export function measureHealth(): { readonly meter: HealthMeter; readonly metrics: readonly Metric[] } {
   const state = openGauge({
     name: 'kubernetes_healthcheck',
     help: 'This metric records the result of a single healthcheck.',
@@ -18,7 +18,7 @@ export function measureHealth(): { readonly meter: HealthMeter; readonly measure
     labels: ['name', 'status', 'type'],
   });
   return {
-    measures: [state, total],
+    metrics: [state, total],
     meter: (name, type, isWell) => {
       state.of(name, type).observe(isWell ? 1 : 0);
       total.of(name, isWell ? 'success' : 'error', type).add();

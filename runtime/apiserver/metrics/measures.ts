@@ -15,7 +15,7 @@ export interface Sample {
 }
 
 /** A metric as in Prometheus. Names and units are those of kube-apiserver if the meaning is the same. */
-export interface Measure {
+export interface Metric {
   readonly name: string;
   readonly help: string;
   readonly type: 'counter' | 'gauge' | 'histogram';
@@ -29,7 +29,7 @@ export interface Cell {
   readonly observe: (value: number) => void;
 }
 
-export interface Family extends Measure {
+export interface Family extends Metric {
   /** Returns the cell for these label values, which must be in the order of `labels`. */
   readonly of: (...values: readonly string[]) => Cell;
 }
@@ -66,7 +66,7 @@ interface ReadableCell extends Cell {
 
 function openFamily(
   { name, help, labels }: FamilyOptions,
-  type: Measure['type'],
+  type: Metric['type'],
   makeCell: () => ReadableCell,
 ): Family {
   const cells = new Map<string, { readonly labels: Sample['labels']; readonly cell: ReadableCell }>();

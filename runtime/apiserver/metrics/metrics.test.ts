@@ -15,7 +15,7 @@ import { measureAccess } from './access-measures.ts';
 import { openCounter, openHistogram } from './measures.ts';
 import { measureRequests } from './request-measures.ts';
 import { measureObjects, measureStore } from './store-measures.ts';
-import { takesOpenMetrics, writeMeasures } from './write-measures.ts';
+import { takesOpenMetrics, writeMetrics } from './write-measures.ts';
 
 /** Opens a server that counts its requests and serves `/metrics`. */
 async function openMeasured(t: Test) {
@@ -38,7 +38,7 @@ async function openMeasured(t: Test) {
     admission: () => noAdmission,
   });
   const opened = await openServer(t, {
-    metrics: writeMeasures([...requests.measures, ...measured.measures]),
+    metrics: writeMetrics([...requests.metrics, ...measured.metrics]),
     around: nested([requests.around, requests.aroundWork]),
     access: measured.access,
   });
@@ -210,9 +210,9 @@ t.test('measureStore reports the datastore or its failure; measureObjects counts
   const countOf = (resource: string) => objects.find(({ labels }) => labels.resource === resource)?.value;
   t.equal(countOf('pods'), 2);
   t.equal(countOf('deployments.apps'), 0);
-  const measures = measureStore(store, () => 0);
+  const metrics = measureStore(store, () => 0);
   const numberOf = async (name: string) =>
-    (await measures.find((one) => one.name === `trivet_datastore_${name}`)?.read())?.[0]?.value;
+    (await metrics.find((one) => one.name === `trivet_datastore_${name}`)?.read())?.[0]?.value;
   t.equal(await numberOf('up'), 1);
   t.equal(await numberOf('is_leader'), 1);
   t.ok(((await numberOf('applied_index')) ?? 0) > 0);

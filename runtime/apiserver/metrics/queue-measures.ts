@@ -2,7 +2,7 @@
  * The metrics of the controllers' work queues, named like those of Kubernetes' own controllers.
  * (k8s.io/component-base/metrics/prometheus/workqueue)
  */
-import { type Measure, openCounter, openGauge, openHistogram } from './measures.ts';
+import { type Metric, openCounter, openGauge, openHistogram } from './measures.ts';
 
 /** Records the events of one queue. */
 export interface QueueMeter {
@@ -22,7 +22,7 @@ const labels = ['name'];
 export function measureQueues(): {
   /** `meterOf` takes the name of a controller. */
   readonly meterOf: (name: string) => QueueMeter;
-  readonly measures: readonly Measure[];
+  readonly metrics: readonly Metric[];
 } {
   const depth = openGauge({
     name: 'workqueue_depth',
@@ -48,7 +48,7 @@ export function measureQueues(): {
     bounds,
   );
   return {
-    measures: [depth, adds, retries, waits, works],
+    metrics: [depth, adds, retries, waits, works],
     meterOf: (name) => ({
       depth: depth.of(name).observe,
       added: adds.of(name).add,

@@ -7,9 +7,9 @@ import type { Around, Surrounded } from '../http/around.ts';
 import type { HttpAnswer, HttpRequest } from '../http/exchange.ts';
 import type { ResourceRequest } from '../request/request-info.ts';
 import type { Resource } from '../resources/resource.ts';
-import { type Cell, type Measure, openCounter, openGauge, openHistogram } from './measures.ts';
+import { type Cell, type Metric, openCounter, openGauge, openHistogram } from './measures.ts';
 
-export interface RequestMeasures {
+export interface RequestMetrics {
   /** Must be the outermost wrapper, so that it also counts requests that other wrappers refuse. */
   readonly around: Around;
   /**
@@ -17,7 +17,7 @@ export interface RequestMeasures {
    * wait.
    */
   readonly aroundWork: Around;
-  readonly measures: readonly Measure[];
+  readonly metrics: readonly Metric[];
 }
 
 const place = ['verb', 'group', 'version', 'resource', 'subresource', 'scope', 'component'];
@@ -27,18 +27,18 @@ const secondBounds = [
 ];
 const byteBounds = [1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9];
 
-/** @param nowMs a monotonic clock */
-export function measureRequests(kinds: Kinds, nowMs: () => number): RequestMeasures {
+/** @param nowMilliseconds a monotonic clock */
+export function measureRequests(kinds: Kinds, nowMilliseconds: () => number): RequestMetrics {
   const families = openFamilies();
   const counted = new Map<string, Counted>();
   const around: Around = async (asked, run) => {
-    const beganMs = nowMs();
+    const beganMilliseconds = nowMilliseconds();
     const answer = await run(asked.request);
     const seen = countedFor(asked, kinds);
     const key = Object.values(seen).join('\n');
     const cells = counted.get(key) ?? openCells(families, seen);
     if (counted.size < maxRemembered) counted.set(key, cells);
-    const end = (): void => cells.duration.observe((nowMs() - beganMs) / 1000);
+    const end = (): void => cells.duration.observe((nowMilliseconds() - beganMilliseconds) / 1000);
     cells.code(answer.code).add();
     const { body } = answer;
     if (typeof body === 'function') return { ...answer, body: followed(body, cells, end) };
@@ -55,7 +55,7 @@ export function measureRequests(kinds: Kinds, nowMs: () => number): RequestMeasu
       cell.add(-1);
     }
   };
-  return { around, aroundWork, measures: Object.values(families) };
+  return { around, aroundWork, metrics: Object.values(families) };
 }
 
 /** The maximum number of label combinations whose cells are cached. */

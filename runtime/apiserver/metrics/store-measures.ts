@@ -5,24 +5,24 @@
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { Store, StoreStatus } from '../../datastore/store.ts';
 import type { Kinds } from '../handlers/kinds.ts';
-import type { Measure, Sample } from './measures.ts';
+import type { Metric, Sample } from './measures.ts';
 
 /** Counting is expensive, because it reads every key. */
-const recountMs = 60_000;
+const recountMilliseconds = 60_000;
 
 /**
  * Creates the metric `apiserver_storage_objects`.
- * @param nowMs a monotonic clock
+ * @param nowMilliseconds a monotonic clock
  */
-export function measureObjects(store: Store, kinds: Kinds, nowMs: () => number): Measure {
-  let known: { readonly samples: Promise<readonly Sample[]>; readonly atMs: number } | null = null;
+export function measureObjects(store: Store, kinds: Kinds, nowMilliseconds: () => number): Metric {
+  let known: { readonly samples: Promise<readonly Sample[]>; readonly atMilliseconds: number } | null = null;
   return {
     name: 'apiserver_storage_objects',
     help: 'Number of objects in the store by resource, counted at most once a minute.',
     type: 'gauge',
     read: () => {
-      if (known === null || nowMs() - known.atMs > recountMs) {
-        known = { samples: countObjects(store, kinds), atMs: nowMs() };
+      if (known === null || nowMilliseconds() - known.atMilliseconds > recountMilliseconds) {
+        known = { samples: countObjects(store, kinds), atMilliseconds: nowMilliseconds() };
       }
       return known.samples;
     },
@@ -89,29 +89,29 @@ const questions: Readonly<Record<string, readonly [help: string, read: (status: 
 };
 
 /** The status is cached for this long, so that all metrics of one request use the same status. */
-const sameAnswerMs = 1_000;
+const sameAnswerMilliseconds = 1_000;
 
 /**
  * Creates the metrics `trivet_datastore_*`. While the store does not answer, only `trivet_datastore_up` has a
  * value.
- * @param nowMs a monotonic clock
+ * @param nowMilliseconds a monotonic clock
  */
-export function measureStore(store: Pick<Store, 'status'>, nowMs: () => number): readonly Measure[] {
-  let known: { readonly status: Promise<StoreStatus | null>; readonly atMs: number } | null = null;
+export function measureStore(store: Pick<Store, 'status'>, nowMilliseconds: () => number): readonly Metric[] {
+  let known: { readonly status: Promise<StoreStatus | null>; readonly atMilliseconds: number } | null = null;
   const status = (): Promise<StoreStatus | null> => {
-    if (known === null || nowMs() - known.atMs > sameAnswerMs) {
-      known = { status: store.status().catch(() => null), atMs: nowMs() };
+    if (known === null || nowMilliseconds() - known.atMilliseconds > sameAnswerMilliseconds) {
+      known = { status: store.status().catch(() => null), atMilliseconds: nowMilliseconds() };
     }
     return known.status;
   };
-  const up: Measure = {
+  const up: Metric = {
     name: 'trivet_datastore_up',
     help: 'Whether the datastore answers this node: 1 or 0.',
     type: 'gauge',
     read: async () => [{ labels: {}, value: (await status()) === null ? 0 : 1 }],
   };
   const others = Object.entries(questions).map(
-    ([name, [help, read]]): Measure => ({
+    ([name, [help, read]]): Metric => ({
       name,
       help,
       type: 'gauge',

@@ -4,19 +4,19 @@
  * process is not measured.
  */
 import type { HttpAnswer } from '../http/exchange.ts';
-import type { Measure } from './measures.ts';
+import type { Metric } from './measures.ts';
 
 type Library = typeof import('prom-client');
-type Metric = Parameters<InstanceType<Library['Registry']>['registerMetric']>[0];
+type LibraryMetric = Parameters<InstanceType<Library['Registry']>['registerMetric']>[0];
 
-export type WriteMeasures = (accept: string | undefined) => Promise<HttpAnswer>;
+export type WriteMetrics = (accept: string | undefined) => Promise<HttpAnswer>;
 
 /**
- * @param measures in the order of the output
+ * @param metrics in the order of the output
  * @param ofProcess whether to add the metrics of the process
  */
-export function writeMeasures(measures: readonly Measure[], ofProcess = true): WriteMeasures {
-  let loading: Promise<{ readonly library: Library; readonly process: readonly Metric[] }> | null = null;
+export function writeMetrics(metrics: readonly Metric[], ofProcess = true): WriteMetrics {
+  let loading: Promise<{ readonly library: Library; readonly process: readonly LibraryMetric[] }> | null = null;
   const load = async () => {
     const loaded = await import('prom-client');
     // The exports of a CommonJS module are in its default export.
@@ -24,7 +24,7 @@ export function writeMeasures(measures: readonly Measure[], ofProcess = true): W
     if (!ofProcess) return { library, process: [] };
     const own = new library.Registry();
     library.collectDefaultMetrics({ register: own });
-    const process = own.getMetricsAsArray() as unknown as readonly Metric[];
+    const process = own.getMetricsAsArray() as unknown as readonly LibraryMetric[];
     return { library, process };
   };
   return async (accept) => {
@@ -33,7 +33,7 @@ export function writeMeasures(measures: readonly Measure[], ofProcess = true): W
     const { Registry } = library;
     const registry: InstanceType<Library['Registry']> = new Registry();
     if (takesOpenMetrics(accept)) registry.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
-    for (const measure of measures) registry.registerMetric(asMetric(measure));
+    for (const metric of metrics) registry.registerMetric(asMetric(metric));
     for (const metric of process) registry.registerMetric(borrowed(metric));
     const text = await registry.metrics();
     return { code: 200, headers: { 'content-type': registry.contentType }, body: [Buffer.from(text)] };
@@ -52,15 +52,15 @@ export function takesOpenMetrics(accept: string | undefined): boolean {
  * Creates a new object for each answer, because the library changes the object: for OpenMetrics, it renames
  * counters. `get` must return the name as the library has changed it.
  */
-function asMetric({ name, help, type, read }: Measure): Metric {
+function asMetric({ name, help, type, read }: Metric): LibraryMetric {
   const get = async () => ({ help, type, values: await read(), aggregator: 'sum', name: own.name });
   const own = { name, help, type, get };
-  return own as unknown as Metric;
+  return own as unknown as LibraryMetric;
 }
 
-function borrowed(metric: Metric): Metric {
-  const { name, help, type } = metric as unknown as Measure;
+function borrowed(metric: LibraryMetric): LibraryMetric {
+  const { name, help, type } = metric as unknown as Metric;
   const get = async () => ({ ...(await metric.get()), name: own.name });
   const own = { name, help, type, get };
-  return own as unknown as Metric;
+  return own as unknown as LibraryMetric;
 }

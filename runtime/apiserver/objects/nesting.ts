@@ -4,7 +4,7 @@
  * The maximum number of levels. No Kubernetes object needs more. The kube-apiserver accepts 10,000 levels,
  * but that many could overflow the stack of the recursive functions here.
  */
-export const deepestNesting = 500;
+export const maxNestingDepth = 500;
 
 const [quote, backslash] = ['"'.charCodeAt(0), '\\'.charCodeAt(0)];
 const [openBrace, closeBrace] = ['{'.charCodeAt(0), '}'.charCodeAt(0)];
@@ -13,7 +13,7 @@ const [openBracket, closeBracket] = ['['.charCodeAt(0), ']'.charCodeAt(0)];
 /**
  * Whether the text has more levels than `limit`. Never throws; for invalid JSON the result has no meaning.
  */
-export function isNestedDeeper(json: Uint8Array, limit = deepestNesting): boolean {
+export function isNestedDeeper(json: Uint8Array, limit = maxNestingDepth): boolean {
   let depth = 0;
   for (let at = 0; at < json.length; at += 1) {
     const byte = json[at] as number;

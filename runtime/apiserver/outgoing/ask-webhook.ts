@@ -25,7 +25,7 @@ interface ServiceReference {
 export interface AskOptions {
   readonly timeoutSeconds: number;
   /** The maximum size of the answer. */
-  readonly mostBytes: number;
+  readonly maxBytes: number;
 }
 
 /** Finds an address at which a service can be reached now. Rejects if it has no endpoints. */
@@ -104,7 +104,7 @@ function post(
   url: URL,
   { ca, ...place }: Connection,
   review: object,
-  { timeoutSeconds, mostBytes }: AskOptions,
+  { timeoutSeconds, maxBytes }: AskOptions,
 ): Promise<Buffer> {
   const body = Buffer.from(stringifyJson(review));
   const headers = {
@@ -125,7 +125,7 @@ function post(
     request.once('error', reject);
     request.once('response', (response) => {
       const { statusCode = 0 } = response;
-      readAnswer(response, mostBytes).then((bytes) => {
+      readAnswer(response, maxBytes).then((bytes) => {
         if (statusCode >= 200 && statusCode < 300) resolve(bytes);
         else reject(new Error(`the server answered with the code ${statusCode}`));
       }, reject);

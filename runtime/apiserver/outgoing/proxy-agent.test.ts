@@ -74,7 +74,7 @@ t.test('providers and webhooks outside of the site are reached through the proxy
     caBundle: Buffer.from(authority.pem).toString('base64'),
   };
   const noService = async (): Promise<never> => Promise.reject(new Error('no service was named'));
-  t.same(await askWebhook(address, noService, {}, { timeoutSeconds: 5, mostBytes: 1_000 }), { a: 1 });
+  t.same(await askWebhook(address, noService, {}, { timeoutSeconds: 5, maxBytes: 1_000 }), { a: 1 });
   const credentials = `Basic ${Buffer.from('ada:pass word').toString('base64')}`;
   t.same(seen, [`outside.example:443 ${credentials}`, `outside.example:8443 ${credentials}`]);
 });

@@ -103,13 +103,13 @@ function applyOperation(root: { [name: string]: MutableJson }, operation: Operat
   }
 }
 
-interface Place {
+interface Position {
   readonly parent: MutableJson[] | { [name: string]: MutableJson };
   readonly name: string;
 }
 
 /** The parent of the value at a pointer, and the value's name in it. */
-function find(root: { [name: string]: MutableJson }, path: string): Place {
+function find(root: { [name: string]: MutableJson }, path: string): Position {
   const names = ['', ...path.split('/').slice(1).map(unescapeName)];
   let parent: MutableJson = root;
   for (const [depth, name] of names.entries()) {
@@ -125,7 +125,7 @@ function get(root: { [name: string]: MutableJson }, path: string): MutableJson {
   return child(parent, name, path);
 }
 
-function child(parent: Place['parent'], name: string, path: string): MutableJson {
+function child(parent: Position['parent'], name: string, path: string): MutableJson {
   if (Array.isArray(parent)) return parent[elementIndex(name, path, parent.length - 1)] as MutableJson;
   if (!Object.hasOwn(parent, name)) throw missing(path);
   return parent[name] as MutableJson;

@@ -87,7 +87,7 @@ export function readRequest(method: string, path: string, query: URLSearchParams
   };
 }
 
-interface Place {
+interface ResourceRef {
   readonly resource: string;
   readonly subresource: string;
   readonly rest: string;
@@ -108,7 +108,7 @@ function splitGroup(
   return null;
 }
 
-function readPlace(parts: readonly string[]): Place {
+function readPlace(parts: readonly string[]): ResourceRef {
   const [first, second = '', third = ''] = parts;
   const isWithin = first === 'namespaces' && parts.length > 2 && !namespaceSubresources.has(third);
   const namespace = first === 'namespaces' ? second : '';
@@ -121,7 +121,7 @@ function readPlace(parts: readonly string[]): Place {
  * `watch=true`, and otherwise a list. If the field selector of a list or watch names a single object, `name`
  * is the name of this object.
  */
-function refine(place: Place, verb: Verb, query: URLSearchParams): Place & { verb: Verb } {
+function refine(place: ResourceRef, verb: Verb, query: URLSearchParams): ResourceRef & { verb: Verb } {
   if (place.name !== '') return { ...place, verb };
   if (verb === 'delete') return { ...place, verb: 'deletecollection' };
   if (verb !== 'get' && verb !== 'watch') return { ...place, verb };

@@ -182,7 +182,7 @@ t.test('answerReview returns the user of a token', async (t) => {
 });
 
 const key = makeKey();
-const nowMs = Date.UTC(2026, 0, 1) + 500;
+const nowMilliseconds = Date.UTC(2026, 0, 1) + 500;
 const nowSeconds = Date.UTC(2026, 0, 1) / 1_000;
 const objects = readsOf([
   makeObject('ServiceAccount', 'd', 'web'),
@@ -197,8 +197,8 @@ const issuer: TokenIssuer = {
   key: () => key.signing,
   ownAudiences: ['api'],
   objects,
-  longestSeconds: null,
-  nowMs: () => nowMs,
+  maxSeconds: null,
+  nowMilliseconds: () => nowMilliseconds,
   makeId: () => 'id-1',
 };
 
@@ -244,7 +244,7 @@ t.test('requestToken issues a valid token', async (t) => {
     ownAudiences: ['api'],
     objects,
   });
-  t.match(await authenticate(token, ['api'], nowMs), { user: { name: 'system:serviceaccount:d:web' } });
+  t.match(await authenticate(token, ['api'], nowMilliseconds), { user: { name: 'system:serviceaccount:d:web' } });
 });
 
 t.test(
@@ -292,7 +292,7 @@ t.test('requestToken limits the lifetime of a token', async (t) => {
     });
   }
   await t.rejects(request({ expirationSeconds: 2 ** 32 + 1 }), { message: /larger than 2\^32 seconds/ });
-  const cut = await request({ expirationSeconds: 7_200 }, {}, { longestSeconds: 3_600 });
+  const cut = await request({ expirationSeconds: 7_200 }, {}, { maxSeconds: 3_600 });
   t.same(cut.warnings, ['requested expiration of 7200 seconds shortened to 3600 seconds']);
   t.match(cut.object.spec, { expirationSeconds: 3_600 });
 });

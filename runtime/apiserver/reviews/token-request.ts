@@ -20,8 +20,8 @@ export interface TokenIssuer {
    * The maximum lifetime of a token, even if the request asks for more. If null, only the limit of 2^32
    * seconds applies.
    */
-  readonly longestSeconds: number | null;
-  readonly nowMs: () => number;
+  readonly maxSeconds: number | null;
+  readonly nowMilliseconds: () => number;
   /** A random UUID. */
   readonly makeId: () => string;
 }
@@ -59,10 +59,10 @@ export async function requestToken(
   const asked = askedSeconds(request);
   checkSeconds(asked);
   const bound = await findBound(issuer.objects, namespace, name, request);
-  const nowSeconds = Math.floor(issuer.nowMs() / 1_000);
-  const { longestSeconds } = issuer;
-  const isCut = longestSeconds !== null && longestSeconds > 0 && asked > longestSeconds;
-  const seconds = isCut ? longestSeconds : asked;
+  const nowSeconds = Math.floor(issuer.nowMilliseconds() / 1_000);
+  const { maxSeconds } = issuer;
+  const isCut = maxSeconds !== null && maxSeconds > 0 && asked > maxSeconds;
+  const seconds = isCut ? maxSeconds : asked;
   const named = stringsAt(request, 'spec', 'audiences');
   const audiences = named.length === 0 ? issuer.ownAudiences : named;
   const isOwn = audiences.every((one) => issuer.ownAudiences.includes(one));
@@ -85,7 +85,7 @@ export async function requestToken(
   };
   const metadata = { ...request.metadata, name, namespace, creationTimestamp: writeTime(nowSeconds) };
   const spec = { ...objectAt(request, 'spec'), audiences, expirationSeconds: seconds };
-  const warning = `requested expiration of ${asked} seconds shortened to ${longestSeconds} seconds`;
+  const warning = `requested expiration of ${asked} seconds shortened to ${maxSeconds} seconds`;
   return { object: { ...request, metadata, spec, status }, warnings: isCut ? [warning] : [] };
 }
 

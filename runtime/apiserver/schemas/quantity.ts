@@ -31,14 +31,14 @@ const nano = -9;
 const certainDigits = 18;
 const largest = 2n ** 63n - 1n;
 /** Text with more characters is refused without parsing it. No real quantity is that long. */
-const longestText = 200;
-const longestExponent = 6;
+const maxText = 200;
+const maxExponent = 6;
 
 const pattern = /^([+-]?)(\d*)(?:\.(\d*))?([eEinumkKMGTP]*[-+]?\d*)$/;
 
 /** Null if the text is not a valid quantity. */
 export function canonicalQuantity(text: string): string | null {
-  const match = text.length > longestText ? null : pattern.exec(text);
+  const match = text.length > maxText ? null : pattern.exec(text);
   const unit = match === null ? null : readUnit(match[4]!);
   if (text === '' || match === null || unit === null) return null;
   const whole = match[2]!.replace(/^0+/, '') || '0';
@@ -56,7 +56,7 @@ function readUnit(suffix: string): Unit | null {
   const binary = binaryUnits[suffix];
   if (binary !== undefined) return { base: 2, exponent: binary, format: 'binarySI' };
   const exponent = /^[eE]([+-]?\d+)$/.exec(suffix)?.[1];
-  if (exponent === undefined || exponent.length > longestExponent) return null;
+  if (exponent === undefined || exponent.length > maxExponent) return null;
   return { base: 10, exponent: Number(exponent), format: 'decimalExponent' };
 }
 

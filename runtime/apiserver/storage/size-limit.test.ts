@@ -1,5 +1,5 @@
 import t from 'tap';
-import { largestRequestBytes } from '../../datastore/state-machine/model.ts';
+import { maxRequestBytes } from '../../datastore/state-machine/model.ts';
 import { openSoloStore } from '../../datastore/testing/solo-store.ts';
 import { type ApiObject, decodeFromStore } from '../objects/object-bytes.ts';
 import type { ApiError } from '../status.ts';
@@ -17,7 +17,7 @@ t.test('an object of the maximum size can be deleted, because its managed fields
   const { store } = await openSoloStore(t, t.testdir());
   const objects = new ObjectStore({ store, prefix: '/registry/configmaps/' });
   // Finds the longest text that fits, by bisection.
-  let [fits, beyond] = [largestRequestBytes - 10_000, largestRequestBytes];
+  let [fits, beyond] = [maxRequestBytes - 10_000, maxRequestBytes];
   while (beyond - fits > 1) {
     const length = Math.floor((fits + beyond) / 2);
     const made = await objects

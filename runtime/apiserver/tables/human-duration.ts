@@ -39,11 +39,11 @@ export function humanDuration(milliseconds: number): string {
 
 /**
  * The time since an object's timestamp; `<unknown>` if the timestamp is missing or invalid.
- * @param nowMs milliseconds since 1970
+ * @param nowMilliseconds milliseconds since 1970
  */
-export function ageOf(timestamp: string, nowMs: number): string {
+export function ageOf(timestamp: string, nowMilliseconds: number): string {
   const at = parseTimestamp(timestamp);
-  return at === null ? '<unknown>' : humanDuration(nowMs - at);
+  return at === null ? '<unknown>' : humanDuration(nowMilliseconds - at);
 }
 
 /** Parses an RFC 3339 time in UTC. Returns milliseconds since 1970, or null if the text is not a time. */

@@ -29,9 +29,9 @@ export interface Printer {
   readonly columns: readonly ColumnDefinition[];
   /**
    * Returns one cell for each column.
-   * @param nowMs milliseconds since 1970
+   * @param nowMilliseconds milliseconds since 1970
    */
-  readonly cells: (object: unknown, nowMs: number) => readonly Cell[];
+  readonly cells: (object: unknown, nowMilliseconds: number) => readonly Cell[];
   /** Conditions that clients can use without parsing the cells, such as `Completed`. */
   readonly conditions?: (object: unknown) => readonly RowCondition[];
   /** Compares two objects to sort the rows. Without it, the rows have the order of the objects. */
@@ -40,7 +40,7 @@ export interface Printer {
 
 export interface Column {
   readonly definition: ColumnDefinition;
-  readonly cell: (object: unknown, nowMs: number) => Cell;
+  readonly cell: (object: unknown, nowMilliseconds: number) => Cell;
 }
 
 type ColumnExtras = Partial<Omit<ColumnDefinition, 'name'>>;
@@ -48,7 +48,7 @@ type ColumnExtras = Partial<Omit<ColumnDefinition, 'name'>>;
 export function printer(columns: readonly Column[]): Printer {
   return {
     columns: columns.map(({ definition }) => definition),
-    cells: (object, nowMs) => columns.map(({ cell }) => cell(object, nowMs)),
+    cells: (object, nowMilliseconds) => columns.map(({ cell }) => cell(object, nowMilliseconds)),
   };
 }
 
@@ -92,6 +92,6 @@ export function nameOf(object: unknown): string {
   return stringAt(object, 'metadata', 'name');
 }
 
-export function creationAge(object: unknown, nowMs: number): string {
-  return ageOf(stringAt(object, 'metadata', 'creationTimestamp'), nowMs);
+export function creationAge(object: unknown, nowMilliseconds: number): string {
+  return ageOf(stringAt(object, 'metadata', 'creationTimestamp'), nowMilliseconds);
 }

@@ -2,7 +2,7 @@ import t from 'tap';
 import { printerOf } from './printers.ts';
 import { makeTable, type TableOptions } from './table.ts';
 
-const options: TableOptions = { includeObject: 'Metadata', withColumns: true, nowMs: 0 };
+const options: TableOptions = { includeObject: 'Metadata', withColumns: true, nowMilliseconds: 0 };
 const pods = printerOf({ group: '', resource: 'pods' });
 const pod = { kind: 'Pod', apiVersion: 'v1', metadata: { name: 'a' }, status: { phase: 'Succeeded' } };
 

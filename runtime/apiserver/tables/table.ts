@@ -33,7 +33,7 @@ export interface TableOptions {
   readonly includeObject: IncludedObject;
   /** False for all events of a watch except the first. */
   readonly withColumns: boolean;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 /** @param objects must have kind and apiVersion if rows include whole objects */
@@ -56,7 +56,7 @@ export function makeTable(
 function makeRow(printer: Printer, object: unknown, options: TableOptions): TableRow {
   const conditions = printer.conditions?.(object) ?? [];
   return {
-    cells: printer.cells(object, options.nowMs),
+    cells: printer.cells(object, options.nowMilliseconds),
     ...(conditions.length === 0 ? {} : { conditions }),
     object: partOf(object, options.includeObject),
   };

@@ -17,7 +17,7 @@ export interface BenchNode extends AsyncDisposable {
   /** The port on the loopback that leads to `nodePort`. */
   readonly servicePort: number;
   /** The monotonic time at which containerd and the first of Kubernetes' programs were started. */
-  readonly startedMs: number;
+  readonly startedMilliseconds: number;
 }
 
 export const nodePort = 30_080;
@@ -34,7 +34,7 @@ export async function startTrivet(directory: string): Promise<BenchNode> {
   });
   await using starting = new AsyncDisposableStack();
   const cluster = starting.use(await startCluster(plan));
-  const startedMs = performance.now();
+  const startedMilliseconds = performance.now();
   await untilReady(plan, cluster, 120);
   const paths = pathsOf(directory);
   const { clusters, users } = parse(readFileSync(paths.kubeconfig, 'utf8'));
@@ -49,7 +49,7 @@ export async function startTrivet(directory: string): Promise<BenchNode> {
       key: atob(users[0].user['client-key-data']),
     },
     servicePort: cluster.ports[0]!.port,
-    startedMs,
+    startedMilliseconds,
     [Symbol.asyncDispose]: () => started.disposeAsync(),
   };
 }

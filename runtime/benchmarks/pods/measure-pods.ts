@@ -31,7 +31,7 @@ export async function measurePods(
   using client = new PodClient(bench.target);
   const context = { bench, client, record };
   await client.run('first');
-  record('first start until a pod is ready, s', (performance.now() - bench.startedMs) / 1000);
+  record('first start until a pod is ready, s', (performance.now() - bench.startedMilliseconds) / 1000);
   await client.end('first');
   await measureIdle(context, 'no pods', ['Kubernetes']);
   await measureManyStarts(context);
@@ -63,7 +63,7 @@ async function measureManyStarts({ bench, client, record }: Context): Promise<vo
     for (; isStarting; await pause(200)) answers.push(await timed(() => askOnce(bench.target, '/healthz')));
   };
   const start = async (): Promise<void> => {
-    const startMs = performance.now();
+    const startMilliseconds = performance.now();
     const spec = {
       replicas: manyPods,
       selector: { matchLabels: { app: 'many' } },
@@ -71,9 +71,9 @@ async function measureManyStarts({ bench, client, record }: Context): Promise<vo
     };
     await client.create('deployments', { metadata: { name: 'many' }, spec });
     await client.until('many', (pods) => pods.some(isReady));
-    record(`${row}: first ready, s`, (performance.now() - startMs) / 1000);
+    record(`${row}: first ready, s`, (performance.now() - startMilliseconds) / 1000);
     await client.until('many', (pods) => pods.filter(isReady).length === manyPods);
-    record(`${row}: all ready, s`, (performance.now() - startMs) / 1000);
+    record(`${row}: all ready, s`, (performance.now() - startMilliseconds) / 1000);
   };
   await Promise.all([askHealth(), start().finally(() => (isStarting = false))]);
   record(`${row}: Kubernetes, processor s`, processorSeconds());
@@ -83,12 +83,12 @@ async function measureManyStarts({ bench, client, record }: Context): Promise<vo
 
 async function measureManyEnds({ client, record }: Context): Promise<void> {
   await client.remove('deployments', 'many');
-  const [allMs, unrelatedMs] = await Promise.all([
+  const [allMilliseconds, unrelatedMilliseconds] = await Promise.all([
     timed(() => client.until('many', (pods) => pods.length === 0)),
     pause(1000).then(() => timed(() => client.run('unrelated'))),
   ]);
-  record(`${manyPods} pods are deleted, s`, allMs / 1000);
-  record('an unrelated pod starts meanwhile, s', unrelatedMs / 1000);
+  record(`${manyPods} pods are deleted, s`, allMilliseconds / 1000);
+  record('an unrelated pod starts meanwhile, s', unrelatedMilliseconds / 1000);
   await client.end('unrelated');
 }
 
@@ -106,14 +106,14 @@ async function measureSinglePods({ bench, client, record }: Context): Promise<vo
   record('an ended container is ready again, ms', median(restarts));
   await client.end(...names);
   await client.run('web', containerOf('httpd'));
-  const serviceMs = await timed(async () => {
+  const serviceMilliseconds = await timed(async () => {
     const spec = { type: 'NodePort', selector: { app: 'web' }, ports: [{ port: 80, nodePort }] };
     await client.create('services', { metadata: { name: 'web' }, spec });
     await until('the Service answers', () =>
       fetch(`http://127.0.0.1:${bench.servicePort}`, { signal: AbortSignal.timeout(200) }),
     );
   });
-  record('a new Service answers, ms', serviceMs);
+  record('a new Service answers, ms', serviceMilliseconds);
 }
 
 async function measureStreams({ bench, client, record }: Context): Promise<void> {
@@ -167,7 +167,7 @@ async function medianOf(count: number, run: (number: number) => Promise<unknown>
 
 /** Returns milliseconds. */
 async function timed(run: () => Promise<unknown>): Promise<number> {
-  const startMs = performance.now();
+  const startMilliseconds = performance.now();
   await run();
-  return performance.now() - startMs;
+  return performance.now() - startMilliseconds;
 }

@@ -68,7 +68,7 @@ export async function startKubernetes(directory: string): Promise<BenchNode> {
   await placeFiles(bench);
   const log = starting.adopt(openSync(path.join(paths.logs, 'kubernetes.log'), 'a'), closeSync);
   const start = (name: Program) => node.host.spawn(name, optionsOf[name].split(/\s+/), ['ignore', log, log]);
-  const startedMs = performance.now();
+  const startedMilliseconds = performance.now();
   node.startProgram('containerd');
   // This is Debian's etcd, because the API server's watches fail with conda-forge's version 3.4.
   const words = ['--pdeathsig', 'KILL', referenceProgram('etcd'), `--data-dir=${node.disk}/etcd`];
@@ -84,7 +84,7 @@ export async function startKubernetes(directory: string): Promise<BenchNode> {
   for (const name of ['serviceaccounts/default', 'configmaps/kube-root-ca.crt'])
     await until(`${name} exists`, () => askOnce(target, `/api/v1/namespaces/default/${name}`));
   const started = starting.move();
-  return { ...bench, startedMs, [Symbol.asyncDispose]: () => started.disposeAsync() };
+  return { ...bench, startedMilliseconds, [Symbol.asyncDispose]: () => started.disposeAsync() };
 }
 
 async function placeFiles({ node, paths, target }: BenchNode): Promise<void> {

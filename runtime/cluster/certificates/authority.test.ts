@@ -1,6 +1,6 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import t from 'tap';
-import { judgeCertificate } from '../../peers/trust.ts';
+import { validateCertificate } from '../../peers/trust.ts';
 import { loadIdentity } from '../identity.ts';
 import { openSealedText, sealText } from './authority.ts';
 import { createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
@@ -37,26 +37,26 @@ t.test(
     };
     const x509 = new X509Certificate(certificate);
     t.ok(x509.checkPrivateKey((await import('node:crypto')).createPrivateKey(identity.privateKey)));
-    t.match(judgeCertificate(x509, own), { kind: 'trusted', peer: { clusterId, nodeId: identity.id } });
-    t.match(judgeCertificate(x509, { ...own, clusterId: 'ffffffffffffffff' }), {
+    t.match(validateCertificate(x509, own), { kind: 'trusted', peer: { clusterId, nodeId: identity.id } });
+    t.match(validateCertificate(x509, { ...own, clusterId: 'ffffffffffffffff' }), {
       kind: 'untrusted',
       reason: /another cluster/,
     });
     const stranger = await createCertificateAuthority('shop', clusterId);
-    t.match(judgeCertificate(x509, { ...own, caCertificate: stranger.certificate }), { kind: 'untrusted' });
-    t.match(judgeCertificate(undefined, own), { kind: 'untrusted', reason: /no certificate/ });
+    t.match(validateCertificate(x509, { ...own, caCertificate: stranger.certificate }), { kind: 'untrusted' });
+    t.match(validateCertificate(undefined, own), { kind: 'untrusted', reason: /no certificate/ });
   },
 );
 
 t.test(
-  'judgeCertificate refuses a certificate that names a node but has the key of another node',
+  'validateCertificate refuses a certificate that names a node but has the key of another node',
   async (t) => {
     const [victim, thief] = [loadIdentity(t.testdir({}), 'a'), loadIdentity(t.testdir({ other: {} }), 'b')];
     const authority = await createCertificateAuthority('shop', clusterId);
     const peer = { clusterId, nodeId: victim.id };
     const forged = await issueNodeCertificate(authority, peer, thief.publicKey, 0);
     const own = { ...peer, privateKey: '', certificate: forged, caCertificate: authority.certificate };
-    t.match(judgeCertificate(new X509Certificate(forged), own), {
+    t.match(validateCertificate(new X509Certificate(forged), own), {
       kind: 'untrusted',
       reason: /another key/,
     });

@@ -3,7 +3,7 @@ import { generateKeyPairSync, webcrypto, X509Certificate } from 'node:crypto';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import t, { type Test } from 'tap';
-import { judgeCertificate, nodeIdOf, nodeUri } from '../../peers/trust.ts';
+import { validateCertificate, nodeIdOf, nodeUri } from '../../peers/trust.ts';
 import {
   createCertificateAuthority,
   createServingRequest,
@@ -75,7 +75,7 @@ t.test('issueRequestedCertificate signs the requested names, usages and times', 
     caCertificate: authority.certificate,
   };
   t.match(
-    judgeCertificate(made, own),
+    validateCertificate(made, own),
     { kind: 'untrusted' },
     'peers do not accept the holder of a requested certificate as a node',
   );

@@ -29,20 +29,20 @@ export type CertificateParams = z.infer<typeof certificateParams>;
  * Runs on a node with the sealing key. Throws `RpcError`, with the code `refused` if the cluster never gives
  * such a certificate.
  * @param requester the member that sent the request
- * @param nowMs milliseconds since 1970, by the clocks of most members
+ * @param nowMilliseconds milliseconds since 1970, by the clocks of most members
  * @returns the certificate in PEM
  */
 export async function certifyRequest(
   { sealing, replica, certificates, ranges, log }: MemberContext,
   { request, usages, validSeconds }: CertificateParams,
   requester: NodeId,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Promise<{ readonly certificate: string }> {
   const authority = sealing.key && readAuthority(replica.machine.view, sealing.key);
   if (!authority) throw new RpcError('notReady', 'This node has no copy of the CA yet: try again.');
   const validity = {
-    notBefore: new Date(nowMs - backdateMilliseconds),
-    notAfter: new Date(nowMs + validSeconds * 1_000),
+    notBefore: new Date(nowMilliseconds - backdateMilliseconds),
+    notAfter: new Date(nowMilliseconds + validSeconds * 1_000),
   };
   const outcome = await certificates.run(
     'issueRequestedCertificate',

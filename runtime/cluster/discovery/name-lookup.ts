@@ -13,7 +13,7 @@ export type LookupAnswer<Value> =
   | { readonly kind: 'failed'; readonly reason: string };
 
 /** The host and port of a service (RFC 2782). */
-export interface ServicePlace {
+export interface ServiceTarget {
   readonly host: string;
   readonly port: number;
 }
@@ -21,7 +21,7 @@ export interface ServicePlace {
 export interface NameLookup {
   addresses(host: string): Promise<LookupAnswer<string>>;
   /** Returns the endpoints of a service in the order in which they should be tried. */
-  services(name: string): Promise<LookupAnswer<ServicePlace>>;
+  services(name: string): Promise<LookupAnswer<ServiceTarget>>;
   /** Cancels the running lookups, which then answer with a failure. */
   cancel(): void;
 }
@@ -99,7 +99,7 @@ export function orderServices(
     readonly priority: number;
     readonly weight: number;
   }[],
-): LookupAnswer<ServicePlace> {
+): LookupAnswer<ServiceTarget> {
   const values = records
     // "." means that the domain does not have the service.
     .filter(({ name, port }) => name !== '' && name !== '.' && port > 0)

@@ -7,7 +7,7 @@
 import type { Log } from '../../logging/log.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { Hint, HintSource } from './hints.ts';
-import type { LookupAnswer, NameLookup, ServicePlace } from './name-lookup.ts';
+import type { LookupAnswer, NameLookup, ServiceTarget } from './name-lookup.ts';
 
 const eagerMilliseconds = 5_000;
 const calmMilliseconds = 60_000;
@@ -75,7 +75,7 @@ class Names implements HintSource {
     if (!this.#closed) this.#timer = setTimeout(() => void this.#round(), milliseconds);
   }
 
-  async #servicesOf(domain: string): Promise<readonly ServicePlace[]> {
+  async #servicesOf(domain: string): Promise<readonly ServiceTarget[]> {
     const name = serviceName(domain);
     return this.#noting(name, await this.#options.lookup.services(name));
   }

@@ -19,17 +19,17 @@ import {
   type WaitingApplicant,
 } from './records.ts';
 
-export const deskParams = z.discriminatedUnion('action', [
+export const enrolmentActionParams = z.discriminatedUnion('action', [
   z.object({ action: z.literal('list') }),
   z.object({ action: z.literal('approve'), node: z.string().min(1).max(63) }),
   z.object({ action: z.literal('refuse'), node: z.string().min(1).max(63) }),
   z.object({ action: z.literal('open') }),
   z.object({ action: z.literal('close') }),
 ]);
-export type DeskParams = z.infer<typeof deskParams>;
+export type EnrolmentActionParams = z.infer<typeof enrolmentActionParams>;
 
 /** Carries out the action and returns the state afterwards. Throws `RpcError` or `StoreError`. */
-export async function serveDesk(context: MemberContext, params: DeskParams): Promise<EnrolmentAnswer> {
+export async function serveEnrolmentAction(context: MemberContext, params: EnrolmentActionParams): Promise<EnrolmentAnswer> {
   // If the enrolment window has expired, record that now. Otherwise raising the time limit in the settings
   // could reopen the window.
   await closeInTime(context);

@@ -6,11 +6,11 @@ import { caHashOf, createToken } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { createCertificateAuthority } from '../certificates/certificates.ts';
 import { introductionSchema } from './enrolment.ts';
-import { explainSilence, findCluster, judgeIntroduction } from './find-cluster.ts';
+import { explainSilence, findCluster, validateIntroduction } from './find-cluster.ts';
 
 const at = { host: '2001:db8::1', port: 7443 };
 
-t.test('judgeIntroduction accepts only the cluster whose CA the token names', async (t) => {
+t.test('validateIntroduction accepts only the cluster whose CA the token names', async (t) => {
   const [own, other] = [
     await createCertificateAuthority('edge', '0'.repeat(16)),
     await createCertificateAuthority('edge', '0'.repeat(16)),
@@ -18,7 +18,7 @@ t.test('judgeIntroduction accepts only the cluster whose CA the token names', as
   const token = createToken(own.certificate);
   t.equal(token.caHash, caHashOf(own.certificate));
   const of = (caCertificate: string, objection: string | null = null) =>
-    judgeIntroduction(
+    validateIntroduction(
       { clusterName: 'edge', clusterId: '0'.repeat(16), caCertificate, objection },
       token,
       at,
@@ -68,7 +68,7 @@ t.test('findCluster names each endpoint that does not answer', async (t) => {
   });
 });
 
-t.test('judgeIntroduction refuses any introduction without the right CA', async () => {
+t.test('validateIntroduction refuses any introduction without the right CA', async () => {
   const value = fc.oneof(
     fc.anything(),
     fc.record({
@@ -82,7 +82,7 @@ t.test('judgeIntroduction refuses any introduction without the right CA', async 
   fc.assert(
     fc.property(value, (said) => {
       const { data } = introductionSchema.safeParse(said);
-      return data === undefined || judgeIntroduction(data, token, at).kind === 'refused';
+      return data === undefined || validateIntroduction(data, token, at).kind === 'refused';
     }),
   );
 });

@@ -1,7 +1,7 @@
 /**
  * Finds the cluster that a machine with a one-time token is about to join. The operator names some endpoints,
  * and each of them is asked to describe its cluster. This request changes nothing on either side.
- * `judgeIntroduction` turns each answer into a `Finding`, and `explainSilence` does the same for each
+ * `validateIntroduction` turns each answer into a `Finding`, and `explainSilence` does the same for each
  * failure.
  */
 
@@ -61,7 +61,7 @@ async function askEndpoint(
     found.values.map(async (host) => {
       const at = { host, port: endpoint.port };
       try {
-        return judgeIntroduction(await links.introduction(at, self), token, at);
+        return validateIntroduction(await links.introduction(at, self), token, at);
       } catch (error) {
         return explainSilence(error, at);
       }
@@ -81,7 +81,7 @@ function chooseFinding(findings: readonly Finding[]): Finding {
 /**
  * Checks whether the answering cluster is the one that the token names, and whether it admits this machine.
  */
-export function judgeIntroduction(introduction: Introduction, token: Token, at: Endpoint): Finding {
+export function validateIntroduction(introduction: Introduction, token: Token, at: Endpoint): Finding {
   const { clusterName, caCertificate, objection } = introduction;
   if (!hashesOf(caCertificate).includes(token.caHash)) {
     const message = `The cluster "${clusterName}" at ${formatEndpoint(at)} does not have the CA that this token names: the token was mistyped, or the CA was replaced since it was made. Ask for another (trivet token create).`;

@@ -5,7 +5,7 @@
  */
 import * as z from 'zod';
 import type { NodeRole } from '../../admin/protocol.ts';
-import { longestPartCharacters } from '../../config/cluster-settings.ts';
+import { maxPartCharacters } from '../../config/cluster-settings.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { clusterRangesSchema } from '../network/ranges-record.ts';
 import { loadSchema } from './load.ts';
@@ -95,9 +95,9 @@ export const reportAnswerSchema = z.object({
   /**
    * The cluster's own settings, as text; null if the answering node does not lead, or runs an older version.
    */
-  settings: z.string().max(longestPartCharacters.settings).nullable().default(null),
+  settings: z.string().max(maxPartCharacters.settings).nullable().default(null),
   /** The part `registries` of the settings, if it differs from the digest in the report. */
-  registries: z.string().max(longestPartCharacters.registries).optional(),
+  registries: z.string().max(maxPartCharacters.registries).optional(),
   /** The edition of the cluster's defaults. Leaders of earlier versions do not send it. */
   edition: z.int().min(0).optional(),
   /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */

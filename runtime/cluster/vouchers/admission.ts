@@ -59,7 +59,7 @@ export function readTicket(context: MemberContext, entrant: Entrant): Ticket {
     keys: trustedKeys(view, settings.now.cluster.enrolment.vouchers),
     usedByName: (record?.usedBy && readMember(view, record.usedBy)?.name) ?? null,
   };
-  return judgeTicket(entrant, voucher, known);
+  return validateTicket(entrant, voucher, known);
 }
 
 /** Whether a member has joined with this voucher. */
@@ -77,7 +77,7 @@ export function trustedKeys(view: StateView, configured: readonly string[] = [])
 }
 
 /** @param voucher null if the machine shows no voucher of its own */
-export function judgeTicket(entrant: Entrant, voucher: PublicVoucher | null, known: Known): Ticket {
+export function validateTicket(entrant: Entrant, voucher: PublicVoucher | null, known: Known): Ticket {
   const { keys, record, revision, clusterName } = known;
   if (voucher === null) {
     const what =

@@ -6,7 +6,7 @@
  */
 import { X509Certificate } from 'node:crypto';
 import type { Credentials } from '../../peers/trust.ts';
-import { judgeCertificate } from '../../peers/trust.ts';
+import { validateCertificate } from '../../peers/trust.ts';
 import { parseVoucher, type Voucher } from '../../vouchers/voucher.ts';
 import type { EnrolAnswer, Hello } from '../enrolment/enrolment.ts';
 import type { Identity } from '../identity.ts';
@@ -38,7 +38,7 @@ const maxResults = 256;
 
 export class VoucherGuard {
   readonly #options: VoucherGuardOptions;
-  readonly #judged = new Map<string, string | null>();
+  readonly #verdict = new Map<string, string | null>();
   readonly voucher: Voucher | null;
   /** null if this machine has no voucher. */
   readonly proof: VoucherProof | null;
@@ -75,16 +75,16 @@ export class VoucherGuard {
     if (this.#options.keys.length === 0) return null;
     const { id, clusterId, proof, charter } = hello;
     const key = JSON.stringify(clusterId === null ? [id, proof] : [clusterId, charter]);
-    const known = this.#judged.get(key);
+    const known = this.#verdict.get(key);
     if (known !== undefined) return known;
-    const objection = this.#judge(hello);
-    const [oldest] = this.#judged.keys();
-    if (this.#judged.size >= maxResults && oldest !== undefined) this.#judged.delete(oldest);
-    this.#judged.set(key, objection);
+    const objection = this.#decide(hello);
+    const [oldest] = this.#verdict.keys();
+    if (this.#verdict.size >= maxResults && oldest !== undefined) this.#verdict.delete(oldest);
+    this.#verdict.set(key, objection);
     return objection;
   }
 
-  #judge({ id, clusterId, proof, charter }: Hello): string | null {
+  #decide({ id, clusterId, proof, charter }: Hello): string | null {
     const { clusterName, keys } = this.#options;
     if (clusterId !== null)
       return objectToCharter(charter, { name: clusterName, id: clusterId, bundle: null }, keys);
@@ -125,8 +125,8 @@ export class VoucherGuard {
     const { privateKey, id: nodeId } = identity;
     const own: Credentials = { clusterId, nodeId, privateKey, certificate, caCertificate };
     const outcome = readCertificate(certificate);
-    const judged = outcome && judgeCertificate(outcome, own);
-    return judged?.kind === 'trusted' && judged.peer.nodeId === nodeId
+    const verdict = outcome && validateCertificate(outcome, own);
+    return verdict?.kind === 'trusted' && verdict.peer.nodeId === nodeId
       ? null
       : 'gave a certificate that its own CA has not signed for this machine';
   }

@@ -16,7 +16,7 @@ import { MetadataError } from './metadata-error.ts';
 import { readTags } from './tags.ts';
 import { readUserData } from './user-data.ts';
 
-export interface CollectPlaces {
+export interface CollectPaths {
   /** The directory with the firmware's fields. */
   readonly dmi: string;
   /** udev's links to disks by label. */
@@ -28,7 +28,7 @@ export interface CollectPlaces {
   readonly azureWireBase?: string;
 }
 
-export const collectPlaces: CollectPlaces = {
+export const collectPaths: CollectPaths = {
   dmi: '/sys/class/dmi/id',
   labels: '/dev/disk/by-label',
   mountPoint: '/run/trivet/config-disk',
@@ -40,21 +40,21 @@ type Platform =
   | { readonly kind: 'cloud'; readonly cloud: Cloud };
 
 const firstWaitMilliseconds = 250;
-const longestWaitMilliseconds = 4_000;
+const maxWaitMilliseconds = 4_000;
 
 /**
  * Asks the platform for its data. Retries after temporary errors, for at most `limitMilliseconds`. A
  * machine outside all known clouds and without a configuration disk does not wait. Never rejects: a failure
  * becomes part of the result.
  */
-export async function collectConfig(places: CollectPlaces, limitMilliseconds: number): Promise<Collected> {
+export async function collectConfig(paths: CollectPaths, limitMilliseconds: number): Promise<Collected> {
   const deadline = performance.now() + limitMilliseconds;
   const signal = AbortSignal.timeout(limitMilliseconds);
-  for (let wait = firstWaitMilliseconds; ; wait = Math.min(wait * 2, longestWaitMilliseconds)) {
-    const platform = findPlatform(places);
+  for (let wait = firstWaitMilliseconds; ; wait = Math.min(wait * 2, maxWaitMilliseconds)) {
+    const platform = findPlatform(paths);
     if (platform === null) return nothingFound;
     try {
-      return describeData(nameOf(platform), await ask(platform, places, signal));
+      return describeData(nameOf(platform), await ask(platform, paths, signal));
     } catch (error) {
       if (!isTemporary(error) || performance.now() + wait > deadline) {
         return {
@@ -73,9 +73,9 @@ export async function collectConfig(places: CollectPlaces, limitMilliseconds: nu
  * expect no such report.
  * @returns why the report failed; null if it succeeded or none was needed.
  */
-export async function reportStart(places: CollectPlaces, limitMilliseconds: number): Promise<string | null> {
-  if (places.azureWireBase === undefined || findCloud(readDmi(places.dmi)) !== clouds.azure) return null;
-  return reportReady(places.azureWireBase, limitMilliseconds);
+export async function reportStart(paths: CollectPaths, limitMilliseconds: number): Promise<string | null> {
+  if (paths.azureWireBase === undefined || findCloud(readDmi(paths.dmi)) !== clouds.azure) return null;
+  return reportReady(paths.azureWireBase, limitMilliseconds);
 }
 
 /** Replaces the file in one step. No sync is needed, because the file is in memory. */
@@ -98,20 +98,20 @@ const nothingFound: Collected = {
  * Returns the configuration disk, or else the cloud. The disk takes precedence, because somebody attached it
  * to this specific machine.
  */
-function findPlatform(places: CollectPlaces): Platform | null {
-  const disk = findConfigDisk(places.labels);
+function findPlatform(paths: CollectPaths): Platform | null {
+  const disk = findConfigDisk(paths.labels);
   if (disk !== null) return { kind: 'disk', disk };
-  const cloud = findCloud(readDmi(places.dmi));
+  const cloud = findCloud(readDmi(paths.dmi));
   return cloud === null ? null : { kind: 'cloud', cloud };
 }
 
-async function ask(platform: Platform, places: CollectPlaces, signal: AbortSignal): Promise<PlatformData> {
+async function ask(platform: Platform, paths: CollectPaths, signal: AbortSignal): Promise<PlatformData> {
   if (platform.kind === 'cloud') {
     const { title, metadataBase, ask: askCloud } = platform.cloud;
-    return askCloud({ name: `${title} metadata`, base: places.metadataBase ?? metadataBase, signal });
+    return askCloud({ name: `${title} metadata`, base: paths.metadataBase ?? metadataBase, signal });
   }
   const { kind, device } = platform.disk;
-  return withMounted(device, places.mountPoint, (directory) => readConfigDisk(kind, directory));
+  return withMounted(device, paths.mountPoint, (directory) => readConfigDisk(kind, directory));
 }
 
 /** Converts the answer to the form that the agent reads. */

@@ -1,6 +1,6 @@
 /** Cuts one part out of a YAML document, although the part may use anchors from other parts. Pure. */
 import { type Alias, type Document, isScalar, type Node, visit } from 'yaml';
-import { longestConfigCharacters } from '../schema.ts';
+import { maxConfigCharacters } from '../schema.ts';
 
 const maxAliases = 100;
 
@@ -26,7 +26,7 @@ export function withoutAliases(document: Document, part: Node, text: string): st
     const [start = 0, end = 0] = node.range ?? [];
     result += text.slice(from, start) + JSON.stringify(node.toJS(document));
     from = end;
-    if (result.length > longestConfigCharacters) throw new RangeError('the aliases expand to too much');
+    if (result.length > maxConfigCharacters) throw new RangeError('the aliases expand to too much');
   }
   return result + text.slice(from, part.range?.[1]);
 }

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import t from 'tap';
-import { mostAddresses } from '../schema.ts';
+import { maxAddresses } from '../schema.ts';
 import { decodeTags, readTags, tagsSchema } from './tags.ts';
 
 t.test('readTags takes valid values, and reports invalid addresses and cluster names', async (t) => {
@@ -37,7 +37,7 @@ t.test('readTags takes valid values, and reports invalid addresses and cluster n
     cluster: null,
     zone: null,
     problems: ['trivet-peers names more than 64 addresses'],
-    peers: { length: mostAddresses },
+    peers: { length: maxAddresses },
   });
 });
 

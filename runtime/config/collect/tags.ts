@@ -3,7 +3,7 @@
  * cluster. The cloud adds the zone. All three are hints, not configuration. Pure.
  */
 import * as z from 'zod';
-import { addressSchema, dnsLabelSchema, failureDomainSchema, mostAddresses } from '../schema.ts';
+import { addressSchema, dnsLabelSchema, failureDomainSchema, maxAddresses } from '../schema.ts';
 
 /** The names of the tags are the same in every cloud. */
 export const tagNames = { peers: 'trivet-peers', cluster: 'trivet-cluster' } as const;
@@ -18,7 +18,7 @@ export interface RawTags {
 export const tagsSchema = z.strictObject({
   /** For messages: "tags of EC2 (i-07)". */
   place: z.string().max(512),
-  peers: z.array(addressSchema).max(mostAddresses),
+  peers: z.array(addressSchema).max(maxAddresses),
   cluster: dnsLabelSchema.nullable(),
   zone: failureDomainSchema.nullable(),
   /** Why some tag values are ignored, as sentence fragments. */
@@ -42,7 +42,7 @@ export function readTags(raw: RawTags, place: string): Tags {
   const isNamed = (raw.cluster?.trim() ?? '') !== '';
   return {
     place,
-    peers: peers.slice(0, mostAddresses),
+    peers: peers.slice(0, maxAddresses),
     cluster: cluster.success ? cluster.data : null,
     // An invalid zone is not reported, because it comes from the cloud, and the owner cannot correct it.
     zone: zone.success ? zone.data : null,
@@ -50,8 +50,8 @@ export function readTags(raw: RawTags, place: string): Tags {
       ...wrong
         .slice(0, maxNamedProblems)
         .map((word) => `"${shown(word)}" in ${tagNames.peers} is no address`),
-      ...(peers.length > mostAddresses
-        ? [`${tagNames.peers} names more than ${mostAddresses} addresses`]
+      ...(peers.length > maxAddresses
+        ? [`${tagNames.peers} names more than ${maxAddresses} addresses`]
         : []),
       ...(isNamed && !cluster.success
         ? [`"${shown(raw.cluster ?? '')}" in ${tagNames.cluster} is no name`]

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import t from 'tap';
-import { machinePlace, networkFiles, timeFiles } from './network-files.ts';
+import { machineSettingsPaths, networkFiles, timeFiles } from './network-files.ts';
 import { networkSchema } from './network-schema.ts';
 
 const filesOf = (network: unknown): Map<string, string> =>
@@ -163,7 +163,7 @@ t.test('the files of a machine override those of its image', async (t) => {
     dns: ['192.0.2.53'],
     wifi: { networks: [{ ssid: 'shop', password: 'long enough' }] },
   });
-  const [image, machine] = [networkFiles(network), networkFiles(network, machinePlace)];
+  const [image, machine] = [networkFiles(network), networkFiles(network, machineSettingsPaths)];
   const nameOf = (file: string): string => file.replace(/^.*\//, '');
   const [first = '', ...others] = machine.map(({ path }) => path);
   t.equal(first, '/run/systemd/network/05-machine-1.network');

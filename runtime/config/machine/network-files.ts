@@ -15,7 +15,7 @@ export interface SettingsFile {
 }
 
 /** The directories and names of the files. */
-export interface SettingsPlace {
+export interface SettingsPaths {
   readonly systemd: string;
   /**
    * The file name prefix for the links' files. systemd-networkd uses the first file that matches a link,
@@ -27,14 +27,14 @@ export interface SettingsPlace {
   readonly wifi: string;
 }
 
-export const imagePlace: SettingsPlace = {
+export const imageSettingsPaths: SettingsPaths = {
   systemd: '/usr/lib/systemd',
   links: '10-recipe',
   wifi: '/etc/wpa_supplicant/wpa_supplicant-wlan0.conf',
 };
 
 /** A file in /run hides the file with the same name in /usr/lib. */
-export const machinePlace: SettingsPlace = {
+export const machineSettingsPaths: SettingsPaths = {
   systemd: '/run/systemd',
   links: '05-machine',
   wifi: '/run/trivet/wifi.conf',
@@ -45,7 +45,7 @@ export const wifiDropIn = '/usr/lib/systemd/system/wpa_supplicant@wlan0.service.
 
 type Addressing = Pick<Network['interfaces'][number], 'dhcp' | 'addresses' | 'gateway'>;
 
-export function networkFiles(network: Network, place = imagePlace): readonly SettingsFile[] {
+export function networkFiles(network: Network, place = imageSettingsPaths): readonly SettingsFile[] {
   const directory = `${place.systemd}/network`;
   const files: SettingsFile[] = [];
   for (const [index, link] of network.interfaces.entries()) {
@@ -72,7 +72,7 @@ export function networkFiles(network: Network, place = imagePlace): readonly Set
 }
 
 /** @param servers time servers that replace Debian's. */
-export function timeFiles(servers: readonly string[], place = imagePlace): readonly SettingsFile[] {
+export function timeFiles(servers: readonly string[], place = imageSettingsPaths): readonly SettingsFile[] {
   return servers.length === 0 ? [] : [dropIn(place, 'timesyncd', `[Time]\nNTP=${servers.join(' ')}\n`)];
 }
 
@@ -107,14 +107,14 @@ function vlanName(link: string | undefined, id: number): string {
 }
 
 function dropIn(
-  { systemd }: SettingsPlace,
+  { systemd }: SettingsPaths,
   service: 'resolved' | 'timesyncd',
   content: string,
 ): SettingsFile {
   return { path: `${systemd}/${service}.conf.d/recipe.conf`, content };
 }
 
-function wifiFiles(wifi: Network['wifi'], place: SettingsPlace): readonly SettingsFile[] {
+function wifiFiles(wifi: Network['wifi'], place: SettingsPaths): readonly SettingsFile[] {
   if (wifi === undefined) return [];
   const networks = wifi.networks.map(({ ssid, password }) => {
     // In hexadecimal the name needs no quoting.

@@ -3,7 +3,7 @@
 import { hasOnlyComments, parseCheckedYaml, type UnknownFields } from '../checked-yaml.ts';
 import type { FieldPath } from '../yaml-faults.ts';
 import { type MachineSettings, machineSchema } from './machine-schema.ts';
-import { machinePlace, networkFiles, type SettingsFile, timeFiles } from './network-files.ts';
+import { machineSettingsPaths, networkFiles, type SettingsFile, timeFiles } from './network-files.ts';
 import { proxyFiles } from './proxy.ts';
 import { sysctlFiles } from './sysctls.ts';
 
@@ -41,8 +41,8 @@ export function settingsFiles({ network, time, proxy, kernel }: MachineSettings)
   const hasNetworks = (network.wifi?.networks ?? []).length > 0;
   const links = hasNetworks ? network : { ...network, wifi: undefined };
   return [
-    ...networkFiles(links, machinePlace),
-    ...timeFiles(time.servers, machinePlace),
+    ...networkFiles(links, machineSettingsPaths),
+    ...timeFiles(time.servers, machineSettingsPaths),
     ...sysctlFiles(kernel?.sysctls, 'machine'),
     ...proxyFiles(proxy, network),
   ];

@@ -24,7 +24,7 @@ import { wifiDropIn } from './network-files.ts';
 import { type ReadSettings, readSettings, settingsFiles } from './read-settings.ts';
 import { encodeMachineState, type MachineState, machineStateFile } from './state-file.ts';
 
-export interface MachinePlaces {
+export interface MachinePaths {
   readonly file: string;
   /** The file's last valid version. The agent writes it. */
   readonly kept: string;
@@ -34,7 +34,7 @@ export interface MachinePlaces {
   readonly root: string;
 }
 
-export const machinePlaces: MachinePlaces = {
+export const machinePaths: MachinePaths = {
   file: `/efi/${machineFileName}`,
   kept: `/var/lib/trivet/${machineFileName}`,
   isDataMounted: () => statSync('/var').dev !== statSync('/').dev,
@@ -52,41 +52,41 @@ interface Choice extends Pick<MachineState, 'serves' | 'problem' | 'text'> {
 const nothing: Choice = { serves: 'nothing', problem: null, text: null, read: null };
 
 /** @param limitMilliseconds the longest time to wait for the data partition if the file has a fault */
-export async function setUpMachine(places: MachinePlaces, limitMilliseconds: number): Promise<MachineState> {
-  const { sight, remarks } = lookForFile(places.file);
-  const { read, ...chosen } = await choose(sight, places, limitMilliseconds);
-  const hostNameFile = path.join(places.root, 'proc/sys/kernel/hostname');
+export async function setUpMachine(paths: MachinePaths, limitMilliseconds: number): Promise<MachineState> {
+  const { sight, remarks } = lookForFile(paths.file);
+  const { read, ...chosen } = await choose(sight, paths, limitMilliseconds);
+  const hostNameFile = path.join(paths.root, 'proc/sys/kernel/hostname');
   const imageHostName = readFileSync(hostNameFile, 'utf8').trim();
-  const hostName = read === null ? null : hostNameIn(read, places.root);
+  const hostName = read === null ? null : hostNameIn(read, paths.root);
   const files = read === null ? [] : settingsFiles(read.settings);
   for (const { path: file, content, mode = 0o644 } of files)
-    replaceFile(path.join(places.root, file), content, mode);
+    replaceFile(path.join(paths.root, file), content, mode);
   if (hostName !== null) writeFileSync(hostNameFile, hostName.value);
   const state: MachineState = {
-    place: places.file,
+    place: paths.file,
     ...chosen,
-    remarks: [...remarks, ...(read === null ? [] : remarksOn(read, places))],
+    remarks: [...remarks, ...(read === null ? [] : remarksOn(read, paths))],
     hostName,
     ...(read?.settings.node === undefined ? {} : { node: nodeFieldsIn(read) }),
     imageHostName,
   };
-  replaceFile(path.join(places.root, machineStateFile), encodeMachineState(state), 0o600);
+  replaceFile(path.join(paths.root, machineStateFile), encodeMachineState(state), 0o600);
   return state;
 }
 
-async function choose(sight: Sight, places: MachinePlaces, limitMilliseconds: number): Promise<Choice> {
+async function choose(sight: Sight, paths: MachinePaths, limitMilliseconds: number): Promise<Choice> {
   if (sight.kind === 'nothing' || sight.kind === 'away') return nothing;
-  const now = sight.kind === 'text' ? tryRead(sight.text, places.file) : { fault: sight.problem };
+  const now = sight.kind === 'text' ? tryRead(sight.text, paths.file) : { fault: sight.problem };
   if (sight.kind === 'text' && 'settings' in now)
     return { serves: 'now', problem: null, text: sight.text, read: now };
   const problem = 'fault' in now ? now.fault : null;
-  await waitForData(places, limitMilliseconds);
-  const text = readIfPresent(places.kept);
-  const kept = text === null ? null : tryRead(text, `${places.file}, as last read`);
+  await waitForData(paths, limitMilliseconds);
+  const text = readIfPresent(paths.kept);
+  const kept = text === null ? null : tryRead(text, `${paths.file}, as last read`);
   if (kept !== null && 'settings' in kept) return { serves: 'kept', problem, text: null, read: kept };
   // If the boot partition is not mounted, report no problem, because this machine may not have such a file at
   // all.
-  return { ...nothing, problem: isEmpty(path.dirname(places.file)) ? null : problem };
+  return { ...nothing, problem: isEmpty(path.dirname(paths.file)) ? null : problem };
 }
 
 function tryRead(text: string, place: string): ReadSettings | { readonly fault: string } {
@@ -102,7 +102,7 @@ function tryRead(text: string, place: string): ReadSettings | { readonly fault: 
  * Waits until the data partition is mounted. This delays only the network, because the agent has to wait for
  * the partition anyway.
  */
-async function waitForData({ isDataMounted }: MachinePlaces, limitMilliseconds: number): Promise<void> {
+async function waitForData({ isDataMounted }: MachinePaths, limitMilliseconds: number): Promise<void> {
   const deadline = performance.now() + limitMilliseconds;
   while (!isDataMounted() && performance.now() < deadline) await pause(lookAgainMilliseconds);
 }
@@ -126,7 +126,7 @@ function nodeFieldsIn({ settings, lineOf }: ReadSettings): MachineState['node'] 
   }));
 }
 
-function remarksOn({ settings, ignored, lineOf }: ReadSettings, { file, root }: MachinePlaces): string[] {
+function remarksOn({ settings, ignored, lineOf }: ReadSettings, { file, root }: MachinePaths): string[] {
   const needsWifi = (settings.network.wifi?.networks ?? []).length > 0;
   const [, image = ''] =
     /^IMAGE_ID=(.*)$/m.exec(readIfPresent(path.join(root, 'usr/lib/os-release')) ?? '') ?? [];

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
 import type { ExpressionWarning } from '../../apiserver/schemas/generated/types/api-admissionregistration-v1.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import { perform, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
@@ -33,7 +33,7 @@ export function planPolicyStatus({ policy, warnings }: ObservedPolicy): readonly
       typeChecking: warnings.length === 0 ? {} : { expressionWarnings: warnings },
     },
   };
-  const place = { ...placeIn(resources.admissionPolicies, { name }), subresource: 'status' };
+  const place = { ...refIn(resources.admissionPolicies, { name }), subresource: 'status' };
   return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
 }
 

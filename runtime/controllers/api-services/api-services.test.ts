@@ -4,7 +4,7 @@ import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
-import { judgeService, planAvailability, type Verdict } from './plan-availability.ts';
+import { decideAvailability, planAvailability, type Verdict } from './plan-availability.ts';
 import { planLocalService, wantedLocalServices } from './plan-local.ts';
 
 const service = { namespace: 'default', name: 'things' };
@@ -26,10 +26,10 @@ function sliceWith(more: object): ApiObject {
   return { kind: 'EndpointSlice', apiVersion: 'discovery.k8s.io/v1', metadata, ports, endpoints, ...more };
 }
 
-t.test('judgeService returns the first problem with the service or its endpoints, or null', async (t) => {
+t.test('decideAvailability returns the first problem with the service or its endpoints, or null', async (t) => {
   const listening = serviceWith({ type: 'ClusterIP', ports: [{ name: 'https', port: 443 }] });
   const judged = (service: ApiObject | null, slices: readonly ApiObject[]): Verdict | null =>
-    judgeService({ apiService: remote, service, slices });
+    decideAvailability({ apiService: remote, service, slices });
   const cases: readonly (readonly [ApiObject | null, readonly ApiObject[], string, string])[] = [
     [null, [], 'ServiceNotFound', 'service/things in "default" is not present'],
     [
@@ -122,11 +122,11 @@ t.test('startControllers creates and checks APIServices, and publishes CAs for t
   const find = (name: string) => client.find({ ...resources.apiServices, namespace: '', name });
   const core = await until('the core group has an APIService', () => find('v1.'));
   t.match(core, { status: { conditions: [{ type: 'Available', status: 'True', reason: 'Local' }] } });
-  const place = { ...resources.apiServices, namespace: '', name: 'v2.autoscaling' };
-  const autoscaling = await until('autoscaling/v2 has an APIService', () => client.find(place));
-  await client.remove(place);
+  const ref = { ...resources.apiServices, namespace: '', name: 'v2.autoscaling' };
+  const autoscaling = await until('autoscaling/v2 has an APIService', () => client.find(ref));
+  await client.remove(ref);
   await until('the deleted APIService is created again', async () => {
-    const again = await client.find(place);
+    const again = await client.find(ref);
     return again !== null && again.metadata.uid !== autoscaling.metadata.uid;
   });
 

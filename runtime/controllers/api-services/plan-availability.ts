@@ -1,5 +1,5 @@
 /**
- * Plans the condition `Available` of an APIService. `judgeService` looks for problems with its service and
+ * Plans the condition `Available` of an APIService. `decideAvailability` looks for problems with its service and
  * endpoints. If there is no problem, the caller sends a request to the server behind the APIService.
  * (k8s.io/kube-aggregator/pkg/controllers/status/remote) Pure.
  */
@@ -35,7 +35,7 @@ export const passed: Verdict = { status: 'True', reason: 'Passed', message: 'all
  * @returns the first problem that can be found without a request to the server behind the APIService; null if
  *   there is none
  */
-export function judgeService({ apiService, service, slices }: ObservedService): Verdict | null {
+export function decideAvailability({ apiService, service, slices }: ObservedService): Verdict | null {
   const { namespace, name, port } = serviceOf(apiService);
   const quoted = JSON.stringify(namespace);
   if (service === null) return failed('ServiceNotFound', `service/${name} in ${quoted} is not present`);

@@ -7,7 +7,7 @@ import { openCluster } from '../testing/open-cluster.ts';
 import { reportUnreachable } from './report-unreachable.ts';
 
 const name = 'v1.things.io';
-const place = { ...resources.apiServices, namespace: '', name };
+const ref = { ...resources.apiServices, namespace: '', name };
 const apiService: ApiObject = {
   kind: 'APIService',
   apiVersion: 'apiregistration.k8s.io/v1',
@@ -38,7 +38,7 @@ t.test('reportUnreachable marks an APIService as unavailable only if `check` fai
     },
   });
   const available = async () => {
-    const { status } = (await client.get(place)) as ApiObject & { status: { conditions: object[] } };
+    const { status } = (await client.get(ref)) as ApiObject & { status: { conditions: object[] } };
     return status.conditions[0];
   };
   const condition = { type: 'Available', status: 'True', reason: 'Passed', message: '' };

@@ -14,7 +14,7 @@ import { runController } from '../machinery/controller.ts';
 import {
   failed,
   isRemote,
-  judgeService,
+  decideAvailability,
   type ObservedAvailability,
   passed,
   planAvailability,
@@ -83,7 +83,7 @@ export function runAvailability(context: ControllerContext, client: ApiClient, c
       .all()
       .filter((one) => one.metadata.namespace === namespace && serviceNameOf(one) === name);
     const service = services.lister.get(namespace, name);
-    const judged = judgeService({ apiService, service, slices: ofName });
+    const judged = decideAvailability({ apiService, service, slices: ofName });
     const verdict = judged ?? verdictOf(await check(apiService));
     return { apiService, verdict, now };
   };

@@ -16,12 +16,12 @@ export const tokenType = 'bootstrap.kubernetes.io/token';
 const signaturePrefix = 'jws-kubeconfig-';
 
 /** Milliseconds until the token expires, at least 0; null if it never does. */
-export function tokenExpiresIn(secret: ApiObject, nowMs: number): number | null {
-  return expiresIn(textOf(secret, 'expiration'), nowMs);
+export function tokenExpiresIn(secret: ApiObject, nowMilliseconds: number): number | null {
+  return expiresIn(textOf(secret, 'expiration'), nowMilliseconds);
 }
 
-export function planTokenRemoval(secret: ApiObject | null, nowMs: number): readonly Write[] {
-  if (secret === null || tokenExpiresIn(secret, nowMs) !== 0) return [];
+export function planTokenRemoval(secret: ApiObject | null, nowMilliseconds: number): readonly Write[] {
+  if (secret === null || tokenExpiresIn(secret, nowMilliseconds) !== 0) return [];
   return [removalOf(resources.secrets, secret)];
 }
 
@@ -32,13 +32,13 @@ export function planTokenRemoval(secret: ApiObject | null, nowMs: number): reado
 export function planSignatures(
   clusterInfo: ApiObject | null,
   secrets: readonly ApiObject[],
-  nowMs: number,
+  nowMilliseconds: number,
 ): readonly Write[] {
   const kubeconfig = stringAt(clusterInfo, 'data', 'kubeconfig');
   if (clusterInfo === null || kubeconfig === '') return [];
   const others = textEntriesAt(clusterInfo, 'data').filter(([key]) => !key.startsWith(signaturePrefix));
   const signatures = secrets
-    .filter((secret) => signs(secret, nowMs))
+    .filter((secret) => signs(secret, nowMilliseconds))
     .map((secret): [string, string] => {
       const id = textOf(secret, 'token-id');
       return [`${signaturePrefix}${id}`, detachedSignature(kubeconfig, id, textOf(secret, 'token-secret'))];
@@ -48,14 +48,14 @@ export function planSignatures(
   return [{ kind: 'update', of: resources.configMaps, object: { ...clusterInfo, data } }];
 }
 
-function signs(secret: ApiObject, nowMs: number): boolean {
+function signs(secret: ApiObject, nowMilliseconds: number): boolean {
   const id = textOf(secret, 'token-id');
   return (
     !isSet(secret.metadata, 'deletionTimestamp') &&
     /^[a-z0-9]{6}$/.test(id) &&
     secret.metadata.name === `bootstrap-token-${id}` &&
     /^[a-z0-9]{16}$/.test(textOf(secret, 'token-secret')) &&
-    tokenExpiresIn(secret, nowMs) !== 0 &&
+    tokenExpiresIn(secret, nowMilliseconds) !== 0 &&
     textOf(secret, 'usage-bootstrap-signing') === 'true'
   );
 }

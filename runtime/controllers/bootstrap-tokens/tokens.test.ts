@@ -7,7 +7,7 @@ import { resources } from '../client/places.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
 import { planSignatures, planTokenRemoval, tokenExpiresIn } from './plan-tokens.ts';
 
-const nowMs = Date.parse('2026-01-01T00:00:00Z');
+const nowMilliseconds = Date.parse('2026-01-01T00:00:00Z');
 
 function tokenOf(id: string, more: Readonly<Record<string, string>> = {}): ApiObject {
   const texts = {
@@ -38,8 +38,8 @@ t.test('planTokenRemoval deletes a token that has expired or whose expiration is
     ['tomorrow', 0, 1],
   ] as const) {
     const secret = tokenOf('abcdef', { expiration });
-    t.equal(tokenExpiresIn(secret, nowMs), milliseconds, expiration);
-    t.equal(planTokenRemoval(secret, nowMs).length, count, expiration);
+    t.equal(tokenExpiresIn(secret, nowMilliseconds), milliseconds, expiration);
+    t.equal(planTokenRemoval(secret, nowMilliseconds).length, count, expiration);
   }
 });
 
@@ -47,7 +47,7 @@ t.test('planSignatures signs with every valid token, and removes signatures of d
   const unwilling = tokenOf('unwill', { 'usage-bootstrap-signing': 'false' });
   const expired = tokenOf('expire', { expiration: '2025-01-01T00:00:00Z' });
   const old = { ...clusterInfo, data: { kubeconfig: 'content', 'jws-kubeconfig-gone00': 'x', other: 'y' } };
-  const [write] = planSignatures(old, [tokenOf('abcdef'), unwilling, expired], nowMs);
+  const [write] = planSignatures(old, [tokenOf('abcdef'), unwilling, expired], nowMilliseconds);
   const { data } = (write as { object: ApiObject }).object;
   t.same(Object.keys(data as object), ['kubeconfig', 'other', 'jws-kubeconfig-abcdef']);
   const [header, payload, signature] = objectAt(data)['jws-kubeconfig-abcdef']!.toString().split('.');
@@ -55,8 +55,8 @@ t.test('planSignatures signs with every valid token, and removes signatures of d
   t.equal(payload, '');
   const signed = `${header}.${Buffer.from('content').toString('base64url')}`;
   t.equal(signature, createHmac('sha256', '0123456789abcdef').update(signed).digest('base64url'));
-  t.same(planSignatures({ ...old, data } as ApiObject, [tokenOf('abcdef')], nowMs), []);
-  t.same(planSignatures(null, [tokenOf('abcdef')], nowMs), []);
+  t.same(planSignatures({ ...old, data } as ApiObject, [tokenOf('abcdef')], nowMilliseconds), []);
+  t.same(planSignatures(null, [tokenOf('abcdef')], nowMilliseconds), []);
 });
 
 t.test('startControllers signs cluster-info with a bootstrap token until the token expires', async (t) => {
@@ -79,10 +79,10 @@ t.test('startControllers signs cluster-info with a bootstrap token until the tok
   await until('cluster-info is signed with the token', async () =>
     (await signatures()).includes('jws-kubeconfig-abcdef'),
   );
-  const place = { ...resources.secrets, namespace: 'kube-system', name: 'bootstrap-token-abcdef' };
+  const ref = { ...resources.secrets, namespace: 'kube-system', name: 'bootstrap-token-abcdef' };
   const past = Buffer.from('2025-01-01T00:00:00Z').toString('base64');
-  await client.patch(place, { kind: 'merge', body: { data: { expiration: past } } });
-  await until('the expired token is deleted', async () => (await client.find(place)) === null);
+  await client.patch(ref, { kind: 'merge', body: { data: { expiration: past } } });
+  await until('the expired token is deleted', async () => (await client.find(ref)) === null);
   await until('the signature of the expired token is removed', async () => (await signatures()).length === 1);
   t.same(warnings, []);
 });

@@ -9,7 +9,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Log } from '../../logging/log.ts';
 import { systemPriorityClasses } from '../../resources/scheduling/system-priority-classes.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { placeIn, type ResourceName, resources } from '../client/places.ts';
+import { refIn, type ResourceName, resources } from '../client/places.ts';
 import { perform } from '../client/writes.ts';
 import { type Clock, pause } from '../machinery/clock.ts';
 import { patientClient } from '../machinery/patient-client.ts';
@@ -17,13 +17,13 @@ import { localClass } from '../volumes/local-class.ts';
 import { dnsService } from './dns-service.ts';
 import {
   type ExtensionAuthentication,
-  extensionAuthenticationPlace,
+  extensionAuthenticationRef,
   planExtensionAuthentication,
 } from './extension-authentication.ts';
 import { flowControlDefaults, repairedDefault } from './flow-control.ts';
 import {
   type KubernetesService,
-  kubernetesServicePlace,
+  kubernetesServiceRef,
   planKubernetesService,
 } from './kubernetes-service.ts';
 import { systemNamespaces } from './namespaces.ts';
@@ -39,7 +39,7 @@ export interface BootstrapOptions {
   readonly extensionAuthentication: () => ExtensionAuthentication | null;
 }
 
-const longestPauseMilliseconds = 10_000;
+const maxPauseMilliseconds = 10_000;
 /** The service's endpoints are updated this often, because members join and leave. */
 const serviceMilliseconds = 10_000;
 const namespacesMilliseconds = 60_000;
@@ -59,7 +59,7 @@ export async function createNamespaces(options: BootstrapOptions, signal: AbortS
 export async function haveDefaults(client: ApiClient): Promise<boolean> {
   const last = flowControlDefaults[flowControlDefaults.length - 1];
   if (last === undefined) return false;
-  return client.find(placeIn(last.of, last.object.metadata)).then(
+  return client.find(refIn(last.of, last.object.metadata)).then(
     (found) => found !== null,
     () => false,
   );
@@ -94,13 +94,13 @@ export function updateApiService(options: BootstrapOptions, signal: AbortSignal)
 export async function keepDefaults(options: BootstrapOptions, signal: AbortSignal): Promise<void> {
   const { clock, kubernetesService } = options;
   const client = patientClient(options.client, clock, signal);
-  for (let waitedMs = 0; !signal.aborted; waitedMs += serviceMilliseconds) {
+  for (let waitedMilliseconds = 0; !signal.aborted; waitedMilliseconds += serviceMilliseconds) {
     await untilDone(options, signal, async () => {
       await installService(options);
       await installExtensionAuthentication(options);
-      if (waitedMs % namespacesMilliseconds !== 0) return;
+      if (waitedMilliseconds % namespacesMilliseconds !== 0) return;
       // In the first round, `createDefaults` has just done this.
-      if (waitedMs > 0) {
+      if (waitedMilliseconds > 0) {
         await installNamespaces(client);
         await installFlowControl(client);
       }
@@ -124,7 +124,7 @@ async function untilDone(
   for (
     let milliseconds = 100;
     !signal.aborted;
-    milliseconds = Math.min(milliseconds * 2, longestPauseMilliseconds)
+    milliseconds = Math.min(milliseconds * 2, maxPauseMilliseconds)
   ) {
     try {
       await work();
@@ -142,14 +142,14 @@ async function installNamespaces(client: ApiClient): Promise<void> {
 }
 
 async function createMissing(client: ApiClient, of: ResourceName, object: ApiObject): Promise<void> {
-  if ((await client.find(placeIn(of, object.metadata))) !== null) return;
+  if ((await client.find(refIn(of, object.metadata))) !== null) return;
   await perform(client, { kind: 'create', of, object });
 }
 
 async function installFlowControl(client: ApiClient): Promise<void> {
   await eachOf(flowControlDefaults, async (wanted) => {
     const { of, object } = wanted;
-    const existing = await client.find(placeIn(of, object.metadata));
+    const existing = await client.find(refIn(of, object.metadata));
     const repaired = existing === null ? null : repairedDefault(wanted, existing);
     if (existing === null) await perform(client, { kind: 'create', of, object });
     if (repaired !== null) await perform(client, { kind: 'update', of, object: repaired });
@@ -159,7 +159,7 @@ async function installFlowControl(client: ApiClient): Promise<void> {
 async function installService({ client, kubernetesService }: BootstrapOptions): Promise<void> {
   const wanted = kubernetesService();
   if (wanted === null) return;
-  const read = (of: ResourceName) => client.find({ ...of, ...kubernetesServicePlace });
+  const read = (of: ResourceName) => client.find({ ...of, ...kubernetesServiceRef });
   const [service, endpoints, slice] = await Promise.all([
     read(resources.services),
     read(resources.endpoints),
@@ -175,7 +175,7 @@ async function installExtensionAuthentication({
 }: BootstrapOptions): Promise<void> {
   const wanted = extensionAuthentication();
   if (wanted === null) return;
-  const existing = await client.find({ ...resources.configMaps, ...extensionAuthenticationPlace });
+  const existing = await client.find({ ...resources.configMaps, ...extensionAuthenticationRef });
   for (const write of planExtensionAuthentication(wanted, existing)) await perform(client, write);
 }
 

@@ -6,7 +6,7 @@ import { openCluster, runControllers } from '../testing/open-cluster.ts';
 t.test('every cluster has the Service kube-dns', async (t) => {
   const cluster = await openCluster(t);
   runControllers(t, cluster);
-  const place = { ...resources.services, namespace: 'kube-system', name: 'kube-dns' };
-  const service = await until('the service exists', () => cluster.client.find(place), 20);
+  const ref = { ...resources.services, namespace: 'kube-system', name: 'kube-dns' };
+  const service = await until('the service exists', () => cluster.client.find(ref), 20);
   t.match(service, { spec: { clusterIP: '10.96.0.10', ports: [{ protocol: 'UDP' }, { protocol: 'TCP' }] } });
 });

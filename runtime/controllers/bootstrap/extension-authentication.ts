@@ -16,7 +16,7 @@ export interface ExtensionAuthentication {
   readonly proxyNames: readonly string[];
 }
 
-export const extensionAuthenticationPlace = {
+export const extensionAuthenticationRef = {
   namespace: 'kube-system',
   name: 'extension-apiserver-authentication',
 } as const;
@@ -39,6 +39,6 @@ export function planExtensionAuthentication(
     if (isDeepStrictEqual(existing.data, data)) return [];
     return [{ kind: 'update', of, object: { ...existing, data } }];
   }
-  const metadata = { ...extensionAuthenticationPlace };
+  const metadata = { ...extensionAuthenticationRef };
   return [{ kind: 'create', of, object: { kind: 'ConfigMap', apiVersion: 'v1', metadata, data } }];
 }

@@ -28,7 +28,7 @@ export interface ObservedService {
   readonly slice: ApiObject | null;
 }
 
-export const kubernetesServicePlace = { namespace: 'default', name: 'kubernetes' } as const;
+export const kubernetesServiceRef = { namespace: 'default', name: 'kubernetes' } as const;
 
 /**
  * Plans the service and its endpoints. An existing service is not changed: a user may have edited it, and
@@ -82,7 +82,7 @@ function serviceObject({ clusterIp, port }: KubernetesService): ApiObject {
   return {
     kind: 'Service',
     apiVersion: 'v1',
-    metadata: { ...kubernetesServicePlace, labels },
+    metadata: { ...kubernetesServiceRef, labels },
     spec: {
       type: 'ClusterIP',
       clusterIP: clusterIp,
@@ -104,17 +104,17 @@ function endpointsObject(port: number, addresses: readonly string[]): ApiObject 
   return {
     kind: 'Endpoints',
     apiVersion: 'v1',
-    metadata: { ...kubernetesServicePlace, labels },
+    metadata: { ...kubernetesServiceRef, labels },
     subsets: [subset],
   };
 }
 
 function sliceObject(port: number, addresses: readonly string[]): ApiObject {
-  const labels = { 'kubernetes.io/service-name': kubernetesServicePlace.name };
+  const labels = { 'kubernetes.io/service-name': kubernetesServiceRef.name };
   return {
     kind: 'EndpointSlice',
     apiVersion: 'discovery.k8s.io/v1',
-    metadata: { ...kubernetesServicePlace, labels },
+    metadata: { ...kubernetesServiceRef, labels },
     addressType: isIPv6(addresses[0] as string) ? 'IPv6' : 'IPv4',
     endpoints: addresses.map((address) => ({ addresses: [address], conditions: { ready: true } })),
     ports: [{ name: 'https', port, protocol: 'TCP' }],

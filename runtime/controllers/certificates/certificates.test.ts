@@ -108,7 +108,7 @@ t.test('removals plans the deletion of old requests', async (t) => {
   const hour = 3_600_000;
   const conditionsOf = (type: string) => [{ type, status: 'True', lastUpdateTime: '2026-01-01T00:00:00Z' }];
   const certificate = 'AAAA';
-  for (const [name, status, hours, expiresMs, count] of [
+  for (const [name, status, hours, expiresMilliseconds, count] of [
     ['pending', {}, 23, null, 0],
     ['forgotten', {}, 25, null, 1],
     ['denied', { conditions: conditionsOf('Denied') }, 2, null, 1],
@@ -117,7 +117,7 @@ t.test('removals plans the deletion of old requests', async (t) => {
     ['issued', { conditions: conditionsOf('Approved'), certificate }, 2, null, 1],
     ['expired', { conditions: conditionsOf('Approved'), certificate }, 0.5, start, 1],
   ] as const) {
-    t.equal(removals(requestObject(nodeClient, status), start + hours * hour, expiresMs).length, count, name);
+    t.equal(removals(requestObject(nodeClient, status), start + hours * hour, expiresMilliseconds).length, count, name);
   }
 });
 

@@ -122,12 +122,12 @@ export function issued(request: ApiObject, certificate: string): Write {
 const hourMilliseconds = 3_600_000;
 const pendingMilliseconds = 24 * hourMilliseconds;
 
-/** @param expiresMs when the issued certificate expires (Unix time); null if none was issued */
-export function removals(request: ApiObject, nowMs: number, expiresMs: number | null): readonly Write[] {
+/** @param expiresMilliseconds when the issued certificate expires (Unix time); null if none was issued */
+export function removals(request: ApiObject, nowMilliseconds: number, expiresMilliseconds: number | null): readonly Write[] {
   const { status } = request as unknown as CertificateSigningRequest;
   const conditions = status?.conditions ?? [];
   const isOlder = (time: string | null | undefined, milliseconds: number): boolean =>
-    nowMs - Date.parse(time ?? '') > milliseconds;
+    nowMilliseconds - Date.parse(time ?? '') > milliseconds;
   const isPast = conditions.some(
     ({ type, lastUpdateTime }) =>
       (type === 'Denied' || type === 'Failed' || (type === 'Approved' && isIssued(request))) &&
@@ -135,7 +135,7 @@ export function removals(request: ApiObject, nowMs: number, expiresMs: number | 
   );
   const created = stringAt(request.metadata, 'creationTimestamp');
   const isForgotten = conditions.length === 0 && isOlder(created, pendingMilliseconds);
-  const isExpired = hasCondition(request, 'Approved') && expiresMs !== null && expiresMs < nowMs;
+  const isExpired = hasCondition(request, 'Approved') && expiresMilliseconds !== null && expiresMilliseconds < nowMilliseconds;
   return isPast || isForgotten || isExpired ? [removalOf(resources.certificateRequests, request)] : [];
 }
 

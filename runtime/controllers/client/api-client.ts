@@ -10,12 +10,12 @@ import { stringifyJson } from '../../apiserver/schemas/json-text.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { errorOf, objectOf, readAnswer } from './answers.ts';
 import { type ObjectList, readList, type WatchEvent, watchFrames } from './lists.ts';
-import { type ObjectPlace, pathOf, type ResourceName } from './places.ts';
+import { type ObjectRef, pathOf, type ResourceName } from './places.ts';
 
 export interface ApiClient {
-  readonly get: (place: ObjectPlace) => Promise<ApiObject>;
+  readonly get: (ref: ObjectRef) => Promise<ApiObject>;
   /** Null if the object does not exist. */
-  readonly find: (place: ObjectPlace) => Promise<ApiObject | null>;
+  readonly find: (ref: ObjectRef) => Promise<ApiObject | null>;
   readonly list: (of: Listed, options?: ListOptions) => Promise<ObjectList>;
   /** Resolves when the watch ends. The server ends every watch after some time. */
   readonly watch: (
@@ -26,11 +26,11 @@ export interface ApiClient {
   ) => Promise<void>;
   readonly create: (of: ResourceName, object: ApiObject) => Promise<ApiObject>;
   /** Creates a subresource such as `token` or `eviction`, and returns the answer. */
-  readonly post: (place: ObjectPlace, object: ApiObject) => Promise<ApiObject>;
+  readonly post: (ref: ObjectRef, object: ApiObject) => Promise<ApiObject>;
   /** Updates the object, or only the fields that belong to `subresource`. */
   readonly update: (of: ResourceName, object: ApiObject, subresource?: string) => Promise<ApiObject>;
-  readonly patch: (place: ObjectPlace, patch: Patch) => Promise<ApiObject>;
-  readonly remove: (place: ObjectPlace, options?: RemoveOptions) => Promise<void>;
+  readonly patch: (ref: ObjectRef, patch: Patch) => Promise<ApiObject>;
+  readonly remove: (ref: ObjectRef, options?: RemoveOptions) => Promise<void>;
   readonly removeAll: (of: Listed) => Promise<void>;
   /** Reads a document that is not an object of a resource, such as a discovery document. */
   readonly document: (path: string, accept: string) => Promise<unknown>;
@@ -89,16 +89,16 @@ export function apiClient(options: ApiClientOptions): ApiClient {
   const send = (method: string, path: string, more: Sent = {}) => ask(options, method, path, more);
   const sendObject = async (method: string, path: string, more: Sent) =>
     objectOf(await send(method, path, more));
-  const get = (place: ObjectPlace) => sendObject('GET', pathOf(place, place), {});
+  const get = (ref: ObjectRef) => sendObject('GET', pathOf(ref, ref), {});
   return {
     get,
-    find: (place) => get(place).catch(nullIfMissing),
-    list: async (of, wishes = {}) => {
-      const query = { ...wishes, ...selectionOf(of) };
+    find: (ref) => get(ref).catch(nullIfMissing),
+    list: async (of, requested = {}) => {
+      const query = { ...requested, ...selectionOf(of) };
       return readList(await send('GET', pathOf(of, of), { query, accept: acceptOf(of, 'List') }));
     },
-    watch: async (of, wishes, onEvent, signal) => {
-      const query = { ...wishes, ...selectionOf(of), watch: 'true', allowWatchBookmarks: 'true' };
+    watch: async (of, requested, onEvent, signal) => {
+      const query = { ...requested, ...selectionOf(of), watch: 'true', allowWatchBookmarks: 'true' };
       const { body } = await send('GET', pathOf(of, of), { query, accept: acceptOf(of, ''), signal });
       if (typeof body !== 'function')
         throw new ApiError('InternalError', 'the answer to a watch was not a stream');
@@ -106,18 +106,18 @@ export function apiClient(options: ApiClientOptions): ApiClient {
     },
     create: (of, object) =>
       sendObject('POST', pathOf(of, { namespace: object.metadata.namespace ?? '' }), { body: object }),
-    post: (place, object) => sendObject('POST', pathOf(place, place), { body: object }),
+    post: (ref, object) => sendObject('POST', pathOf(ref, ref), { body: object }),
     update: (of, object, subresource = '') => {
       const { namespace = '', name = '' } = object.metadata;
       return sendObject('PUT', pathOf(of, { namespace, name, subresource }), { body: object });
     },
-    patch: (place, { kind, body, force = false }) => {
+    patch: (ref, { kind, body, force = false }) => {
       const apply = { fieldManager: options.userAgent.split('/')[0] as string, force: String(force) };
       const query = kind === 'apply' ? apply : {};
-      return sendObject('PATCH', pathOf(place, place), { query, body, contentType: patchTypes[kind] });
+      return sendObject('PATCH', pathOf(ref, ref), { query, body, contentType: patchTypes[kind] });
     },
-    remove: async (place, wishes = {}) => {
-      await send('DELETE', pathOf(place, place), { body: deleteOptions(wishes) });
+    remove: async (ref, requested = {}) => {
+      await send('DELETE', pathOf(ref, ref), { body: deleteOptions(requested) });
     },
     removeAll: async (of) => {
       await send('DELETE', pathOf(of, of), { body: deleteOptions({}) });

@@ -8,7 +8,7 @@ export interface ResourceName {
   readonly resource: string;
 }
 
-export interface ObjectPlace extends ResourceName {
+export interface ObjectRef extends ResourceName {
   /** '' for objects without a namespace. */
   readonly namespace: string;
   readonly name: string;
@@ -35,7 +35,7 @@ export function pathOf(
   return `/${parts.map(encodeURIComponent).join('/')}`;
 }
 
-export function placeIn(of: ResourceName, { namespace = '', name = '' }: ObjectMetadata): ObjectPlace {
+export function refIn(of: ResourceName, { namespace = '', name = '' }: ObjectMetadata): ObjectRef {
   const { group, version, resource } = of;
   return { group, version, resource, namespace, name };
 }

@@ -2,7 +2,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient, Patch, RemoveOptions } from './api-client.ts';
-import { type ObjectPlace, placeIn, type ResourceName } from './places.ts';
+import { type ObjectRef, refIn, type ResourceName } from './places.ts';
 
 export type Write =
   | { readonly kind: 'create'; readonly of: ResourceName; readonly object: ApiObject }
@@ -13,8 +13,8 @@ export type Write =
       /** Default: none, so the object itself is updated. */
       readonly subresource?: string;
     }
-  | { readonly kind: 'patch'; readonly place: ObjectPlace; readonly patch: Patch }
-  | { readonly kind: 'remove'; readonly place: ObjectPlace; readonly options?: RemoveOptions };
+  | { readonly kind: 'patch'; readonly place: ObjectRef; readonly patch: Patch }
+  | { readonly kind: 'remove'; readonly place: ObjectRef; readonly options?: RemoveOptions };
 
 /**
  * Sends a write. Ignores AlreadyExists for a creation, and NotFound for a patch or deletion. All other errors
@@ -41,7 +41,7 @@ export async function perform(client: ApiClient, write: Write): Promise<void> {
 /** Returns a write that deletes only the object that was seen, not a newer one of the same name. */
 export function removalOf(of: ResourceName, { metadata }: ApiObject): Write {
   const { uid } = metadata;
-  return { kind: 'remove', place: placeIn(of, metadata), options: uid === undefined ? {} : { uid } };
+  return { kind: 'remove', place: refIn(of, metadata), options: uid === undefined ? {} : { uid } };
 }
 
 function unless(reason: ApiError['reason']) {

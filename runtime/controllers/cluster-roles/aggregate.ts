@@ -7,7 +7,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, listAt } from '../../apiserver/objects/read-path.ts';
 import type { LabelSelector } from '../../apiserver/schemas/generated/types/meta-v1.ts';
 import { selects } from '../../resources/meta/selection.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import { perform, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
@@ -24,7 +24,7 @@ export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
   if (isDeepStrictEqual(rules, listAt(role, 'rules'))) return [];
   const { name = '' } = role.metadata;
   const body = { kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name }, rules };
-  const place = placeIn(resources.clusterRoles, { name });
+  const place = refIn(resources.clusterRoles, { name });
   return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
 }
 

@@ -4,11 +4,11 @@ import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { type Clock, realClock } from '../machinery/clock.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
-import { nextStartInMs, planCronJob } from './plan-cron-job.ts';
+import { nextStartInMilliseconds, planCronJob } from './plan-cron-job.ts';
 
 t.setTimeout(120_000);
 
-const nowMs = Date.parse('2026-01-10T12:00:30Z');
+const nowMilliseconds = Date.parse('2026-01-10T12:00:30Z');
 
 function cronJob(spec: object = {}, status: object = {}): ApiObject {
   const metadata = { name: 'n', namespace: 'd', uid: 'u', creationTimestamp: '2026-01-10T11:58:00Z' };
@@ -30,7 +30,7 @@ function job(name: string, condition: string | null, startTime = '2026-01-10T11:
 
 /** Describes the plan: created jobs, deleted jobs with the propagation policy, and the reasons of events. */
 function changes(object: ApiObject, jobs: readonly ApiObject[] = []): readonly string[] {
-  return planCronJob({ cronJob: object, jobs, nowMs }).flatMap(({ write, event }) => [
+  return planCronJob({ cronJob: object, jobs, nowMilliseconds }).flatMap(({ write, event }) => [
     ...(write?.kind === 'create' ? [`create ${write.object.metadata.name}`] : []),
     ...(write?.kind === 'remove' ? [`${write.options?.propagation} ${write.place.name}`] : []),
     ...(event === undefined ? [] : [event.reason]),
@@ -50,14 +50,14 @@ t.test('planCronJob starts only one job, for the most recent missed start time',
 });
 
 t.test('planCronJob starts no job while the time is unknown or wrong, and says so', async (t) => {
-  const unknown = { cronJob: cronJob(), jobs: [], nowMs, isTimeAgreed: false };
+  const unknown = { cronJob: cronJob(), jobs: [], nowMilliseconds, isTimeAgreed: false };
   t.match(planCronJob(unknown), {
     length: 1,
     0: { event: { reason: 'UnknownTime', message: /have agreed/ } },
   });
-  const early = { cronJob: cronJob({ schedule: '0 2 * * *' }), jobs: [], nowMs: 0 };
+  const early = { cronJob: cronJob({ schedule: '0 2 * * *' }), jobs: [], nowMilliseconds: 0 };
   t.match(planCronJob(early), { length: 1, 0: { event: { message: /is before 2026-01-10T11:58:00Z/ } } });
-  t.equal(nextStartInMs(early), 10_000, 'the cron job is checked again soon, in case the clock is corrected');
+  t.equal(nextStartInMilliseconds(early), 10_000, 'the cron job is checked again soon, in case the clock is corrected');
 });
 
 t.test('planCronJob follows the concurrency policy', async (t) => {
@@ -115,14 +115,14 @@ t.test('a cron job starts a job in the cluster, and lists it as active', async (
 t.test('a daily cron job starts when the clock is set past its time', async (t) => {
   const cluster = await openCluster(t);
   const { client } = cluster;
-  const hourMs = 3_600_000;
-  let stepMs = 0;
+  const hourMilliseconds = 3_600_000;
+  let stepMilliseconds = 0;
   const clock: Clock = {
     ...realClock,
-    wallNow: () => Date.now() + stepMs,
+    wallNow: () => Date.now() + stepMilliseconds,
     after: (ms, run) => {
       // Set the clock as soon as the controller waits for the start time.
-      if (ms > 3 * hourMs && ms <= 5 * hourMs) stepMs = 6 * hourMs;
+      if (ms > 3 * hourMilliseconds && ms <= 5 * hourMilliseconds) stepMilliseconds = 6 * hourMilliseconds;
       return realClock.after(ms, run);
     },
   };

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { CronJob, CronJobStatus, Job } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { isFinished } from '../jobs/plan-job.ts';
 import { timeOf } from '../machinery/clock.ts';
@@ -19,9 +19,9 @@ export interface ObservedCronJob {
   readonly cronJob: ApiObject | null;
   /** The jobs that the cron job owns. */
   readonly jobs: readonly ApiObject[];
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
   /**
-   * False while `nowMs` is only this machine's time, and not yet the time that the members agree on. Default:
+   * False while `nowMilliseconds` is only this machine's time, and not yet the time that the members agree on. Default:
    * true.
    */
   readonly isTimeAgreed?: boolean;
@@ -56,7 +56,7 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
       return known ?? { apiVersion, kind, namespace, name, uid, resourceVersion };
     }),
     ...lastSuccess(jobs, before),
-    ...(due.startMs === null ? {} : { lastScheduleTime: timeOf(due.startMs) }),
+    ...(due.startMilliseconds === null ? {} : { lastScheduleTime: timeOf(due.startMilliseconds) }),
   };
   const object = { ...cronJob, status };
   return [
@@ -66,7 +66,7 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
     ...(due.replaces ? active.map((job) => deleteJob(cronJob, job)) : []),
     // Create the job first, and then record its time in the status. If a failure comes in between, the retry
     // uses the same job name, so the job is not created twice.
-    ...(due.startMs === null ? [] : [createJob(cronJob, due.startMs)]),
+    ...(due.startMilliseconds === null ? [] : [createJob(cronJob, due.startMilliseconds)]),
     ...(isSameStatus(status, before)
       ? []
       : [
@@ -80,26 +80,26 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
 }
 
 /** Milliseconds until the next job is due; null for never. */
-export function nextStartInMs(observed: ObservedCronJob): number | null {
-  const { cronJob, nowMs } = observed;
+export function nextStartInMilliseconds(observed: ObservedCronJob): number | null {
+  const { cronJob, nowMilliseconds } = observed;
   const { schedule = '', timeZone, suspend } = (cronJob as unknown as CronJob | null)?.spec ?? {};
   if (cronJob === null || suspend === true || schedule === '') return null;
   if (doubtOf(observed) !== null) return doubtMilliseconds;
-  const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMs);
-  return next === null ? null : next - nowMs;
+  const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMilliseconds);
+  return next === null ? null : next - nowMilliseconds;
 }
 
 interface Due {
   /** The scheduled time of the job to start now; null if no job starts. */
-  readonly startMs: number | null;
+  readonly startMilliseconds: number | null;
   /** Whether the running jobs are deleted. */
   readonly replaces: boolean;
   readonly events: readonly EventText[];
 }
 
 function findDue(observed: ObservedCronJob): Due {
-  const { cronJob, jobs, nowMs } = observed;
-  const none = { startMs: null, replaces: false, events: [] };
+  const { cronJob, jobs, nowMilliseconds } = observed;
+  const none = { startMilliseconds: null, replaces: false, events: [] };
   const { metadata, spec, status } = cronJob as unknown as CronJob;
   const { schedule = '', timeZone, suspend, startingDeadlineSeconds, concurrencyPolicy } = spec ?? {};
   if (suspend === true || schedule === '') return none;
@@ -107,27 +107,27 @@ function findDue(observed: ObservedCronJob): Due {
   if (doubt !== null)
     return { ...none, events: [{ type: 'Warning', reason: 'UnknownTime', message: doubt }] };
   const times = readSchedule(schedule, timeZone ?? null);
-  const lastMs = Date.parse(status?.lastScheduleTime ?? metadata?.creationTimestamp ?? '') || nowMs;
+  const lastMilliseconds = Date.parse(status?.lastScheduleTime ?? metadata?.creationTimestamp ?? '') || nowMilliseconds;
   const deadline = startingDeadlineSeconds ?? null;
-  const fromMs = deadline === null ? lastMs : Math.max(lastMs, nowMs - Number(deadline) * 1000);
-  const startMs = times.lastIn(fromMs, nowMs);
-  if (startMs === null) return none;
-  const events = countMissed(times.nextAfter, fromMs, startMs) > manyMissed ? [tooManyMissed] : [];
+  const fromMilliseconds = deadline === null ? lastMilliseconds : Math.max(lastMilliseconds, nowMilliseconds - Number(deadline) * 1000);
+  const startMilliseconds = times.lastIn(fromMilliseconds, nowMilliseconds);
+  if (startMilliseconds === null) return none;
+  const events = countMissed(times.nextAfter, fromMilliseconds, startMilliseconds) > manyMissed ? [tooManyMissed] : [];
   const active = jobs.filter((job) => !isFinished(job.status ?? {}));
-  if (jobs.some((job) => job.metadata.name === jobNameOf(cronJob as ApiObject, startMs))) return none;
+  if (jobs.some((job) => job.metadata.name === jobNameOf(cronJob as ApiObject, startMilliseconds))) return none;
   if (concurrencyPolicy === 'Forbid' && active.length > 0) return { ...none, events: [alreadyActive] };
-  return { startMs, replaces: concurrencyPolicy === 'Replace' && active.length > 0, events };
+  return { startMilliseconds, replaces: concurrencyPolicy === 'Replace' && active.length > 0, events };
 }
 
 /**
  * Returns why the time cannot be trusted; null if it can. No job starts while the time is in doubt. A start
  * could otherwise be recorded with a time in the future, which would prevent all starts until that time.
  */
-function doubtOf({ cronJob, nowMs, isTimeAgreed = true }: ObservedCronJob): string | null {
+function doubtOf({ cronJob, nowMilliseconds, isTimeAgreed = true }: ObservedCronJob): string | null {
   if (!isTimeAgreed) return 'No job starts until the members of the cluster have agreed on the time.';
   const recorded =
     stringAt(cronJob, 'status', 'lastScheduleTime') || stringAt(cronJob, 'metadata', 'creationTimestamp');
-  if (!(Date.parse(recorded) - nowMs > maxBehindMilliseconds)) return null;
+  if (!(Date.parse(recorded) - nowMilliseconds > maxBehindMilliseconds)) return null;
   return `No job starts, because the time of the cluster is before ${recorded}, which this CronJob has recorded. Let the machines reach a time server. If their clocks are right, create the CronJob again.`;
 }
 
@@ -142,21 +142,21 @@ const tooManyMissed: EventText = {
   message: 'too many missed start times. Set or decrease .spec.startingDeadlineSeconds or check clock skew',
 };
 
-function countMissed(nextAfter: (ms: number) => number | null, fromMs: number, toMs: number): number {
+function countMissed(nextAfter: (ms: number) => number | null, fromMilliseconds: number, toMilliseconds: number): number {
   let count = 0;
-  for (let ms: number | null = fromMs; ms !== null && ms < toMs && count <= manyMissed; ms = nextAfter(ms))
+  for (let ms: number | null = fromMilliseconds; ms !== null && ms < toMilliseconds && count <= manyMissed; ms = nextAfter(ms))
     count += 1;
   return count;
 }
 
-function jobNameOf({ metadata }: ApiObject, startMs: number): string {
-  return `${metadata.name}-${Math.floor(startMs / 60_000)}`;
+function jobNameOf({ metadata }: ApiObject, startMilliseconds: number): string {
+  return `${metadata.name}-${Math.floor(startMilliseconds / 60_000)}`;
 }
 
-function createJob(cronJob: ApiObject, startMs: number): CronAction {
+function createJob(cronJob: ApiObject, startMilliseconds: number): CronAction {
   const { jobTemplate } = (cronJob as unknown as CronJob).spec ?? {};
   const { labels, annotations } = jobTemplate?.metadata ?? {};
-  const name = jobNameOf(cronJob, startMs);
+  const name = jobNameOf(cronJob, startMilliseconds);
   const object = {
     kind: 'Job',
     apiVersion: 'batch/v1',
@@ -164,7 +164,7 @@ function createJob(cronJob: ApiObject, startMs: number): CronAction {
       name,
       namespace: cronJob.metadata.namespace ?? '',
       ...(labels === undefined || labels === null ? {} : { labels }),
-      annotations: { ...annotations, [scheduledAnnotation]: timeOf(startMs) },
+      annotations: { ...annotations, [scheduledAnnotation]: timeOf(startMilliseconds) },
       ownerReferences: [referenceTo(cronJob)],
     },
     spec: jobTemplate?.spec,
@@ -241,7 +241,7 @@ function removalWithPods({ metadata }: ApiObject): Write {
   const { uid = '' } = metadata;
   return {
     kind: 'remove',
-    place: placeIn(resources.jobs, metadata),
+    place: refIn(resources.jobs, metadata),
     options: { uid, propagation: 'Background' },
   };
 }

@@ -8,7 +8,7 @@ import { runController } from '../machinery/controller.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, isControlledBy } from '../machinery/ownership.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
-import { type CronAction, nextStartInMs, type ObservedCronJob, planCronJob } from './plan-cron-job.ts';
+import { type CronAction, nextStartInMilliseconds, type ObservedCronJob, planCronJob } from './plan-cron-job.ts';
 
 /** @param isTimeAgreed whether the clock shows the time of most members */
 export function runCronJobs(context: ControllerContext, isTimeAgreed = () => true): void {
@@ -39,7 +39,7 @@ export function runCronJobs(context: ControllerContext, isTimeAgreed = () => tru
             : jobs.lister
                 .inNamespace(cronJob.metadata.namespace ?? '')
                 .filter((job) => isControlledBy(job, cronJob));
-        return { cronJob, jobs: owned, nowMs: clock.wallNow(), isTimeAgreed: isTimeAgreed() };
+        return { cronJob, jobs: owned, nowMilliseconds: clock.wallNow(), isTimeAgreed: isTimeAgreed() };
       },
       plan: planCronJob,
       act: async ({ owner, write, event }) => {
@@ -50,7 +50,7 @@ export function runCronJobs(context: ControllerContext, isTimeAgreed = () => tru
           });
         if (event !== undefined) record(owner, event);
       },
-      againAfter: nextStartInMs,
+      againAfter: nextStartInMilliseconds,
     },
     context,
   );

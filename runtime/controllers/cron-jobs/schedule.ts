@@ -4,15 +4,15 @@
  */
 
 export interface Schedule {
-  /** The latest time after `fromMs` and not after `toMs`; null if there is none. */
-  readonly lastIn: (fromMs: number, toMs: number) => number | null;
+  /** The latest time after `fromMilliseconds` and not after `toMilliseconds`; null if there is none. */
+  readonly lastIn: (fromMilliseconds: number, toMilliseconds: number) => number | null;
   /** The next time after `ms`; null if there is none within five years. */
   readonly nextAfter: (ms: number) => number | null;
 }
 
-const minuteMs = 60_000;
-const dayMs = 24 * 60 * minuteMs;
-const longestDays = 5 * 366;
+const minuteMilliseconds = 60_000;
+const dayMilliseconds = 24 * 60 * minuteMilliseconds;
+const maxDays = 5 * 366;
 const months = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec'];
 const days = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
 const descriptors: Readonly<Record<string, string>> = {
@@ -29,20 +29,20 @@ const descriptors: Readonly<Record<string, string>> = {
 export function readSchedule(text: string, timeZone: string | null): Schedule {
   const [, zone, rest] = /^(?:CRON_)?TZ=(\S+)\s+(.*)$/s.exec(text) ?? [null, 'UTC', text];
   const [, every] = /^@every (.*)$/s.exec(rest ?? '') ?? [];
-  if (every !== undefined) return everyDuration(durationMs(every));
+  if (every !== undefined) return everyDuration(durationMilliseconds(every));
   const fields = (descriptors[rest ?? ''] ?? rest ?? '').trim().split(/\s+/);
   return fieldSchedule(fields, offsetsIn(timeZone ?? zone ?? 'UTC'));
 }
 
 /** A schedule with a fixed interval, counted from the time that the caller passes, such as the last run. */
 function everyDuration(milliseconds: number): Schedule {
-  const stepMs = Math.max(1_000, Math.floor(milliseconds / 1_000) * 1_000);
+  const stepMilliseconds = Math.max(1_000, Math.floor(milliseconds / 1_000) * 1_000);
   return {
-    lastIn: (fromMs, toMs) => {
-      const steps = Math.floor((toMs - fromMs) / stepMs);
-      return steps < 1 ? null : fromMs + steps * stepMs;
+    lastIn: (fromMilliseconds, toMilliseconds) => {
+      const steps = Math.floor((toMilliseconds - fromMilliseconds) / stepMilliseconds);
+      return steps < 1 ? null : fromMilliseconds + steps * stepMilliseconds;
     },
-    nextAfter: (ms) => ms + stepMs,
+    nextAfter: (ms) => ms + stepMilliseconds,
   };
 }
 
@@ -56,7 +56,7 @@ const units: Readonly<Record<string, number>> = {
   h: 3.6e6,
 };
 
-function durationMs(text: string): number {
+function durationMilliseconds(text: string): number {
   const parts = [...text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)];
   return parts.reduce((sum, [, number, unit = '']) => sum + Number(number) * (units[unit] ?? 0), 0);
 }
@@ -74,8 +74,8 @@ function fieldSchedule(fields: readonly string[], offsetAt: (ms: number) => numb
   const monthDays = readField(dayOfMonth, 1, 31, []);
   const yearMonths = readField(month, 1, 12, months);
   const weekDays = readField(dayOfWeek, 0, 6, days);
-  const isDay = (localMs: number): boolean => {
-    const date = new Date(localMs);
+  const isDay = (localMilliseconds: number): boolean => {
+    const date = new Date(localMilliseconds);
     if (!yearMonths.values.includes(date.getUTCMonth() + 1)) return false;
     const [inMonth, inWeek] = [
       monthDays.values.includes(date.getUTCDate()),
@@ -85,27 +85,27 @@ function fieldSchedule(fields: readonly string[], offsetAt: (ms: number) => numb
     return monthDays.isAny || weekDays.isAny ? inMonth && inWeek : inMonth || inWeek;
   };
   /** All times of a local day, in ascending order. */
-  const timesOf = (dayStartMs: number): readonly number[] =>
+  const timesOf = (dayStartMilliseconds: number): readonly number[] =>
     hours.values.flatMap((h) =>
       minutes.values.flatMap((m) => {
-        const localMs = dayStartMs + (h * 60 + m) * minuteMs;
-        const ms = localMs - offsetAt(localMs - offsetAt(localMs));
-        return ms + offsetAt(ms) === localMs ? [ms] : [];
+        const localMilliseconds = dayStartMilliseconds + (h * 60 + m) * minuteMilliseconds;
+        const ms = localMilliseconds - offsetAt(localMilliseconds - offsetAt(localMilliseconds));
+        return ms + offsetAt(ms) === localMilliseconds ? [ms] : [];
       }),
     );
-  const dayOf = (ms: number): number => Math.floor((ms + offsetAt(ms)) / dayMs) * dayMs;
+  const dayOf = (ms: number): number => Math.floor((ms + offsetAt(ms)) / dayMilliseconds) * dayMilliseconds;
   return {
-    lastIn: (fromMs, toMs) => {
-      for (let day = dayOf(toMs); day >= dayOf(fromMs); day -= dayMs) {
-        const last = isDay(day) ? timesOf(day).findLast((ms) => ms > fromMs && ms <= toMs) : undefined;
+    lastIn: (fromMilliseconds, toMilliseconds) => {
+      for (let day = dayOf(toMilliseconds); day >= dayOf(fromMilliseconds); day -= dayMilliseconds) {
+        const last = isDay(day) ? timesOf(day).findLast((ms) => ms > fromMilliseconds && ms <= toMilliseconds) : undefined;
         if (last !== undefined) return last;
       }
       return null;
     },
-    nextAfter: (afterMs) => {
-      const first = dayOf(afterMs);
-      for (let day = first; day < first + longestDays * dayMs; day += dayMs) {
-        const next = isDay(day) ? timesOf(day).find((ms) => ms > afterMs) : undefined;
+    nextAfter: (afterMilliseconds) => {
+      const first = dayOf(afterMilliseconds);
+      for (let day = first; day < first + maxDays * dayMilliseconds; day += dayMilliseconds) {
+        const next = isDay(day) ? timesOf(day).find((ms) => ms > afterMilliseconds) : undefined;
         if (next !== undefined) return next;
       }
       return null;

@@ -8,7 +8,7 @@ import { runFakeNodes } from '../testing/fake-nodes.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 import { nodeOf } from './daemon-pod.ts';
 
-const place = { ...resources.daemonSets, namespace: 'd', name: 'agent' };
+const ref = { ...resources.daemonSets, namespace: 'd', name: 'agent' };
 
 function daemonSet(image: string): ApiObject {
   const labels = { app: 'agent' };
@@ -38,7 +38,7 @@ async function runsOn(client: ApiClient, image: string, names: readonly string[]
   return await until(`${names} run ${image}`, async () => {
     const { items } = await client.list({ ...resources.pods, namespace: 'd' });
     const isRight = items.every((pod) => JSON.stringify(pod.spec).includes(`"image":"${image}"`));
-    const set = await client.get(place);
+    const set = await client.get(ref);
     const { numberReady, updatedNumberScheduled } = set.status as Readonly<Record<string, number>>;
     const isReady = numberReady === names.length && updatedNumberScheduled === names.length;
     return isRight && isReady && items.map(nodeOf).sort().join() === names.join() && set;
@@ -65,7 +65,7 @@ t.test('a DaemonSet gets one pod for each node, and replaces them one after the 
   await runsOn(client, 'agent:1', ['a', 'b', 'c']);
 
   const update = { spec: daemonSet('agent:2').spec };
-  await client.patch(place, { kind: 'merge', body: update });
+  await client.patch(ref, { kind: 'merge', body: update });
   await runsOn(client, 'agent:2', ['a', 'b', 'c']);
   const revisions = async () =>
     (await client.list({ ...resources.controllerRevisions, namespace: 'd' })).items
@@ -76,7 +76,7 @@ t.test('a DaemonSet gets one pod for each node, and replaces them one after the 
   // `kubectl rollout undo` applies the data of an old revision as a patch.
   const { items } = await client.list({ ...resources.controllerRevisions, namespace: 'd' });
   const old = items.find(({ revision }) => revision === 1);
-  await client.patch(place, { kind: 'strategic', body: old?.data as object });
+  await client.patch(ref, { kind: 'strategic', body: old?.data as object });
   await runsOn(client, 'agent:1', ['a', 'b', 'c']);
   t.same(await revisions(), [2, 3], 'the old revision is the newest one again');
   t.same([warnings, workloads.warnings, faults], [[], [], []]);

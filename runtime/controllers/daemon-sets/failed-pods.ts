@@ -8,12 +8,12 @@ import { hasEnded } from '../machinery/pod-state.ts';
 import { nodeOf } from './daemon-pod.ts';
 
 const firstMilliseconds = 1_000;
-const longestMilliseconds = 900_000;
+const maxMilliseconds = 900_000;
 
 interface Failures {
   readonly count: number;
   /** The next failed pod is not replaced before this time, in milliseconds since 1970. */
-  readonly untilMs: number;
+  readonly untilMilliseconds: number;
 }
 
 export interface FailedPods {
@@ -21,7 +21,7 @@ export interface FailedPods {
    * For each node on which pods of this DaemonSet failed recently: the earliest time at which a failed pod
    * may be replaced.
    */
-  readonly waitUntilMs: (uid: string) => ReadonlyMap<string, number>;
+  readonly waitUntilMilliseconds: (uid: string) => ReadonlyMap<string, number>;
   /** Counts the failures among these pods, which are being deleted. */
   readonly replaced: (uid: string, pods: readonly ApiObject[]) => void;
   readonly forget: (uid: string) => void;
@@ -30,19 +30,19 @@ export interface FailedPods {
 export function openFailedPods(clock: Clock): FailedPods {
   const known = new Map<string, Map<string, Failures>>();
   return {
-    waitUntilMs: (uid) => {
+    waitUntilMilliseconds: (uid) => {
       const nodes = known.get(uid) ?? new Map<string, Failures>();
-      const forgottenMs = clock.wallNow() - longestMilliseconds;
-      for (const [name, { untilMs }] of nodes) if (untilMs < forgottenMs) nodes.delete(name);
-      return new Map([...nodes].map(([name, { untilMs }]) => [name, untilMs]));
+      const forgottenMilliseconds = clock.wallNow() - maxMilliseconds;
+      for (const [name, { untilMilliseconds }] of nodes) if (untilMilliseconds < forgottenMilliseconds) nodes.delete(name);
+      return new Map([...nodes].map(([name, { untilMilliseconds }]) => [name, untilMilliseconds]));
     },
     replaced: (uid, pods) => {
       const nodes = known.get(uid) ?? new Map<string, Failures>();
       known.set(uid, nodes);
       for (const pod of pods.filter(hasEnded)) {
         const { count = 0 } = nodes.get(nodeOf(pod)) ?? {};
-        const delay = Math.min(firstMilliseconds * 2 ** count, longestMilliseconds);
-        nodes.set(nodeOf(pod), { count: count + 1, untilMs: clock.wallNow() + delay });
+        const delay = Math.min(firstMilliseconds * 2 ** count, maxMilliseconds);
+        nodes.set(nodeOf(pod), { count: count + 1, untilMilliseconds: clock.wallNow() + delay });
       }
     },
     forget: (uid) => void known.delete(uid),

@@ -8,7 +8,7 @@ import type { DaemonSet, DaemonSetStatus } from '../../apiserver/schemas/generat
 import { resources } from '../client/places.ts';
 import type { PodAction } from '../machinery/make-pods.ts';
 import { claimOwned } from '../machinery/ownership.ts';
-import { availableInMs, isReady } from '../machinery/pod-state.ts';
+import { availableInMilliseconds, isReady } from '../machinery/pod-state.ts';
 import {
   findRevisions,
   hashOf,
@@ -29,15 +29,15 @@ export interface ObservedDaemonSet {
   readonly revisions: readonly ApiObject[];
   readonly nodes: readonly ApiObject[];
   /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
-  readonly waitUntilMs: ReadonlyMap<string, number>;
-  readonly nowMs: number;
+  readonly waitUntilMilliseconds: ReadonlyMap<string, number>;
+  readonly nowMilliseconds: number;
 }
 
 /** At most this many pods are created or deleted before the controller observes the state again. */
 const maxPodsAtOnce = 250;
 
 export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[] {
-  const { set, nodes, waitUntilMs, nowMs } = observed;
+  const { set, nodes, waitUntilMilliseconds, nowMilliseconds } = observed;
   if (set === null || isSet(set.metadata, 'deletionTimestamp')) return [];
   const pods = claimOwned(set, resources.pods, observed.pods);
   const owned = claimOwned(set, resources.controllerRevisions, observed.revisions);
@@ -51,7 +51,7 @@ export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[]
   const hash = hashOf(revisions.current);
   const daemon = daemonSpec(spec.template);
   const fits = new Map(nodes.map((node) => [node.metadata.name ?? '', fitOf(daemon, node)]));
-  const facts: DaemonFacts = { spec, hash, fits, pods: pods.owned, waitUntilMs, nowMs };
+  const facts: DaemonFacts = { spec, hash, fits, pods: pods.owned, waitUntilMilliseconds, nowMilliseconds };
   const { create, remove } = planDaemonPods(facts);
   const created = create.slice(0, maxPodsAtOnce).map((name) => daemonPod(set, name, hash));
   const hashes = new Set(pods.owned.map(({ metadata }) => metadata.labels?.[revisionLabel] ?? ''));
@@ -76,12 +76,12 @@ function planStatus(set: ApiObject, facts: DaemonFacts): readonly PodAction[] {
   return [{ kind: 'write', owner: set, write }];
 }
 
-function statusOf(set: ApiObject, { fits, pods, hash, spec, nowMs }: DaemonFacts): DaemonSetStatus {
+function statusOf(set: ApiObject, { fits, pods, hash, spec, nowMilliseconds }: DaemonFacts): DaemonSetStatus {
   const byNode = podsByNode(pods);
   const wanted = [...fits].filter(([, fit]) => fit === 'run').map(([name]) => name);
   const placed = wanted.flatMap((name) => byNode.get(name)?.slice(0, 1) ?? []);
   const others = [...fits].filter(([name, fit]) => fit !== 'run' && byNode.has(name));
-  const available = placed.filter((pod) => availableInMs(pod, spec.minReadySeconds ?? 0, nowMs) === 0).length;
+  const available = placed.filter((pod) => availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0).length;
   return {
     desiredNumberScheduled: wanted.length,
     currentNumberScheduled: placed.length,

@@ -5,7 +5,7 @@ import { daemonPod, daemonSpec, nodeOf } from './daemon-pod.ts';
 import { type Fit, fitOf } from './node-fit.ts';
 import { type DaemonFacts, planDaemonPods } from './plan-pods.ts';
 
-const nowMs = Date.UTC(2026, 0, 2);
+const nowMilliseconds = Date.UTC(2026, 0, 2);
 
 interface PodState {
   readonly hash?: string;
@@ -35,7 +35,7 @@ function plan(rollingUpdate: object, pods: readonly ApiObject[], more: Partial<D
   const fits = new Map<string, Fit>(['a', 'b', 'c'].map((name) => [name, 'run']));
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate };
   const spec = { selector: {}, template: {}, updateStrategy };
-  const facts = { spec, hash: 'new', fits, pods, waitUntilMs: new Map(), nowMs, ...more };
+  const facts = { spec, hash: 'new', fits, pods, waitUntilMilliseconds: new Map(), nowMilliseconds, ...more };
   const { create, remove } = planDaemonPods(facts);
   return [...create.map((name) => `+${name}`), ...remove.map(({ metadata }) => `-${metadata.name}`)];
 }
@@ -51,7 +51,7 @@ t.test('planDaemonPods keeps one pod on each node that fits', async (t) => {
     [
       'a pod has failed again and again',
       [a, b, pod('c', 'c', { phase: 'Failed' })],
-      { waitUntilMs: new Map([['c', nowMs + 1]]) },
+      { waitUntilMilliseconds: new Map([['c', nowMilliseconds + 1]]) },
       [],
     ],
     [

@@ -6,7 +6,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { DaemonSetSpec } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
 import { amountOf } from '../machinery/amounts.ts';
-import { availableInMs, hasEnded, isReady } from '../machinery/pod-state.ts';
+import { availableInMilliseconds, hasEnded, isReady } from '../machinery/pod-state.ts';
 import { revisionLabel } from '../machinery/revisions.ts';
 import { nodeOf } from './daemon-pod.ts';
 import type { Fit } from './node-fit.ts';
@@ -19,8 +19,8 @@ export interface DaemonFacts {
   /** All pods of the DaemonSet, including those that have ended or are being deleted. */
   readonly pods: readonly ApiObject[];
   /** For nodes whose last pods failed: the earliest time at which a failed pod may be replaced. */
-  readonly waitUntilMs: ReadonlyMap<string, number>;
-  readonly nowMs: number;
+  readonly waitUntilMilliseconds: ReadonlyMap<string, number>;
+  readonly nowMilliseconds: number;
 }
 
 export interface PodChanges {
@@ -57,7 +57,7 @@ export function isUpdated({ metadata }: ApiObject, hash: string): boolean {
 }
 
 function planPlaces(facts: DaemonFacts): PodChanges {
-  const { fits, pods, waitUntilMs, nowMs } = facts;
+  const { fits, pods, waitUntilMilliseconds, nowMilliseconds } = facts;
   const byNode = podsByNode(pods);
   const create = [...fits].filter(([name, fit]) => fit === 'run' && !byNode.has(name)).map(([name]) => name);
   const remove = [...byNode].flatMap(([name, all]) => {
@@ -66,7 +66,7 @@ function planPlaces(facts: DaemonFacts): PodChanges {
     // The pod garbage collector deletes the pods that ran on a missing node.
     if (fit === undefined) return onNode.filter((pod) => stringAt(pod, 'spec', 'nodeName') === '');
     if (fit === 'leave') return onNode;
-    const ended = nowMs < (waitUntilMs.get(name) ?? 0) ? [] : onNode.filter(hasEnded);
+    const ended = nowMilliseconds < (waitUntilMilliseconds.get(name) ?? 0) ? [] : onNode.filter(hasEnded);
     return [
       ...ended,
       ...surplusOn(
@@ -139,8 +139,8 @@ function splitPods({ hash }: DaemonFacts, pods: readonly ApiObject[]) {
   };
 }
 
-function isAvailable({ spec, nowMs }: DaemonFacts, pod: ApiObject): boolean {
-  return availableInMs(pod, spec.minReadySeconds ?? 0, nowMs) === 0;
+function isAvailable({ spec, nowMilliseconds }: DaemonFacts, pod: ApiObject): boolean {
+  return availableInMilliseconds(pod, spec.minReadySeconds ?? 0, nowMilliseconds) === 0;
 }
 
 /**

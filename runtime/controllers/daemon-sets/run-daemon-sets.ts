@@ -6,14 +6,14 @@ import { numberAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { DaemonSet } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { isSame } from '../../resources/meta/field-checks.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import type { Change } from '../machinery/informer.ts';
 import { type PodAction, podMaker } from '../machinery/make-pods.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machinery/ownership.ts';
-import { hasEnded, nextAvailableInMs } from '../machinery/pod-state.ts';
+import { hasEnded, nextAvailableInMilliseconds } from '../machinery/pod-state.ts';
 import { type EventText, eventRecorder } from '../machinery/record-events.ts';
 import { isRevisionOf } from '../machinery/revisions.ts';
 import { nodeOf } from './daemon-pod.ts';
@@ -39,7 +39,7 @@ export function runDaemonSets(context: ControllerContext): void {
   };
   const observe = async (key: string): Promise<ObservedDaemonSet> => {
     const known = sets.lister.byKey(key);
-    const none = { pods: [], revisions: [], nodes: [], waitUntilMs: new Map(), nowMs: clock.wallNow() };
+    const none = { pods: [], revisions: [], nodes: [], waitUntilMilliseconds: new Map(), nowMilliseconds: clock.wallNow() };
     if (known === null) return { set: null, ...none };
     const { namespace = '', uid = '' } = known.metadata;
     const mayOwn = (one: ApiObject): boolean => controllerOf(one) === null || isControlledBy(one, known);
@@ -50,8 +50,8 @@ export function runDaemonSets(context: ControllerContext): void {
     // Before objects are adopted, ask the server whether the DaemonSet still exists. If it was deleted, the
     // objects may have been orphaned on purpose.
     const isAdopting = hasOrphans(known, [...found.pods, ...found.revisions]);
-    const set = isAdopting ? await client.get(placeIn(resources.daemonSets, known.metadata)) : known;
-    return { ...none, ...found, set, nodes: nodes.lister.all(), waitUntilMs: failed.waitUntilMs(uid) };
+    const set = isAdopting ? await client.get(refIn(resources.daemonSets, known.metadata)) : known;
+    return { ...none, ...found, set, nodes: nodes.lister.all(), waitUntilMilliseconds: failed.waitUntilMilliseconds(uid) };
   };
   const act = async (action: PodAction): Promise<void> => {
     const { kind, owner } = action;
@@ -74,7 +74,7 @@ export function runDaemonSets(context: ControllerContext): void {
    */
   const countCollision = async (owner: ApiObject, wanted: ApiObject): Promise<void> => {
     const of = resources.controllerRevisions;
-    const existing = await client.get(placeIn(of, wanted.metadata));
+    const existing = await client.get(refIn(of, wanted.metadata));
     const { template = {} } = (owner as unknown as DaemonSet).spec ?? {};
     if (isControlledBy(existing, owner) && isRevisionOf(existing, template)) return;
     const collisionCount = numberAt(owner, 'status', 'collisionCount') + 1;
@@ -129,12 +129,12 @@ function isRelevant({ old, next }: Change): boolean {
  * Milliseconds until the next pod becomes available, or a failed pod may be replaced; null if there is no
  * such pod.
  */
-function againAfter({ set, pods, waitUntilMs, nowMs }: ObservedDaemonSet): number | null {
+function againAfter({ set, pods, waitUntilMilliseconds, nowMilliseconds }: ObservedDaemonSet): number | null {
   if (set === null) return null;
-  const available = nextAvailableInMs(pods, numberAt(set, 'spec', 'minReadySeconds'), nowMs);
+  const available = nextAvailableInMilliseconds(pods, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds);
   const waits = pods
     .filter(hasEnded)
-    .map((pod) => (waitUntilMs.get(nodeOf(pod)) ?? 0) - nowMs)
+    .map((pod) => (waitUntilMilliseconds.get(nodeOf(pod)) ?? 0) - nowMilliseconds)
     .filter((milliseconds) => milliseconds > 0);
   const all = [...waits, ...(available === null ? [] : [available])];
   return all.length === 0 ? null : Math.min(...all);
@@ -142,16 +142,16 @@ function againAfter({ set, pods, waitUntilMs, nowMs }: ObservedDaemonSet): numbe
 
 function endedEvent(pod: ApiObject): EventText {
   const { namespace, name } = pod.metadata;
-  const place = `daemon pod ${namespace}/${name} on node ${nodeOf(pod)}`;
+  const ref = `daemon pod ${namespace}/${name} on node ${nodeOf(pod)}`;
   return stringAt(pod, 'status', 'phase') === 'Failed'
     ? {
         type: 'Warning',
         reason: 'FailedDaemonPod',
-        message: `Found failed ${place}, will try to kill it`,
+        message: `Found failed ${ref}, will try to kill it`,
       }
     : {
         type: 'Normal',
         reason: 'SucceededDaemonPod',
-        message: `Found succeeded ${place}, will try to delete it`,
+        message: `Found succeeded ${ref}, will try to delete it`,
       };
 }

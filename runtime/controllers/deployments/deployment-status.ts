@@ -26,7 +26,7 @@ export interface StatusFacts {
   readonly isRollout: boolean;
   /** Why the ReplicaSet could not be created; null if there was no error. */
   readonly creationError: string | null;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 export function deploymentStatus(facts: StatusFacts): DeploymentStatus {
@@ -63,12 +63,12 @@ export function isComplete({ spec }: Deployment, status: DeploymentStatus): bool
  * Milliseconds until the update exceeds its deadline; null if it is complete, already late or has no
  * deadline.
  */
-export function lateInMs(deployment: Deployment, nowMs: number): number | null {
+export function lateInMilliseconds(deployment: Deployment, nowMilliseconds: number): number | null {
   const progressing = conditionOf(deployment, 'Progressing');
   const deadline = deadlineSecondsOf(deployment);
   const isJudged = progressing?.status === 'True' || progressing?.reason === 'DeploymentResumed';
   if (deadline === null || !isJudged || progressing.reason === reasons.available) return null;
-  return Math.max(0, Date.parse(progressing.lastUpdateTime ?? '') + deadline * 1000 - nowMs);
+  return Math.max(0, Date.parse(progressing.lastUpdateTime ?? '') + deadline * 1000 - nowMilliseconds);
 }
 
 const reasons = {
@@ -94,32 +94,32 @@ function conditionOf({ status }: Deployment, type: string): DeploymentCondition 
   return status?.conditions?.find((one) => one.type === type);
 }
 
-type Judgement = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & {
+type ProgressVerdict = Pick<DeploymentCondition, 'status' | 'reason' | 'message'> & {
   /** Whether the update has made progress, so that its deadline starts again. */
   readonly isStep?: boolean;
 };
 
 function conditionsOf(facts: StatusFacts, status: DeploymentStatus): readonly DeploymentCondition[] {
-  const { deployment, nowMs } = facts;
+  const { deployment, nowMilliseconds } = facts;
   const before = deployment.status?.conditions ?? [];
-  const judged = {
+  const verdict = {
     Available: availability(facts, status),
     Progressing: progress(facts, status),
     ReplicaFailure: podFailure(facts),
   };
-  const types = [...before.map(({ type }) => type), ...Object.keys(judged)];
+  const types = [...before.map(({ type }) => type), ...Object.keys(verdict)];
   return [...new Set(types)].flatMap((type) => {
     const known = before.find((one) => one.type === type);
-    const judgement = judged[type as keyof typeof judged];
+    const judgement = verdict[type as keyof typeof verdict];
     if (judgement === undefined) return known === undefined ? [] : [known];
-    return judgement === null ? [] : [merged(type, known, judgement, timeOf(nowMs))];
+    return judgement === null ? [] : [merged(type, known, judgement, timeOf(nowMilliseconds))];
   });
 }
 
 function merged(
   type: string,
   known: DeploymentCondition | undefined,
-  { isStep = false, ...judgement }: Judgement,
+  { isStep = false, ...judgement }: ProgressVerdict,
   now: string,
 ): DeploymentCondition {
   const isSame = known?.status === judgement.status;
@@ -128,7 +128,7 @@ function merged(
   return { type, ...judgement, lastUpdateTime: now, lastTransitionTime };
 }
 
-function availability({ limits }: StatusFacts, { availableReplicas = 0 }: DeploymentStatus): Judgement {
+function availability({ limits }: StatusFacts, { availableReplicas = 0 }: DeploymentStatus): ProgressVerdict {
   return availableReplicas >= limits.replicas - limits.maxUnavailable
     ? {
         status: 'True',
@@ -143,7 +143,7 @@ function availability({ limits }: StatusFacts, { availableReplicas = 0 }: Deploy
 }
 
 /** Returns null if there is no deadline, and undefined if the condition stays as it is. */
-function progress(facts: StatusFacts, status: DeploymentStatus): Judgement | null | undefined {
+function progress(facts: StatusFacts, status: DeploymentStatus): ProgressVerdict | null | undefined {
   const { deployment, next, isCreating, isRollout, creationError } = facts;
   const known = conditionOf(deployment, 'Progressing');
   if (deadlineSecondsOf(deployment) === null) return null;
@@ -164,15 +164,15 @@ function progress(facts: StatusFacts, status: DeploymentStatus): Judgement | nul
 }
 
 function rolloutProgress(
-  { deployment, next, nowMs }: StatusFacts,
+  { deployment, next, nowMilliseconds }: StatusFacts,
   status: DeploymentStatus,
-): Judgement | undefined {
+): ProgressVerdict | undefined {
   const subject = next === null ? `Deployment "${deployment.metadata?.name}"` : `ReplicaSet "${next}"`;
   if (isComplete(deployment, status))
     return { status: 'True', reason: reasons.available, message: `${subject} has successfully progressed.` };
   if (hasAdvanced(deployment.status ?? {}, status))
     return { status: 'True', reason: reasons.updated, message: `${subject} is progressing.`, isStep: true };
-  if (lateInMs(deployment, nowMs) !== 0) return undefined;
+  if (lateInMilliseconds(deployment, nowMilliseconds) !== 0) return undefined;
   return { status: 'False', reason: reasons.late, message: `${subject} has timed out progressing.` };
 }
 
@@ -188,7 +188,7 @@ function hasAdvanced(before: DeploymentStatus, now: DeploymentStatus): boolean {
 }
 
 /** Copies the condition of a ReplicaSet that could not create its pods. The newest ReplicaSet comes first. */
-function podFailure({ sets, next }: StatusFacts): Judgement | null {
+function podFailure({ sets, next }: StatusFacts): ProgressVerdict | null {
   const newestFirst = sets.toSorted(
     (a, b) => Number(b.metadata?.name === next) - Number(a.metadata?.name === next),
   );

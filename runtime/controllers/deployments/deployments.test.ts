@@ -9,7 +9,7 @@ import { isReady } from '../machinery/pod-state.ts';
 import { runFakeNodes } from '../testing/fake-nodes.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 
-const place = { ...resources.deployments, namespace: 'd', name: 'web' };
+const ref = { ...resources.deployments, namespace: 'd', name: 'web' };
 
 function deployment(replicas: number, spec: object = {}): ApiObject {
   const labels = { app: 'web' };
@@ -33,7 +33,7 @@ async function openTest(t: Parameters<typeof openCluster>[0]) {
 /** Waits until all pods have this image, and the Deployment says that it is complete. */
 async function rolledOut(client: ApiClient, image: string, replicas: number): Promise<ApiObject> {
   return await until(`${replicas} pods run ${image}`, async () => {
-    const found = await client.get(place);
+    const found = await client.get(ref);
     const { status = {}, metadata } = found as unknown as Deployment;
     const { items } = await client.list({ ...resources.pods, namespace: 'd' });
     const progressing = status.conditions?.find(({ type }) => type === 'Progressing');
@@ -79,7 +79,7 @@ t.test('a Deployment creates its pods, and replaces them within the limits of it
     ],
   });
   isRunning = true;
-  await client.patch(place, { kind: 'strategic', body: withImage('web:2') });
+  await client.patch(ref, { kind: 'strategic', body: withImage('web:2') });
   await rolledOut(client, 'web:2', 4);
   isRunning = false;
   t.ok(seen.least >= 3, `at least 3 pods were always ready: ${seen.least}`);
@@ -88,7 +88,7 @@ t.test('a Deployment creates its pods, and replaces them within the limits of it
   t.same(items.map((set) => numberAt(set, 'spec', 'replicas')).sort(), [0, 4]);
 
   // `kubectl rollout undo` writes the template of the old ReplicaSet.
-  await client.patch(place, { kind: 'strategic', body: withImage('web:1') });
+  await client.patch(ref, { kind: 'strategic', body: withImage('web:1') });
   const undone = await rolledOut(client, 'web:1', 4);
   t.match(undone.metadata.annotations, { 'deployment.kubernetes.io/revision': '3' });
   const sets = await client.list({ ...resources.replicaSets, namespace: 'd' });

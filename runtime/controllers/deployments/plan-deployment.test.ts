@@ -4,7 +4,7 @@ import type { DeploymentCondition } from '../../apiserver/schemas/generated/type
 import { templateHash } from '../machinery/pod-template.ts';
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from './plan-deployment.ts';
 
-const nowMs = Date.UTC(2026, 0, 2);
+const nowMilliseconds = Date.UTC(2026, 0, 2);
 const now = '2026-01-02T00:00:00Z';
 const earlier = '2026-01-01T00:00:00Z';
 const labels = { app: 'web' };
@@ -60,7 +60,7 @@ function replicaSet(
 }
 
 function plan(found: ApiObject, sets: readonly ApiObject[], more: Partial<ObservedDeployment> = {}) {
-  return planDeployment({ deployment: found, sets, running: new Set(), creationError: null, nowMs, ...more });
+  return planDeployment({ deployment: found, sets, running: new Set(), creationError: null, nowMilliseconds, ...more });
 }
 
 /** Describes each change of a ReplicaSet by its name and new size, such as `web-1 2`. */

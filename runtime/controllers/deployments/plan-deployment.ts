@@ -40,7 +40,7 @@ export interface ObservedDeployment {
   readonly running: ReadonlySet<string>;
   /** Why the last ReplicaSet could not be created; null if there was no error. */
   readonly creationError: string | null;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 export interface DeploymentAction {
@@ -63,7 +63,7 @@ export function planDeployment(observed: ObservedDeployment): readonly Deploymen
         ...(newest === null ? [] : changeOf(plan, newest, true)),
         ...revisions.old.flatMap((set) => changeOf(plan, set, false)),
       ];
-  const status = planStatus(plan, observed.nowMs);
+  const status = planStatus(plan, observed.nowMilliseconds);
   return [
     ...writes.map((write) => ({ kind: 'write', deployment: object, write }) as const),
     // If a creation has failed, write the status first. The next attempt to create the ReplicaSet may fail
@@ -105,7 +105,7 @@ function planStep(observed: ObservedDeployment, object: ApiObject, sets: readonl
 }
 
 /** Plans the status, and the deletion of old revisions if the update is complete. */
-function planStatus(step: Step, nowMs: number): readonly DeploymentAction[] {
+function planStatus(step: Step, nowMilliseconds: number): readonly DeploymentAction[] {
   const { object, deployment, sets, revisions, newest, creationError, limits, sizes, isRollout } = step;
   const all = newest === null || revisions.next !== null ? sets : [...sets, newest];
   const status = deploymentStatus({
@@ -113,7 +113,7 @@ function planStatus(step: Step, nowMs: number): readonly DeploymentAction[] {
     sets,
     limits,
     isRollout,
-    nowMs,
+    nowMilliseconds,
     creationError,
     next: newest?.metadata?.name ?? null,
     isCreating: revisions.next === null,

@@ -4,7 +4,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { Deployment, ReplicaSet } from '../../apiserver/schemas/generated/types/api-apps-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
@@ -12,7 +12,7 @@ import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machiner
 import { hasEnded } from '../machinery/pod-state.ts';
 import { isSameTemplate } from '../machinery/pod-template.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
-import { lateInMs } from './deployment-status.ts';
+import { lateInMilliseconds } from './deployment-status.ts';
 import { type DeploymentAction, type ObservedDeployment, planDeployment } from './plan-deployment.ts';
 import { hashLabel } from './revisions.ts';
 
@@ -45,24 +45,24 @@ export function runDeployments(context: ControllerContext): void {
   };
   const observe = async (key: string): Promise<ObservedDeployment> => {
     const known = deployments.lister.byKey(key);
-    const nowMs = clock.wallNow();
+    const nowMilliseconds = clock.wallNow();
     const creationError = creationErrors.get(key) ?? null;
     if (known === null) {
       creationErrors.delete(key);
-      return { deployment: null, sets: [], running: new Set(), creationError, nowMs };
+      return { deployment: null, sets: [], running: new Set(), creationError, nowMilliseconds };
     }
     const { namespace = '' } = known.metadata;
     const candidates = sets.lister
       .inNamespace(namespace)
       .filter((set) => controllerOf(set) === null || isControlledBy(set, known));
     const deployment = hasOrphans(known, candidates)
-      ? await client.get(placeIn(resources.deployments, known.metadata))
+      ? await client.get(refIn(resources.deployments, known.metadata))
       : known;
     const living = isRecreated(known)
       ? pods.lister.inNamespace(namespace).filter((pod) => !hasEnded(pod))
       : [];
     const running = new Set(living.map((pod) => controllerOf(pod)?.uid ?? ''));
-    return { deployment, sets: candidates, running, creationError, nowMs };
+    return { deployment, sets: candidates, running, creationError, nowMilliseconds };
   };
   const createSet = async ({ deployment, write }: DeploymentAction): Promise<void> => {
     const key = keyOf(deployment);
@@ -84,7 +84,7 @@ export function runDeployments(context: ControllerContext): void {
    */
   const countCollision = async (deployment: ApiObject, write: DeploymentAction['write']): Promise<void> => {
     const { namespace = '' } = deployment.metadata;
-    const existing = await client.get(placeIn(resources.replicaSets, { namespace, name: nameOf(write) }));
+    const existing = await client.get(refIn(resources.replicaSets, { namespace, name: nameOf(write) }));
     const { spec, status } = deployment as unknown as Deployment;
     const { template = {} } = (existing as unknown as ReplicaSet).spec ?? {};
     const isOwn =
@@ -115,8 +115,8 @@ export function runDeployments(context: ControllerContext): void {
         else await writes.send(keyOf(action.deployment), action.write);
         if (action.event !== undefined) record(action.deployment, action.event);
       },
-      againAfter: ({ deployment, nowMs }) =>
-        deployment === null ? null : lateInMs(deployment as unknown as Deployment, nowMs) || null,
+      againAfter: ({ deployment, nowMilliseconds }) =>
+        deployment === null ? null : lateInMilliseconds(deployment as unknown as Deployment, nowMilliseconds) || null,
     },
     context,
   );

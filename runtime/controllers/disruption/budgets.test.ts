@@ -5,7 +5,7 @@ import { resources } from '../client/places.ts';
 import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
 import { planBudget } from './plan-budget.ts';
 
-const nowMs = Date.parse('2026-01-01T00:00:00Z');
+const nowMilliseconds = Date.parse('2026-01-01T00:00:00Z');
 
 function budget(spec: object, status: object = {}): ApiObject {
   const metadata = { name: 'b', namespace: 'd', generation: 1 };
@@ -33,11 +33,11 @@ t.test('planBudget computes the allowed disruptions', async (t) => {
     ['an evicted pod', budget({ minAvailable: 1 }, evicted), 3, 0, 1],
     ['an unknown scale', budget({ maxUnavailable: 1 }), 'found no controllers', 0, 0],
   ] as const) {
-    const [write] = planBudget({ budget: object, pods, scale, nowMs });
+    const [write] = planBudget({ budget: object, pods, scale, nowMilliseconds });
     const status = { disruptionsAllowed: allowed, desiredHealthy: healthy };
     t.match(write, { object: { status } }, name);
   }
-  const [kept] = planBudget({ budget: budget({ minAvailable: 1 }, evicted), pods, scale: 3, nowMs });
+  const [kept] = planBudget({ budget: budget({ minAvailable: 1 }, evicted), pods, scale: 3, nowMilliseconds });
   t.match(kept, { object: { status: { disruptedPods: { a: String } } } });
   t.notMatch(kept, { object: { status: { disruptedPods: { gone: String } } } });
 });
@@ -62,9 +62,9 @@ t.test('a budget protects the last ready pods of a Deployment from evictions', a
     metadata: { name: 'b', namespace: 'd' },
     status: {},
   } as ApiObject);
-  const place = { ...resources.podDisruptionBudgets, namespace: 'd', name: 'b' };
+  const ref = { ...resources.podDisruptionBudgets, namespace: 'd', name: 'b' };
   await until('the budget counts the pods', async () => {
-    const { expectedPods, disruptionsAllowed } = ((await client.get(place)).status ?? {}) as Record<
+    const { expectedPods, disruptionsAllowed } = ((await client.get(ref)).status ?? {}) as Record<
       string,
       number
     >;
@@ -76,7 +76,7 @@ t.test('a budget protects the last ready pods of a Deployment from evictions', a
     await client.patch(at, { kind: 'merge', body: { status: { phase: 'Running', conditions } } });
   }
   await until('one pod may be evicted', async () => {
-    const { disruptionsAllowed } = ((await client.get(place)).status ?? {}) as Record<string, number>;
+    const { disruptionsAllowed } = ((await client.get(ref)).status ?? {}) as Record<string, number>;
     return disruptionsAllowed === 1;
   });
 });

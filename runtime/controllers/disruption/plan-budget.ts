@@ -22,7 +22,7 @@ export interface ObservedBudget {
   readonly pods: readonly ApiObject[];
   /** The sum of the replicas that the pods' controllers want, or why it is unknown. */
   readonly scale: number | string;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 /** An evicted pod counts as lost for this long, even if its deletion is not visible yet. */
@@ -38,9 +38,9 @@ export function planBudget(observed: ObservedBudget): readonly Write[] {
 }
 
 function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): PodDisruptionBudgetStatus {
-  const { budget, pods, scale, nowMs } = observed;
+  const { budget, pods, scale, nowMilliseconds } = observed;
   const { metadata, spec, status } = budget as unknown as PodDisruptionBudget;
-  const disruptedPods = evictedOf(status?.disruptedPods, pods, nowMs);
+  const disruptedPods = evictedOf(status?.disruptedPods, pods, nowMilliseconds);
   const healthy = pods.filter(
     (pod) =>
       !hasEnded(pod) &&
@@ -66,7 +66,7 @@ function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): Po
     currentHealthy: healthy,
     desiredHealthy: typeof needed === 'string' ? (status?.desiredHealthy ?? 0) : needed.healthy,
     expectedPods: typeof needed === 'string' ? (status?.expectedPods ?? 0) : needed.expected,
-    conditions: withCondition(status?.conditions, condition, metadata?.generation, nowMs),
+    conditions: withCondition(status?.conditions, condition, metadata?.generation, nowMilliseconds),
   };
 }
 
@@ -95,14 +95,14 @@ type Evicted = Readonly<Record<string, string>>;
  * The pods that were evicted a short time ago, and still exist. The API server adds a pod to this list in the
  * budget's status when it allows the pod to be evicted.
  */
-function evictedOf(before: unknown, pods: readonly ApiObject[], nowMs: number): Evicted {
+function evictedOf(before: unknown, pods: readonly ApiObject[], nowMilliseconds: number): Evicted {
   const existing = new Map(pods.map((pod) => [pod.metadata.name ?? '', pod]));
   const kept = Object.entries((before ?? {}) as Evicted).filter(([name, time]) => {
     const pod = existing.get(name);
     return (
       pod !== undefined &&
       !isSet(pod.metadata, 'deletionTimestamp') &&
-      Date.parse(time) + evictionMilliseconds > nowMs
+      Date.parse(time) + evictionMilliseconds > nowMilliseconds
     );
   });
   return Object.fromEntries(kept);
@@ -114,11 +114,11 @@ function withCondition(
   before: Conditions,
   wanted: { readonly status: string; readonly reason: string; readonly message: string },
   observedGeneration: number | bigint | undefined,
-  nowMs: number,
+  nowMilliseconds: number,
 ): Conditions {
   const type = 'DisruptionAllowed';
   const known = before?.find((one) => one.type === type);
-  const lastTransitionTime = known?.status === wanted.status ? known.lastTransitionTime : timeOf(nowMs);
+  const lastTransitionTime = known?.status === wanted.status ? known.lastTransitionTime : timeOf(nowMilliseconds);
   const condition = { type, ...wanted, observedGeneration, lastTransitionTime };
   return [...(before ?? []).filter((one) => one !== known), condition as NonNullable<Conditions>[number]];
 }

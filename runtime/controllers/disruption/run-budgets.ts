@@ -47,12 +47,12 @@ export function runBudgets(context: ControllerContext): void {
       ],
       observe: async (key) => {
         const budget = budgets.lister.byKey(key);
-        const nowMs = clock.wallNow();
-        if (budget === null) return { budget, pods: [], scale: 0, nowMs };
+        const nowMilliseconds = clock.wallNow();
+        if (budget === null) return { budget, pods: [], scale: 0, nowMilliseconds };
         const found = pods.lister
           .inNamespace(budget.metadata.namespace ?? '')
           .filter((pod) => selected(budget, pod));
-        return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMs };
+        return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMilliseconds };
       },
       plan: planBudget,
       act: (write) => perform(client, write),

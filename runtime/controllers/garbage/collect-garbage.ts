@@ -6,7 +6,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { OwnerReference } from '../../apiserver/schemas/generated/types/meta-v1.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { placeIn } from '../client/places.ts';
+import { refIn } from '../client/places.ts';
 import { perform } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { pause } from '../machinery/clock.ts';
@@ -100,7 +100,7 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
     if (isDeleted(node.object) && !monitors.isComplete()) {
       throw new ApiError('ServiceUnavailable', 'not all dependents are known yet');
     }
-    const live = await client.find(placeIn(node.of, node.object.metadata));
+    const live = await client.find(refIn(node.of, node.object.metadata));
     const references = live === null ? [] : ownersOf(live);
     const owners: OwnerState[] = [];
     let hasUnseenOwner = false;
@@ -127,11 +127,11 @@ function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
     if (of === null)
       throw new ApiError('NotFound', `no matches for kind "${kind}" in version "${apiVersion}"`);
     if (of.namespaced && namespace === '') return { state: 'impossible', isUnseen: false };
-    const place = placeIn(of, { namespace: of.namespaced ? namespace : '', name });
-    if (absent.has(place, uid)) return { state: 'gone', isUnseen: false };
-    const owner = await client.find(place);
+    const ref = refIn(of, { namespace: of.namespaced ? namespace : '', name });
+    if (absent.has(ref, uid)) return { state: 'gone', isUnseen: false };
+    const owner = await client.find(ref);
     if (owner !== null && owner.metadata.uid === uid) return { state: stateOf(owner), isUnseen: true };
-    absent.add(place, uid);
+    absent.add(ref, uid);
     return { state: 'gone', isUnseen: false };
   }
 }

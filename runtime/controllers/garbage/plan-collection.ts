@@ -7,7 +7,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringsAt } from '../../apiserver/objects/read-path.ts';
 import type { OwnerReference } from '../../apiserver/schemas/generated/types/meta-v1.ts';
-import { placeIn, type ResourceName } from '../client/places.ts';
+import { refIn, type ResourceName } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { foreground, type GraphNode, isDeleted, orphan, ownersOf, waitsFor } from './owner-graph.ts';
 
@@ -99,7 +99,7 @@ function removeInForeground(
   const options = { uid, propagation: 'Foreground' } as const;
   return [
     ...(mayBeCircle ? [ownerPatch(of, live, unblocked)] : []),
-    { kind: 'remove', place: placeIn(of, live.metadata), options },
+    { kind: 'remove', place: refIn(of, live.metadata), options },
   ];
 }
 
@@ -117,7 +117,7 @@ function removeNow(of: ResourceName, live: ApiObject): Write {
       : 'Background';
   return {
     kind: 'remove',
-    place: placeIn(of, live.metadata),
+    place: refIn(of, live.metadata),
     options: { uid, resourceVersion, propagation },
   };
 }
@@ -140,5 +140,5 @@ function withoutFinalizer(of: ResourceName, object: ApiObject, name: string): Wr
 function metadataPatch(of: ResourceName, { metadata }: ApiObject, change: object): Write {
   const { uid, resourceVersion } = metadata;
   const body = { metadata: { uid, resourceVersion, ...change } };
-  return { kind: 'patch', place: placeIn(of, metadata), patch: { kind: 'merge', body } };
+  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'merge', body } };
 }

@@ -7,7 +7,7 @@ import type { JobSpec } from '../../apiserver/schemas/generated/types/api-batch-
 import { hasEnded } from '../machinery/pod-state.ts';
 import { surplusPods } from '../replica-sets/rank-pods.ts';
 import type { PodCounts } from './count-pods.ts';
-import { endedAtMs, failuresBefore, hasFailed, hasSucceeded, indexOf, jobPod } from './job-pod.ts';
+import { endedAtMilliseconds, failuresBefore, hasFailed, hasSucceeded, indexOf, jobPod } from './job-pod.ts';
 
 export interface ChoiceFacts {
   readonly job: ApiObject;
@@ -18,22 +18,22 @@ export interface ChoiceFacts {
   readonly active: readonly ApiObject[];
   /** Whether the job has failed or succeeded, and only waits for its last pods. */
   readonly isEnding: boolean;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 export interface PodChoice {
   readonly create: readonly ApiObject[];
   readonly remove: readonly ApiObject[];
   /** Milliseconds until a failed pod may be replaced; null if no replacement is waiting. */
-  readonly waitMs: number | null;
+  readonly waitMilliseconds: number | null;
 }
 
-const firstDelayMs = 10_000;
-const longestDelayMs = 600_000;
+const firstDelayMilliseconds = 10_000;
+const maxDelayMilliseconds = 600_000;
 
 export function choosePods(facts: ChoiceFacts): PodChoice {
-  const { job, spec, counts, pods, active, isEnding, nowMs } = facts;
-  if (isEnding || spec.suspend === true) return { create: [], remove: active, waitMs: null };
+  const { job, spec, counts, pods, active, isEnding, nowMilliseconds } = facts;
+  if (isEnding || spec.suspend === true) return { create: [], remove: active, waitMilliseconds: null };
   const { parallelism = 1, podReplacementPolicy } = spec;
   const completions = spec.completions ?? null;
   const open = completions === null ? parallelism : Math.max(0, completions - counts.succeeded);
@@ -44,17 +44,17 @@ export function choosePods(facts: ChoiceFacts): PodChoice {
   if (surplus > 0)
     return {
       create: [],
-      remove: surplusPods({ pods: active, related: active, count: surplus, nowMs }),
-      waitMs: null,
+      remove: surplusPods({ pods: active, related: active, count: surplus, nowMilliseconds }),
+      waitMilliseconds: null,
     };
   const leaving = pods.filter((pod) => isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod));
   const blocked = podReplacementPolicy === 'Failed' ? leaving : [];
   const missing = Math.max(0, wanted - active.length - blocked.length);
-  if (missing === 0) return { create: [], remove: [], waitMs: null };
+  if (missing === 0) return { create: [], remove: [], waitMilliseconds: null };
   if (spec.completionMode === 'Indexed') return chooseIndexes(facts, [...active, ...blocked], missing);
-  const waitMs = delayAfter(facts, pods);
-  if (waitMs > 0) return { create: [], remove: [], waitMs };
-  return { create: Array.from({ length: missing }, () => jobPod(job, null, 0)), remove: [], waitMs: null };
+  const waitMilliseconds = delayAfter(facts, pods);
+  if (waitMilliseconds > 0) return { create: [], remove: [], waitMilliseconds };
+  return { create: Array.from({ length: missing }, () => jobPod(job, null, 0)), remove: [], waitMilliseconds: null };
 }
 
 /** Creates pods for the lowest indexes that have no running pod, and have neither completed nor failed. */
@@ -72,11 +72,11 @@ function chooseIndexes(facts: ChoiceFacts, running: readonly ApiObject[], missin
   ) {
     if (taken.has(index)) continue;
     const own = hasLimit ? pods.filter((pod) => indexOf(pod) === index) : [];
-    const waitMs = hasLimit ? delayAfter(facts, own) : 0;
-    if (waitMs > 0) waits.push(waitMs);
+    const waitMilliseconds = hasLimit ? delayAfter(facts, own) : 0;
+    if (waitMilliseconds > 0) waits.push(waitMilliseconds);
     else create.push(jobPod(job, index, failuresOf(own, spec)));
   }
-  return { create, remove: [], waitMs: waits.length === 0 ? null : Math.min(...waits) };
+  return { create, remove: [], waitMilliseconds: waits.length === 0 ? null : Math.min(...waits) };
 }
 
 function failuresOf(pods: readonly ApiObject[], spec: Partial<JobSpec>): number {
@@ -88,13 +88,13 @@ function failuresOf(pods: readonly ApiObject[], spec: Partial<JobSpec>): number 
  * Milliseconds until the next pod may start: 10 s after the first failure since the last success, doubling
  * with each further failure.
  */
-function delayAfter({ spec, nowMs }: ChoiceFacts, pods: readonly ApiObject[]): number {
-  const lastSuccess = Math.max(0, ...pods.filter(hasSucceeded).map((pod) => endedAtMs(pod)));
+function delayAfter({ spec, nowMilliseconds }: ChoiceFacts, pods: readonly ApiObject[]): number {
+  const lastSuccess = Math.max(0, ...pods.filter(hasSucceeded).map((pod) => endedAtMilliseconds(pod)));
   const failures = pods
     .filter((pod) => hasFailed(pod, spec))
-    .map((pod) => endedAtMs(pod))
+    .map((pod) => endedAtMilliseconds(pod))
     .filter((ended) => ended > lastSuccess);
   if (failures.length === 0) return 0;
-  const delay = Math.min(longestDelayMs, firstDelayMs * 2 ** (failures.length - 1));
-  return Math.max(0, Math.max(...failures) + delay - nowMs);
+  const delay = Math.min(maxDelayMilliseconds, firstDelayMilliseconds * 2 ** (failures.length - 1));
+  return Math.max(0, Math.max(...failures) + delay - nowMilliseconds);
 }

@@ -8,7 +8,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet } from '../../apiserver/objects/read-path.ts';
 import type { JobSpec, JobStatus } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
 import { hasEnded } from '../machinery/pod-state.ts';
-import { judgeFailure } from './failure-rules.ts';
+import { decideFailure } from './failure-rules.ts';
 import { readIndexes, writeIndexes } from './index-set.ts';
 import { failuresBefore, hasFailed, hasSucceeded, indexOf, isTracked } from './job-pod.ts';
 
@@ -58,7 +58,7 @@ export function countPods(spec: Partial<JobSpec>, before: JobStatus, pods: reado
     } else if (isDropped && !hasEnded(pod) && isSet(pod.metadata, 'deletionTimestamp')) {
       // The job itself has deleted the pod, so this does not count as a failure.
     } else if (hasFailed(pod, spec)) {
-      const { action } = judgeFailure(pod, spec);
+      const { action } = decideFailure(pod, spec);
       if (action !== 'Ignore') uncounted.failed.push(uid);
       const limit = spec.backoffLimitPerIndex ?? null;
       const isOver =

@@ -22,7 +22,7 @@ export interface FailureVerdict {
  * Decides whether and how the failure of a pod counts. The first rule that matches decides. If no rule
  * matches, the failure counts as usual.
  */
-export function judgeFailure(pod: ApiObject, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
+export function decideFailure(pod: ApiObject, { podFailurePolicy }: Partial<JobSpec>): FailureVerdict {
   for (const [index, rule] of (podFailurePolicy?.rules ?? []).entries()) {
     const what = matchRule(pod, rule);
     if (what === null) continue;

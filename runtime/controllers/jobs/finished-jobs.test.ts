@@ -2,7 +2,7 @@ import t from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { planJobRemoval, removalDueIn } from './finished-jobs.ts';
 
-const finishedMs = Date.parse('2026-01-01T00:00:00Z');
+const finishedMilliseconds = Date.parse('2026-01-01T00:00:00Z');
 
 function job(seconds: number | null, type: string, status = 'True'): ApiObject {
   return {
@@ -16,17 +16,17 @@ function job(seconds: number | null, type: string, status = 'True'): ApiObject {
 
 t.test('planJobRemoval deletes a succeeded or failed job after its time to live', async (t) => {
   for (const type of ['Complete', 'Failed']) {
-    t.equal(removalDueIn(job(10, type), finishedMs + 4000), 6000);
-    t.same(planJobRemoval(job(10, type), finishedMs + 9999), []);
-    t.match(planJobRemoval(job(10, type), finishedMs + 10_000), [
+    t.equal(removalDueIn(job(10, type), finishedMilliseconds + 4000), 6000);
+    t.same(planJobRemoval(job(10, type), finishedMilliseconds + 9999), []);
+    t.match(planJobRemoval(job(10, type), finishedMilliseconds + 10_000), [
       { kind: 'remove', options: { uid: 'u', resourceVersion: '3', propagation: 'Foreground' } },
     ]);
   }
-  t.match(planJobRemoval(job(0, 'Complete'), finishedMs), [{ kind: 'remove' }]);
+  t.match(planJobRemoval(job(0, 'Complete'), finishedMilliseconds), [{ kind: 'remove' }]);
 });
 
 t.test('planJobRemoval keeps a job that has not finished or has no time to live', async (t) => {
-  const late = finishedMs + 1e9;
+  const late = finishedMilliseconds + 1e9;
   t.same(planJobRemoval(job(10, 'Suspended'), late), []);
   t.same(planJobRemoval(job(10, 'Complete', 'False'), late), []);
   t.same(planJobRemoval(job(null, 'Complete'), late), []);

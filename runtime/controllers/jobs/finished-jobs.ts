@@ -2,7 +2,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, listAt } from '../../apiserver/objects/read-path.ts';
 import type { Job } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import { perform, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
@@ -11,7 +11,7 @@ import { runController } from '../machinery/controller.ts';
  * Milliseconds until the job is deleted, at least 0; null if it is not finished, is being deleted or has no
  * time to live.
  */
-export function removalDueIn(job: ApiObject | null, nowMs: number): number | null {
+export function removalDueIn(job: ApiObject | null, nowMilliseconds: number): number | null {
   if (job === null || isSet(job.metadata, 'deletionTimestamp')) return null;
   const { ttlSecondsAfterFinished: seconds } = (job as unknown as Job).spec ?? {};
   const conditions = listAt(job, 'status', 'conditions') as NonNullable<
@@ -21,19 +21,19 @@ export function removalDueIn(job: ApiObject | null, nowMs: number): number | nul
     ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
   );
   if (typeof seconds !== 'number' || end === undefined) return null;
-  const finishedMs = Date.parse(end.lastTransitionTime ?? '');
-  return Number.isNaN(finishedMs) ? null : Math.max(0, finishedMs + seconds * 1000 - nowMs);
+  const finishedMilliseconds = Date.parse(end.lastTransitionTime ?? '');
+  return Number.isNaN(finishedMilliseconds) ? null : Math.max(0, finishedMilliseconds + seconds * 1000 - nowMilliseconds);
 }
 
 /**
  * Deletes the job only if it has not changed since it was read, because its time to live may have been
  * extended.
  */
-export function planJobRemoval(job: ApiObject | null, nowMs: number): readonly Write[] {
-  if (job === null || removalDueIn(job, nowMs) !== 0) return [];
+export function planJobRemoval(job: ApiObject | null, nowMilliseconds: number): readonly Write[] {
+  if (job === null || removalDueIn(job, nowMilliseconds) !== 0) return [];
   const { uid = '', resourceVersion = '' } = job.metadata;
   const options = { uid, resourceVersion, propagation: 'Foreground' } as const;
-  return [{ kind: 'remove', place: placeIn(resources.jobs, job.metadata), options }];
+  return [{ kind: 'remove', place: refIn(resources.jobs, job.metadata), options }];
 }
 
 export function runFinishedJobs(context: ControllerContext): void {

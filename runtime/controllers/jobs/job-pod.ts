@@ -8,7 +8,7 @@ import type {
   PodSpec,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { podOf } from '../machinery/make-pods.ts';
-import { notReadySinceMs } from '../machinery/pod-state.ts';
+import { notReadySinceMilliseconds } from '../machinery/pod-state.ts';
 
 /** Keeps a pod until the job has counted it, even if somebody deletes the pod. */
 export const trackingFinalizer = 'batch.kubernetes.io/job-tracking';
@@ -51,13 +51,13 @@ export function hasFailed(pod: ApiObject, { podReplacementPolicy }: Partial<JobS
  * node refused to run the pod. The fallbacks are then, in this order: when the pod stopped being ready, when
  * it was deleted, and when it was created.
  */
-export function endedAtMs(pod: ApiObject): number {
+export function endedAtMilliseconds(pod: ApiObject): number {
   const statuses = listAt(pod, 'status', 'containerStatuses') as readonly ContainerStatus[];
   const ends = statuses.map(({ state }) => Date.parse(state?.terminated?.finishedAt ?? ''));
   const known = ends.filter((end) => !Number.isNaN(end));
   if (known.length > 0 && known.length === statuses.length) return Math.max(...known);
   const { deletionTimestamp, creationTimestamp = '' } = pod.metadata;
-  return notReadySinceMs(pod) ?? (Date.parse(String(deletionTimestamp ?? creationTimestamp)) || 0);
+  return notReadySinceMilliseconds(pod) ?? (Date.parse(String(deletionTimestamp ?? creationTimestamp)) || 0);
 }
 
 /** The sum of the restarts of all containers, for pods that restart containers by themselves. */

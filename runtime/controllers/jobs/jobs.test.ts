@@ -39,8 +39,8 @@ async function podsOf(client: ApiClient, name: string): Promise<readonly ApiObje
 }
 
 /** Ends a pod as its node would. */
-async function end(client: ApiClient, pod: ApiObject, exitCode = 0, agoMs = 60_000): Promise<void> {
-  const finishedAt = new Date(Date.now() - agoMs).toISOString();
+async function end(client: ApiClient, pod: ApiObject, exitCode = 0, agoMilliseconds = 60_000): Promise<void> {
+  const finishedAt = new Date(Date.now() - agoMilliseconds).toISOString();
   const status = {
     phase: exitCode === 0 ? 'Succeeded' : 'Failed',
     containerStatuses: [
@@ -54,8 +54,8 @@ async function end(client: ApiClient, pod: ApiObject, exitCode = 0, agoMs = 60_0
       },
     ],
   };
-  const place = { ...resources.pods, namespace: 'd', name: pod.metadata.name ?? '', subresource: 'status' };
-  await client.patch(place, { kind: 'merge', body: { status } });
+  const ref = { ...resources.pods, namespace: 'd', name: pod.metadata.name ?? '', subresource: 'status' };
+  await client.patch(ref, { kind: 'merge', body: { status } });
 }
 
 const running = (pods: readonly ApiObject[]): readonly ApiObject[] =>
@@ -128,15 +128,15 @@ t.test(
 t.test('a suspended job deletes its pods, and a deleted job leaves no pods behind', async (t) => {
   const { client } = await start(t);
   await create(client, 'c', { parallelism: 2, completions: 2 });
-  const place = { ...resources.jobs, namespace: 'd', name: 'c' };
+  const ref = { ...resources.jobs, namespace: 'd', name: 'c' };
   await until('the pods run', async () => (await podsOf(client, 'c')).length === 2);
-  await client.patch(place, { kind: 'merge', body: { spec: { suspend: true } } });
+  await client.patch(ref, { kind: 'merge', body: { spec: { suspend: true } } });
   await until('the pods are deleted', async () => (await podsOf(client, 'c')).length === 0);
   const conditions = [{ type: 'Suspended', status: 'True', reason: 'JobSuspended' }];
   await until('the job is suspended', async () => (await statusOf(client, 'c')).conditions?.length === 1);
   t.match(await statusOf(client, 'c'), { conditions });
-  await client.patch(place, { kind: 'merge', body: { spec: { suspend: false } } });
+  await client.patch(ref, { kind: 'merge', body: { spec: { suspend: false } } });
   await until('the pods run again', async () => (await podsOf(client, 'c')).length === 2);
-  await client.remove(place, { propagation: 'Background' });
+  await client.remove(ref, { propagation: 'Background' });
   await until('no pod is left', async () => (await podsOf(client, 'c')).length === 0);
 });

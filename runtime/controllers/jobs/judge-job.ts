@@ -3,7 +3,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringAt } from '../../apiserver/objects/read-path.ts';
 import type { JobSpec, JobStatus } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
 import type { PodCounts } from './count-pods.ts';
-import { judgeFailure } from './failure-rules.ts';
+import { decideFailure } from './failure-rules.ts';
 import { readIndexes } from './index-set.ts';
 import { hasFailed, isTracked, restartsOf } from './job-pod.ts';
 
@@ -13,18 +13,18 @@ export interface JobVerdict {
   readonly message: string;
 }
 
-export interface JudgedJob {
+export interface JobDecision {
   readonly spec: Partial<JobSpec>;
   readonly status: JobStatus;
   readonly counts: PodCounts;
   readonly pods: readonly ApiObject[];
   /** The pods that have not ended, and are not being deleted. */
   readonly active: readonly ApiObject[];
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 /** Returns whether the job has failed or succeeded, with the reason. Null while the job goes on. */
-export function judgeJob(job: JudgedJob): JobVerdict | null {
+export function decideJob(job: JobDecision): JobVerdict | null {
   const { status } = job;
   const known = (status.conditions ?? []).find(
     ({ type, status: value }) =>
@@ -39,22 +39,22 @@ export function judgeJob(job: JudgedJob): JobVerdict | null {
   return findFailure(job) ?? findSuccess(job);
 }
 
-function findFailure({ spec, status, counts, pods, active, nowMs }: JudgedJob): JobVerdict | null {
+function findFailure({ spec, status, counts, pods, active, nowMilliseconds }: JobDecision): JobVerdict | null {
   const failed = (reason: string, message: string): JobVerdict => ({
     type: 'FailureTarget',
     reason,
     message,
   });
   for (const pod of pods.filter((one) => isTracked(one) && hasFailed(one, spec))) {
-    const { action, message } = judgeFailure(pod, spec);
+    const { action, message } = decideFailure(pod, spec);
     if (action === 'FailJob') return failed('PodFailurePolicy', message);
   }
   const limit = spec.backoffLimit ?? 6;
   if (counts.failed > limit || hasTooManyRestarts(spec, active, limit))
     return failed('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
-  const startedMs = Date.parse(status.startTime ?? '');
+  const startedMilliseconds = Date.parse(status.startTime ?? '');
   const seconds = spec.activeDeadlineSeconds ?? null;
-  if (seconds !== null && spec.suspend !== true && nowMs - startedMs >= Number(seconds) * 1000)
+  if (seconds !== null && spec.suspend !== true && nowMilliseconds - startedMilliseconds >= Number(seconds) * 1000)
     return failed('DeadlineExceeded', 'Job was active longer than specified deadline');
   const [lost, done] = [counts.failedIndexes.size, counts.completedIndexes.size];
   if (lost > (spec.maxFailedIndexes ?? Number.POSITIVE_INFINITY))
@@ -78,7 +78,7 @@ function hasTooManyRestarts(spec: Partial<JobSpec>, active: readonly ApiObject[]
   return limit === 0 ? restarts > 0 : restarts >= limit;
 }
 
-function findSuccess({ spec, counts, active }: JudgedJob): JobVerdict | null {
+function findSuccess({ spec, counts, active }: JobDecision): JobVerdict | null {
   const met = (reason: string, message: string): JobVerdict => ({
     type: 'SuccessCriteriaMet',
     reason,

@@ -9,7 +9,7 @@ import type {
   JobSpec,
   JobStatus,
 } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { timeOf } from '../machinery/clock.ts';
 import type { PodAction } from '../machinery/make-pods.ts';
@@ -20,14 +20,14 @@ import { isSameStatus } from '../machinery/status.ts';
 import { choosePods } from './choose-pods.ts';
 import { countPods, type PodCounts } from './count-pods.ts';
 import { trackingFinalizer } from './job-pod.ts';
-import { type JobVerdict, judgeJob } from './judge-job.ts';
+import { type JobVerdict, decideJob } from './judge-job.ts';
 
 export interface ObservedJob {
   /** null if it was deleted */
   readonly job: ApiObject | null;
   /** The pods that the job owns or may adopt. */
   readonly pods: readonly ApiObject[];
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 export type JobAction =
@@ -39,19 +39,19 @@ const maxPodsAtOnce = 500;
 /** The name of this controller. A job with a different name in `managedBy` belongs to another controller. */
 const ownName = 'kubernetes.io/job-controller';
 
-export function planJob({ job, pods, nowMs }: ObservedJob): readonly JobAction[] {
+export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly JobAction[] {
   if (job === null) return [];
   const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
   const before = (job.status ?? {}) as JobStatus;
   if ((spec.managedBy ?? ownName) !== ownName || isFinished(before)) return [];
   const { owned, writes } = claimOwned(job, resources.pods, pods);
   const active = owned.filter(isActive);
-  const status = withStart(before, spec, nowMs);
+  const status = withStart(before, spec, nowMilliseconds);
   const counts = countPods(spec, status, owned);
-  const verdict = judgeJob({ spec, status, counts, pods: owned, active, nowMs });
-  const next = nextStatus({ spec, status, counts, verdict, pods: owned, active, nowMs });
+  const verdict = decideJob({ spec, status, counts, pods: owned, active, nowMilliseconds });
+  const next = nextStatus({ spec, status, counts, verdict, pods: owned, active, nowMilliseconds });
   const isDeleted = isSet(job.metadata, 'deletionTimestamp');
-  const changes = choosePods({ job, spec, counts, pods: owned, active, isEnding: verdict !== null, nowMs });
+  const changes = choosePods({ job, spec, counts, pods: owned, active, isEnding: verdict !== null, nowMilliseconds });
   const write = (one: Write): JobAction => ({ kind: 'write', owner: job, write: one });
   return [
     ...writes.map(write),
@@ -74,10 +74,10 @@ export function isFinished({ conditions }: JobStatus): boolean {
 }
 
 /** Sets the start time when the job is first allowed to run pods, and again when a suspended job resumes. */
-function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMs: number): JobStatus {
+function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMilliseconds: number): JobStatus {
   const wasSuspended = conditionOf(status, 'Suspended')?.status === 'True';
   if (suspend === true || (status.startTime && !wasSuspended)) return status;
-  return { ...status, startTime: timeOf(nowMs) };
+  return { ...status, startTime: timeOf(nowMilliseconds) };
 }
 
 interface NextStatus {
@@ -87,14 +87,14 @@ interface NextStatus {
   readonly verdict: JobVerdict | null;
   readonly pods: readonly ApiObject[];
   readonly active: readonly ApiObject[];
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
-function nextStatus({ spec, status, counts, verdict, pods, active, nowMs }: NextStatus): JobStatus {
+function nextStatus({ spec, status, counts, verdict, pods, active, nowMilliseconds }: NextStatus): JobStatus {
   const terminating = pods.filter((pod) => isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod)).length;
   const hasStopped = active.length + terminating === 0 && counts.isSettled;
   const final = verdict !== null && hasStopped ? finalOf(verdict) : null;
-  const time = timeOf(nowMs);
+  const time = timeOf(nowMilliseconds);
   const conditions = [verdict, final, suspensionOf(status, spec, verdict)].reduce(
     (all, wanted) => (wanted === null ? all : withCondition(all, wanted, time)),
     status.conditions ?? [],
@@ -160,7 +160,7 @@ function statusOf(job: ApiObject, status: JobStatus): Write {
 export function releaseOf({ metadata }: ApiObject): Write {
   const finalizers = { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] };
   const body = { metadata: { uid: metadata.uid, ...finalizers } };
-  return { kind: 'patch', place: placeIn(resources.pods, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', place: refIn(resources.pods, metadata), patch: { kind: 'strategic', body } };
 }
 
 function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {
@@ -175,19 +175,19 @@ function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {
 }
 
 /** Milliseconds until the job must be checked again even without a change; null for never. */
-export function nextCheckInMs({ job, pods, nowMs }: ObservedJob): number | null {
+export function nextCheckInMilliseconds({ job, pods, nowMilliseconds }: ObservedJob): number | null {
   if (job === null) return null;
   const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
   const status = (job.status ?? {}) as JobStatus;
   if (isFinished(status) || spec.suspend === true) return null;
   const active = pods.filter(isActive);
   const counts = countPods(spec, status, pods);
-  const { waitMs } = choosePods({ job, spec, counts, pods, active, isEnding: false, nowMs });
+  const { waitMilliseconds } = choosePods({ job, spec, counts, pods, active, isEnding: false, nowMilliseconds });
   const seconds = spec.activeDeadlineSeconds ?? null;
-  const deadlineMs = Date.parse(status.startTime ?? '') + Number(seconds ?? 0) * 1000 - nowMs;
+  const deadlineMilliseconds = Date.parse(status.startTime ?? '') + Number(seconds ?? 0) * 1000 - nowMilliseconds;
   const times = [
-    ...(waitMs === null ? [] : [waitMs]),
-    ...(seconds === null || !(deadlineMs > 0) ? [] : [deadlineMs]),
+    ...(waitMilliseconds === null ? [] : [waitMilliseconds]),
+    ...(seconds === null || !(deadlineMilliseconds > 0) ? [] : [deadlineMilliseconds]),
   ];
   return times.length === 0 ? null : Math.min(...times);
 }

@@ -3,7 +3,7 @@
  * controller removes the finalizer from the pods of deleted jobs, because no job will ever count these pods.
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import { perform, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
@@ -12,7 +12,7 @@ import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machinery/ownership.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
 import { isTracked } from './job-pod.ts';
-import { type JobAction, nextCheckInMs, type ObservedJob, planJob, releaseOf } from './plan-job.ts';
+import { type JobAction, nextCheckInMilliseconds, type ObservedJob, planJob, releaseOf } from './plan-job.ts';
 
 export function runJobs(context: ControllerContext): void {
   const { clock, informers, log, signal } = context;
@@ -45,24 +45,24 @@ export function runJobs(context: ControllerContext): void {
       isCurrent: writes.areShown,
       observe: async (key) => {
         const known = jobs.lister.byKey(key);
-        const nowMs = clock.wallNow();
-        if (known === null) return { job: null, pods: [], nowMs };
+        const nowMilliseconds = clock.wallNow();
+        if (known === null) return { job: null, pods: [], nowMilliseconds };
         const candidates = pods.lister
           .inNamespace(known.metadata.namespace ?? '')
           .filter((pod) => controllerOf(pod) === null || isControlledBy(pod, known));
         // Before pods are adopted, ask the server whether the job still exists. If it was deleted, the pods
         // may have been orphaned on purpose.
         const job = hasOrphans(known, candidates)
-          ? await client.get(placeIn(resources.jobs, known.metadata))
+          ? await client.get(refIn(resources.jobs, known.metadata))
           : known;
-        return { job, pods: candidates, nowMs };
+        return { job, pods: candidates, nowMilliseconds };
       },
       plan: planJob,
       act: async (action) => {
         if (action.kind === 'event') record(action.owner, action.event);
         else await maker.act(action);
       },
-      againAfter: nextCheckInMs,
+      againAfter: nextCheckInMilliseconds,
     },
     context,
   );

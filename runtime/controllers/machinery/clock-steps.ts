@@ -2,15 +2,15 @@
 import { type Clock, pause } from './clock.ts';
 
 const everyMilliseconds = 10_000;
-const leastStepMilliseconds = 10_000;
+const minStepMilliseconds = 10_000;
 
 /** Calls `onStep` after each step in either direction. Small steps add up. Resolves when `signal` aborts. */
 export async function followClockSteps(clock: Clock, signal: AbortSignal, onStep: () => void): Promise<void> {
-  let knownMs = clock.wallNow() - clock.now();
+  let knownMilliseconds = clock.wallNow() - clock.now();
   while (!signal.aborted) {
-    const offsetMs = clock.wallNow() - clock.now();
-    if (Math.abs(offsetMs - knownMs) >= leastStepMilliseconds) {
-      knownMs = offsetMs;
+    const offsetMilliseconds = clock.wallNow() - clock.now();
+    if (Math.abs(offsetMilliseconds - knownMilliseconds) >= minStepMilliseconds) {
+      knownMilliseconds = offsetMilliseconds;
       onStep();
     }
     await pause(clock, everyMilliseconds, signal);

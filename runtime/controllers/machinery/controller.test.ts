@@ -36,13 +36,13 @@ function setup() {
   const log = createLog((line) => void lines.push(line), 'info');
   const clock = fakeClock();
   const stop = new AbortController();
-  return { ...testInformer(), lines, clock, stop, surroundings: { clock, log, signal: stop.signal } };
+  return { ...testInformer(), lines, clock, stop, dependencies: { clock, log, signal: stop.signal } };
 }
 
 t.test(
   'runController waits for its informers, and then checks the keys of the old and of the new object',
   async (t) => {
-    const { informer, finish, tell, surroundings } = setup();
+    const { informer, finish, tell, dependencies } = setup();
     const looked: string[] = [];
     const observe = (key: string): string => {
       looked.push(key);
@@ -50,7 +50,7 @@ t.test(
     };
     runController(
       { name: 'c', sources: [{ informer, keysOf }], observe, plan: () => [], act: async () => {} },
-      surroundings,
+      dependencies,
     );
     tell(object('a', 'x'), object('a', 'y'));
     await settle();
@@ -62,7 +62,7 @@ t.test(
 );
 
 t.test('runController logs and retries a failure, and skips the actions after the failed one', async (t) => {
-  const { informer, finish, tell, surroundings, clock, lines } = setup();
+  const { informer, finish, tell, dependencies, clock, lines } = setup();
   const acted: string[] = [];
   let failures: unknown[] = [new Error('a fault'), new ApiError('Conflict', 'somebody was quicker')];
   const act = async (action: string): Promise<void> => {
@@ -73,7 +73,7 @@ t.test('runController logs and retries a failure, and skips the actions after th
   const plan = (): readonly string[] => ['first', 'second', 'third'];
   runController(
     { name: 'c', sources: [{ informer, keysOf }], observe: (key) => key, plan, act },
-    surroundings,
+    dependencies,
   );
   finish();
   tell(null, object('a', 'x'));
@@ -85,7 +85,7 @@ t.test('runController logs and retries a failure, and skips the actions after th
 });
 
 t.test('runController checks again after the requested time, and regularly until it stops', async (t) => {
-  const { informer, finish, surroundings, clock, stop } = setup();
+  const { informer, finish, dependencies, clock, stop } = setup();
   const looked: string[] = [];
   const observe = (key: string): string => {
     looked.push(`${key} ${clock.now()}`);
@@ -101,7 +101,7 @@ t.test('runController checks again after the requested time, and regularly until
       againAfter: (key) => (key === 'soon' ? 400 : null),
       regularly: { keys: () => ['soon', 'never'], everyMilliseconds: 1000 },
     },
-    surroundings,
+    dependencies,
   );
   finish();
   await clock.advance(1000);
@@ -113,7 +113,7 @@ t.test('runController checks again after the requested time, and regularly until
 });
 
 t.test('runController neither logs nor repeats a write that a terminating namespace refuses', async (t) => {
-  const { informer, finish, tell, surroundings, clock, lines } = setup();
+  const { informer, finish, tell, dependencies, clock, lines } = setup();
   const causes = [{ reason: 'NamespaceTerminating', field: 'metadata.namespace', message: '' }] as const;
   let attempts = 0;
   const act = async (): Promise<void> => {
@@ -122,7 +122,7 @@ t.test('runController neither logs nor repeats a write that a terminating namesp
   };
   runController(
     { name: 'c', sources: [{ informer, keysOf }], observe: () => null, plan: () => [1], act },
-    surroundings,
+    dependencies,
   );
   finish();
   tell(null, object('a', 'x'));

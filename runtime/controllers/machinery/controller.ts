@@ -46,7 +46,7 @@ export interface Controller<Observed, Action> {
 /** A key that waits for the informers is checked again after this time, or at the next event. */
 const lateMilliseconds = 50;
 
-export interface ControllerSurroundings {
+export interface ControllerDependencies {
   readonly clock: Clock;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -56,11 +56,11 @@ export interface ControllerSurroundings {
 
 export function runController<Observed, Action>(
   controller: Controller<Observed, Action>,
-  surroundings: ControllerSurroundings,
+  dependencies: ControllerDependencies,
 ): WorkQueue {
   const { name, sources, reads = [], workers = 2, observe, plan, act, againAfter } = controller;
   const { isCurrent = () => true } = controller;
-  const { clock, log, signal, meterOf } = surroundings;
+  const { clock, log, signal, meterOf } = dependencies;
   const informers = [...sources.map(({ informer }) => informer), ...reads];
   const ready = Promise.all(informers.map(({ synced }) => synced));
   const work = async (key: string): Promise<void> => {
@@ -90,7 +90,7 @@ export function runController<Observed, Action>(
         for (const key of object === null ? [] : keysOf(object)) queue.add(key);
     });
   }
-  repeat(controller, queue, surroundings);
+  repeat(controller, queue, dependencies);
   return queue;
 }
 
@@ -102,7 +102,7 @@ function ignoreTerminating(error: unknown): void {
 function repeat<Observed, Action>(
   { regularly }: Controller<Observed, Action>,
   queue: WorkQueue,
-  { clock, signal }: ControllerSurroundings,
+  { clock, signal }: ControllerDependencies,
 ): void {
   if (regularly === undefined) return;
   const next = (): void => {

@@ -92,10 +92,10 @@ t.test(
         const { state, listener } = follower(t);
         informer.listen(listener);
         for (const [index, { name, removes }] of steps.entries()) {
-          const place = { ...resources.configMaps, namespace: 'd', name };
-          if (removes) await client.remove(place).catch(() => {});
+          const ref = { ...resources.configMaps, namespace: 'd', name };
+          if (removes) await client.remove(ref).catch(() => {});
           else
-            await client.patch(place, { kind: 'apply', body: configMap(name, String(index)), force: true });
+            await client.patch(ref, { kind: 'apply', body: configMap(name, String(index)), force: true });
         }
         const { items } = await client.list(of);
         const shown = (objects: Iterable<ApiObject>): readonly string[] =>

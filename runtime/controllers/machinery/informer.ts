@@ -45,7 +45,7 @@ export interface InformerOptions {
 
 const pageSize = 500;
 const firstPauseMilliseconds = 200;
-const longestPauseMilliseconds = 30_000;
+const maxPauseMilliseconds = 30_000;
 
 export function openInformer(options: InformerOptions): Informer {
   const index = objectIndex();
@@ -115,7 +115,7 @@ async function follow(options: InformerOptions, copy: Copy): Promise<void> {
     copy.onReached(version);
   };
   while (!signal.aborted) {
-    const startedMs = clock.now();
+    const startedMilliseconds = clock.now();
     try {
       if (through === '') {
         advance(await listAll(options, copy));
@@ -123,7 +123,7 @@ async function follow(options: InformerOptions, copy: Copy): Promise<void> {
       }
       await watchOn(options, copy, through, advance);
       // Watch again without a pause, unless this watch ended at once.
-      if (clock.now() - startedMs > firstPauseMilliseconds) continue;
+      if (clock.now() - startedMilliseconds > firstPauseMilliseconds) continue;
     } catch (error) {
       if (signal.aborted) return;
       const isTooOld = error instanceof ApiError && error.code === 410;
@@ -135,7 +135,7 @@ async function follow(options: InformerOptions, copy: Copy): Promise<void> {
         );
       if (isTooOld && failures === 0) continue;
     }
-    const longest = Math.min(firstPauseMilliseconds * 2 ** failures, longestPauseMilliseconds);
+    const longest = Math.min(firstPauseMilliseconds * 2 ** failures, maxPauseMilliseconds);
     failures += 1;
     await pause(clock, longest * (0.5 + random() / 2), signal);
   }
@@ -154,8 +154,8 @@ async function listAll(
   let next = '';
   let version = '';
   do {
-    const wishes = next === '' ? { limit: pageSize } : { limit: pageSize, continue: next };
-    const part = await client.list(of, wishes);
+    const requested = next === '' ? { limit: pageSize } : { limit: pageSize, continue: next };
+    const part = await client.list(of, requested);
     if (signal.aborted) throw new ApiError('Timeout', 'stopped');
     objects.push(...part.items);
     next = part.continue;

@@ -74,8 +74,8 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
   const leadership = leadershipOf(options);
   let hasEnded = true;
   while (!signal.aborted) {
-    const askedMs = clock.now();
-    if ((await leadership.hold()) === 'held') hasEnded = await leadWhileHeld(options, leadership, askedMs);
+    const askedMilliseconds = clock.now();
+    if ((await leadership.hold()) === 'held') hasEnded = await leadWhileHeld(options, leadership, askedMilliseconds);
     await pause(clock, retryMilliseconds * (1 + random() * 0.2), signal);
   }
   if (hasEnded) await leadership.release();
@@ -83,21 +83,21 @@ export async function standForLeader(options: LeaderOptions): Promise<void> {
 
 /**
  * Leads until the lease is lost or `signal` aborts. Returns false if the leader's work has not ended in time.
- * @param heldSinceMs when the lease was requested. The lease's lifetime may have started at that moment,
+ * @param heldSinceMilliseconds when the lease was requested. The lease's lifetime may have started at that moment,
  * before the answer arrived
  */
 async function leadWhileHeld(
   { clock, log, lead, signal, identity }: LeaderOptions,
   leadership: Leadership,
-  heldSinceMs: number,
+  heldSinceMilliseconds: number,
 ): Promise<boolean> {
   const stop = new AbortController();
   const end = (): void => stop.abort();
-  let renewedMs = heldSinceMs;
+  let renewedMilliseconds = heldSinceMilliseconds;
   let renewal = Promise.withResolvers<void>();
   stop.signal.addEventListener('abort', () => renewal.resolve(), { once: true });
   const renewed = async (): Promise<void> => {
-    if (!stop.signal.aborted && clock.now() - renewedMs >= renewMilliseconds) await renewal.promise;
+    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= renewMilliseconds) await renewal.promise;
   };
   signal.addEventListener('abort', end, { once: true });
   log.debug({ identity }, 'this node runs the controllers of the Kubernetes API');
@@ -106,17 +106,17 @@ async function leadWhileHeld(
     end();
   });
   // The timer also ends the leadership if a renewal hangs.
-  const endIfNotRenewed = () => clock.after(renewedMs + leadership.stopMilliseconds() - clock.now(), end);
+  const endIfNotRenewed = () => clock.after(renewedMilliseconds + leadership.stopMilliseconds() - clock.now(), end);
   let callOff = endIfNotRenewed();
   while (!stop.signal.aborted) {
-    const untilDueMs = renewedMs + leadership.everyMilliseconds() - clock.now();
-    await pause(clock, Math.max(retryMilliseconds, untilDueMs), stop.signal);
-    const askedMs = clock.now();
+    const untilDueMilliseconds = renewedMilliseconds + leadership.everyMilliseconds() - clock.now();
+    await pause(clock, Math.max(retryMilliseconds, untilDueMilliseconds), stop.signal);
+    const askedMilliseconds = clock.now();
     if (stop.signal.aborted) break;
     const outcome = await leadership.hold();
     if (outcome === 'taken') end();
     if (outcome !== 'held') continue;
-    renewedMs = askedMs;
+    renewedMilliseconds = askedMilliseconds;
     renewal.resolve();
     renewal = Promise.withResolvers();
     callOff();

@@ -15,7 +15,7 @@ t.test('decideLease takes or renews the lease, unless another candidate holds a 
     kind: 'create',
     object: { metadata: place, spec: { holderIdentity: 'me', leaseDurationSeconds: 8, leaseTransitions: 0 } },
   });
-  for (const [name, holder, unchangedMs, expected] of [
+  for (const [name, holder, unchangedMilliseconds, expected] of [
     ['the lease is seen for the first time', 'other', 0, { kind: 'wait' }],
     ['the lease is still valid', 'other', 8000, { kind: 'wait' }],
     [
@@ -37,7 +37,7 @@ t.test('decideLease takes or renews the lease, unless another candidate holds a 
       { kind: 'update', object: { spec: { leaseTransitions: 3, acquireTime: 'then' } } },
     ],
   ] as const) {
-    t.match(decideLease(place, lease(holder), unchangedMs, holding), expected, name);
+    t.match(decideLease(place, lease(holder), unchangedMilliseconds, holding), expected, name);
   }
 });
 

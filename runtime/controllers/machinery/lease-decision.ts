@@ -22,12 +22,12 @@ export type LeaseDecision =
 
 /**
  * @param lease null if it does not exist
- * @param unchangedMs how long this candidate has seen the lease unchanged; 0 the first time
+ * @param unchangedMilliseconds how long this candidate has seen the lease unchanged; 0 the first time
  */
 export function decideLease(
   place: { readonly namespace: string; readonly name: string },
   lease: ApiObject | null,
-  unchangedMs: number,
+  unchangedMilliseconds: number,
   holding: LeaseHolding,
 ): LeaseDecision {
   if (lease === null) {
@@ -43,10 +43,10 @@ export function decideLease(
     const spec = specOf(holding, acquired, transitions);
     return { kind: 'update', object: marked({ ...lease, spec }, holding) };
   }
-  const validMs = numberAt(lease, 'spec', 'leaseDurationSeconds') * 1000;
+  const validMilliseconds = numberAt(lease, 'spec', 'leaseDurationSeconds') * 1000;
   // True if this candidate holds the datastore lease now, but the object still names a previous holder.
   const isOutdated = holding.byDatastore === true && isMarked(lease);
-  if (holder !== '' && unchangedMs <= validMs && !isOutdated) return { kind: 'wait' };
+  if (holder !== '' && unchangedMilliseconds <= validMilliseconds && !isOutdated) return { kind: 'wait' };
   const spec = specOf(holding, holding.now, transitions + 1);
   return { kind: 'update', object: marked({ ...lease, spec }, holding) };
 }

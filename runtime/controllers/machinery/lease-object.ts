@@ -39,20 +39,20 @@ const announcedLeaseSeconds = 180;
 const announceIntervalMilliseconds = 60_000;
 
 export function openLeaseObject({ client, place, identity, clock }: LeaseObjectOptions): LeaseObject {
-  let seen: { readonly version: string; readonly atMs: number } | null = null;
+  let seen: { readonly version: string; readonly atMilliseconds: number } | null = null;
   let held: ApiObject | null = null;
-  let announcedMs: number | null = null;
+  let announcedMilliseconds: number | null = null;
   const read = async (): Promise<ApiObject | null> => {
     const lease = await client.find({ ...resources.leases, ...place });
     const version = lease?.metadata.resourceVersion ?? '';
-    if (seen?.version !== version) seen = { version, atMs: clock.now() };
+    if (seen?.version !== version) seen = { version, atMilliseconds: clock.now() };
     return lease;
   };
   const write = async (holding: Pick<LeaseHolding, 'leaseSeconds' | 'byDatastore'>): Promise<Outcome> => {
     const lease = await read();
-    const unchangedMs = clock.now() - (seen?.atMs ?? clock.now());
+    const unchangedMilliseconds = clock.now() - (seen?.atMilliseconds ?? clock.now());
     const now = microTimeOf(clock.wallNow());
-    const decision = decideLease(place, lease, unchangedMs, { ...holding, identity, now });
+    const decision = decideLease(place, lease, unchangedMilliseconds, { ...holding, identity, now });
     if (decision.kind === 'wait') {
       held = null;
       return 'taken';
@@ -63,7 +63,7 @@ export function openLeaseObject({ client, place, identity, clock }: LeaseObjectO
   };
   return {
     hold: async () => {
-      announcedMs = null;
+      announcedMilliseconds = null;
       try {
         return await write({ leaseSeconds, byDatastore: false });
       } catch (error) {
@@ -72,12 +72,12 @@ export function openLeaseObject({ client, place, identity, clock }: LeaseObjectO
       }
     },
     announce: async () => {
-      const startedMs = clock.now();
-      if (announcedMs !== null && startedMs - announcedMs < announceIntervalMilliseconds) return 'held';
-      const isLeading = announcedMs !== null;
+      const startedMilliseconds = clock.now();
+      if (announcedMilliseconds !== null && startedMilliseconds - announcedMilliseconds < announceIntervalMilliseconds) return 'held';
+      const isLeading = announcedMilliseconds !== null;
       try {
         const outcome = await write({ leaseSeconds: announcedLeaseSeconds, byDatastore: true });
-        announcedMs = outcome === 'held' ? startedMs : null;
+        announcedMilliseconds = outcome === 'held' ? startedMilliseconds : null;
         return outcome;
       } catch (error) {
         // A failed announcement must not end the leadership. It is tried again a second later.
@@ -89,7 +89,7 @@ export function openLeaseObject({ client, place, identity, clock }: LeaseObjectO
     release: async () => {
       const own = held;
       held = null;
-      announcedMs = null;
+      announcedMilliseconds = null;
       if (own === null) return;
       await client.update(resources.leases, releasedLease(own, microTimeOf(clock.wallNow())));
     },

@@ -30,7 +30,7 @@ export interface OwnWritesOptions {
 
 interface Awaited {
   readonly isShown: () => boolean;
-  readonly sinceMs: number;
+  readonly sinceMilliseconds: number;
 }
 
 /**
@@ -44,7 +44,7 @@ const uncertainMilliseconds = 2_000;
 export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): OwnWrites {
   const awaited = new Map<string, readonly Awaited[]>();
   const add = (key: string, isShown: () => boolean): void => {
-    awaited.set(key, [...(awaited.get(key) ?? []), { isShown, sinceMs: clock.now() }]);
+    awaited.set(key, [...(awaited.get(key) ?? []), { isShown, sinceMilliseconds: clock.now() }]);
   };
   return {
     send: async (key, write) => {
@@ -56,8 +56,8 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): O
         return null;
       }
       const written = await sendObject(client, write).catch((error: unknown) => {
-        const dueMs = clock.now() + uncertainMilliseconds;
-        if (isUncertain(error)) add(key, () => clock.now() >= dueMs);
+        const dueMilliseconds = clock.now() + uncertainMilliseconds;
+        if (isUncertain(error)) add(key, () => clock.now() >= dueMilliseconds);
         throw error;
       });
       if (written === null) return null;
@@ -67,9 +67,9 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): O
       return written;
     },
     areShown: (key) => {
-      const nowMs = clock.now();
+      const nowMilliseconds = clock.now();
       const left = (awaited.get(key) ?? []).filter(
-        ({ isShown, sinceMs }) => nowMs - sinceMs < maxMilliseconds && !isShown(),
+        ({ isShown, sinceMilliseconds }) => nowMilliseconds - sinceMilliseconds < maxMilliseconds && !isShown(),
       );
       if (left.length === 0) awaited.delete(key);
       else awaited.set(key, left);

@@ -8,7 +8,7 @@ import { isSet, listAt } from '../../apiserver/objects/read-path.ts';
 import type { ReplicationController } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { LabelSelector, OwnerReference } from '../../apiserver/schemas/generated/types/meta-v1.ts';
 import { isEmptySelector, selects } from '../../resources/meta/selection.ts';
-import { placeIn, type ResourceName } from '../client/places.ts';
+import { refIn, type ResourceName } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 /** The owner that controls the object; null if none does. */
@@ -94,11 +94,11 @@ export function matcherOf(selector: LabelSelector | undefined): (object: ApiObje
  */
 function adoption(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {
   const body = { metadata: { uid: metadata.uid, ownerReferences: [referenceTo(owner)] } };
-  return { kind: 'patch', place: placeIn(of, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'strategic', body } };
 }
 
 function release(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {
   const removed = { $patch: 'delete', uid: owner.metadata.uid };
   const body = { metadata: { uid: metadata.uid, ownerReferences: [removed] } };
-  return { kind: 'patch', place: placeIn(of, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'strategic', body } };
 }

@@ -1,7 +1,7 @@
 /** Sets a condition in the status of a pod. Pure. */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import type { PodCondition } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 /**
@@ -10,7 +10,7 @@ import type { Write } from '../client/writes.ts';
  */
 export function conditionPatch({ metadata }: ApiObject, condition: PodCondition, now: string): Write {
   const conditions = [{ ...condition, lastTransitionTime: now }];
-  const place = { ...placeIn(resources.pods, metadata), subresource: 'status' };
+  const place = { ...refIn(resources.pods, metadata), subresource: 'status' };
   return {
     kind: 'patch',
     place,

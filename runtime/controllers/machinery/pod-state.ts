@@ -18,7 +18,7 @@ export function isReady(pod: ApiObject): boolean {
 }
 
 /** When the pod became ready, in milliseconds since 1970; null if it is not ready. */
-export function readySinceMs(pod: ApiObject): number | null {
+export function readySinceMilliseconds(pod: ApiObject): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'True' ? Date.parse(condition.lastTransitionTime ?? '') || 0 : null;
 }
@@ -26,7 +26,7 @@ export function readySinceMs(pod: ApiObject): number | null {
 /**
  * When the pod stopped being ready, in milliseconds since 1970; null if it is ready, or the time is unknown.
  */
-export function notReadySinceMs(pod: ApiObject): number | null {
+export function notReadySinceMilliseconds(pod: ApiObject): number | null {
   const condition = readyCondition(pod);
   return condition?.status === 'False' ? Date.parse(condition.lastTransitionTime ?? '') || null : null;
 }
@@ -35,18 +35,18 @@ export function notReadySinceMs(pod: ApiObject): number | null {
  * Milliseconds until the pod has been ready for `minReadySeconds`, and counts as available. 0 if it is
  * available now; null if it is not ready.
  */
-export function availableInMs(pod: ApiObject, minReadySeconds: number, nowMs: number): number | null {
-  const since = readySinceMs(pod);
-  return since === null ? null : Math.max(0, since + minReadySeconds * 1000 - nowMs);
+export function availableInMilliseconds(pod: ApiObject, minReadySeconds: number, nowMilliseconds: number): number | null {
+  const since = readySinceMilliseconds(pod);
+  return since === null ? null : Math.max(0, since + minReadySeconds * 1000 - nowMilliseconds);
 }
 
 /** Milliseconds until the next ready pod becomes available; null if none is waiting. */
-export function nextAvailableInMs(
+export function nextAvailableInMilliseconds(
   pods: readonly ApiObject[],
   minReadySeconds: number,
-  nowMs: number,
+  nowMilliseconds: number,
 ): number | null {
-  const delays = pods.map((pod) => availableInMs(pod, minReadySeconds, nowMs) ?? 0).filter((ms) => ms > 0);
+  const delays = pods.map((pod) => availableInMilliseconds(pod, minReadySeconds, nowMilliseconds) ?? 0).filter((ms) => ms > 0);
   return delays.length === 0 ? null : Math.min(...delays);
 }
 

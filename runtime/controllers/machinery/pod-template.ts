@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import type { PodTemplateSpec } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../apiserver/schemas/json-text.ts';
-import { fillInTemplate } from '../../resources/apps/templates.ts';
+import { setTemplateDefaults } from '../../resources/apps/templates.ts';
 
 /** The characters of generated names. They include no vowels, so that names contain no words. */
 const letters = 'bcdfghjklmnpqrstvwxz2456789';
@@ -29,7 +29,7 @@ export function templateHash(template: PodTemplateSpec, collisions: number): str
  */
 export function isSameTemplate(a: PodTemplateSpec, b: PodTemplateSpec, ignoredLabel: string): boolean {
   const [first, second] = [a, b].map((template) =>
-    canonicalText(fillInTemplate(withoutLabel(template, ignoredLabel))),
+    canonicalText(setTemplateDefaults(withoutLabel(template, ignoredLabel))),
   );
   return first === second;
 }

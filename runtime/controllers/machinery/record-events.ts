@@ -9,7 +9,7 @@ import type { Event } from '../../apiserver/schemas/generated/types/api-core-v1.
 import { ApiError } from '../../apiserver/status.ts';
 import type { Log } from '../../logging/log.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import { type Clock, pause, timeOf } from './clock.ts';
 
 export interface EventText {
@@ -55,12 +55,12 @@ export function eventRecorder(options: EventsOptions): RecordEvent {
   const { client, clock, log, signal } = options;
   const written = new Map<string, { readonly name: string; count: number }>();
   /** For the UID of each object: the time from which a full `burst` of events is allowed again. */
-  const fullAtMs = new Map<string, number>();
+  const fullAtMilliseconds = new Map<string, number>();
   const isAllowed = (uid: string): boolean => {
-    const nowMs = clock.now();
-    const next = Math.max(fullAtMs.get(uid) ?? 0, nowMs) + refillMilliseconds;
-    if (next - nowMs > burst * refillMilliseconds) return false;
-    remember(fullAtMs, uid, next);
+    const nowMilliseconds = clock.now();
+    const next = Math.max(fullAtMilliseconds.get(uid) ?? 0, nowMilliseconds) + refillMilliseconds;
+    if (next - nowMilliseconds > burst * refillMilliseconds) return false;
+    remember(fullAtMilliseconds, uid, next);
     return true;
   };
   const write = async (about: ApiObject, { outlastsOutage, ...event }: EventText): Promise<void> => {
@@ -100,7 +100,7 @@ async function repeat(
   event.count += 1;
   const body = { count: event.count, lastTimestamp: now };
   try {
-    await client.patch(placeIn(resources.events, metadata), { kind: 'merge', body });
+    await client.patch(refIn(resources.events, metadata), { kind: 'merge', body });
     return true;
   } catch (error) {
     if (error instanceof ApiError && error.reason === 'NotFound') return false;

@@ -13,23 +13,23 @@ const refillMilliseconds = 100;
 
 export interface RetryDelays {
   /** @returns milliseconds to wait */
-  readonly next: (key: string, nowMs: number) => number;
+  readonly next: (key: string, nowMilliseconds: number) => number;
   /** Call this after a success, so that the next failure counts as the first. */
   readonly forget: (key: string) => void;
 }
 
-/** @param longestMilliseconds the longest delay of a key, unless too many keys retry together */
-export function retryDelays(longestMilliseconds = usualLongestMilliseconds): RetryDelays {
+/** @param maxMilliseconds the longest delay of a key, unless too many keys retry together */
+export function retryDelays(maxMilliseconds = usualLongestMilliseconds): RetryDelays {
   const failures = new Map<string, number>();
   /** The time at which the bucket will be full again, unless more tokens are taken. */
-  let fullAtMs = Number.NEGATIVE_INFINITY;
+  let fullAtMilliseconds = Number.NEGATIVE_INFINITY;
   return {
-    next: (key, nowMs) => {
+    next: (key, nowMilliseconds) => {
       const count = failures.get(key) ?? 0;
       failures.set(key, count + 1);
-      const own = Math.min(firstMilliseconds * 2 ** count, longestMilliseconds);
-      fullAtMs = Math.max(fullAtMs, nowMs) + refillMilliseconds;
-      return Math.max(own, fullAtMs - nowMs - burst * refillMilliseconds);
+      const own = Math.min(firstMilliseconds * 2 ** count, maxMilliseconds);
+      fullAtMilliseconds = Math.max(fullAtMilliseconds, nowMilliseconds) + refillMilliseconds;
+      return Math.max(own, fullAtMilliseconds - nowMilliseconds - burst * refillMilliseconds);
     },
     forget: (key) => void failures.delete(key),
   };

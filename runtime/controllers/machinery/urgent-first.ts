@@ -7,7 +7,7 @@ import { type Clock, pause } from './clock.ts';
 
 /** We assume that replacing a pod takes at most this many times as long as loading the agent's code. */
 const replacementFactor = 5;
-const longestMilliseconds = 60_000;
+const maxMilliseconds = 60_000;
 
 export interface UrgentFirstOptions {
   /** The members of the cluster; null while they are unknown. Default: always null. */
@@ -27,5 +27,5 @@ export async function letUrgentGoFirst(
 ): Promise<void> {
   const isOneLost = members?.()?.some(({ isOnline }) => !isOnline) ?? false;
   if (!isOneLost || loadMilliseconds === 0) return;
-  await pause(clock, Math.min(loadMilliseconds * replacementFactor, longestMilliseconds), signal);
+  await pause(clock, Math.min(loadMilliseconds * replacementFactor, maxMilliseconds), signal);
 }

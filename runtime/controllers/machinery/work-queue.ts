@@ -23,7 +23,7 @@ export interface WorkQueueOptions {
   readonly work: (key: string) => Promise<void>;
   readonly onFailure: (key: string, error: unknown, retryInMilliseconds: number) => void;
   /** The longest delay before a failed key is retried. Default: 1000 s. */
-  readonly longestRetryMilliseconds?: number;
+  readonly maxRetryMilliseconds?: number;
   /** No work starts after this signal aborts. */
   readonly signal: AbortSignal;
   readonly meter?: QueueMeter | undefined;
@@ -36,7 +36,7 @@ export function openWorkQueue(options: WorkQueueOptions): WorkQueue {
   const working = new Set<string>();
   /** Keys that were added while they were being worked on. */
   const again = new Set<string>();
-  const delays = retryDelays(options.longestRetryMilliseconds);
+  const delays = retryDelays(options.maxRetryMilliseconds);
   const delayed = delayedKeys(clock, signal, (key) => add(key));
   const add = (key: string): void => {
     if (signal.aborted) return;
@@ -51,17 +51,17 @@ export function openWorkQueue(options: WorkQueueOptions): WorkQueue {
     meter?.depth(waiting.size);
   };
   const pump = (): void => {
-    for (const [key, sinceMs] of waiting) {
+    for (const [key, sinceMilliseconds] of waiting) {
       if (working.size >= workers || signal.aborted) return;
       waiting.delete(key);
       working.add(key);
       meter?.depth(waiting.size);
-      meter?.began((clock.now() - sinceMs) / 1000);
+      meter?.began((clock.now() - sinceMilliseconds) / 1000);
       void run(key);
     }
   };
   const run = async (key: string): Promise<void> => {
-    const beganMs = clock.now();
+    const beganMilliseconds = clock.now();
     try {
       await work(key);
       delays.forget(key);
@@ -71,7 +71,7 @@ export function openWorkQueue(options: WorkQueueOptions): WorkQueue {
       if (!signal.aborted) onFailure(key, error, milliseconds);
       delayed.add(key, milliseconds);
     }
-    meter?.ended((clock.now() - beganMs) / 1000);
+    meter?.ended((clock.now() - beganMilliseconds) / 1000);
     working.delete(key);
     if (again.delete(key)) enqueue(key);
     pump();
@@ -81,22 +81,22 @@ export function openWorkQueue(options: WorkQueueOptions): WorkQueue {
 
 /** Keeps one timer for each delayed key, so there are never more timers than keys. */
 function delayedKeys(clock: Clock, signal: AbortSignal, onDue: (key: string) => void) {
-  const timers = new Map<string, { readonly dueMs: number; readonly callOff: () => void }>();
+  const timers = new Map<string, { readonly dueMilliseconds: number; readonly callOff: () => void }>();
   signal.addEventListener('abort', () => {
     for (const { callOff } of timers.values()) callOff();
     timers.clear();
   });
   return {
     add: (key: string, milliseconds: number): void => {
-      const dueMs = clock.now() + milliseconds;
+      const dueMilliseconds = clock.now() + milliseconds;
       const known = timers.get(key);
-      if (signal.aborted || (known !== undefined && known.dueMs <= dueMs)) return;
+      if (signal.aborted || (known !== undefined && known.dueMilliseconds <= dueMilliseconds)) return;
       known?.callOff();
       const callOff = clock.after(milliseconds, () => {
         timers.delete(key);
         onDue(key);
       });
-      timers.set(key, { dueMs, callOff });
+      timers.set(key, { dueMilliseconds, callOff });
     },
   };
 }

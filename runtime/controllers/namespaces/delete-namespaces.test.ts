@@ -4,7 +4,7 @@ import { until } from '../../testing/until.ts';
 import { resources } from '../client/places.ts';
 import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
 
-const place = { ...resources.namespaces, namespace: '', name: 'gone' };
+const ref = { ...resources.namespaces, namespace: '', name: 'gone' };
 
 t.test('startControllers deletes all objects in a namespace, and then the namespace itself', async (t) => {
   const cluster = await openCluster(t);
@@ -33,9 +33,9 @@ t.test('startControllers deletes all objects in a namespace, and then the namesp
       },
     },
   );
-  await client.remove(place);
+  await client.remove(ref);
   const held = await until('the status reports the finalizer that remains', async () => {
-    const namespace = await client.get(place);
+    const namespace = await client.get(ref);
     const found = listAt(namespace, 'status', 'conditions').find(
       (one) => (one as { type: string }).type === 'NamespaceFinalizersRemaining',
     ) as { status: string; message: string } | undefined;
@@ -51,7 +51,7 @@ t.test('startControllers deletes all objects in a namespace, and then the namesp
     { ...resources.configMaps, namespace: 'gone', name: 'held' },
     { kind: 'merge', body: { metadata: { finalizers: null } } },
   );
-  await until('the namespace is deleted', async () => (await client.find(place)) === null);
+  await until('the namespace is deleted', async () => (await client.find(ref)) === null);
   t.ok(await client.find({ ...resources.configMaps, namespace: 'stays', name: 'm' }));
   t.same([warnings, faults], [[], []]);
 });

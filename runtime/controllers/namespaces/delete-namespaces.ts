@@ -88,14 +88,14 @@ async function act(client: ApiClient, action: NamespaceAction, failures: Map<str
     return;
   }
   const { of, namespace } = action;
-  const place = placeOf(of, namespace);
-  failures.delete(place);
+  const ref = placeOf(of, namespace);
+  failures.delete(ref);
   try {
     await client.removeAll({ ...of, namespace });
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     // Objects of other resources are still deleted, and the namespace's status shows the failure.
-    failures.set(place, error.message);
+    failures.set(ref, error.message);
   }
 }
 

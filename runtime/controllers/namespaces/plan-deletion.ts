@@ -160,17 +160,17 @@ function finalizersOf(contents: readonly Content[]): string[] {
   return [...counts].map(([name, count]) => `${name} in ${count} resource instances`).sort();
 }
 
-const longestSeconds = 15;
+const maxSeconds = 15;
 
 /**
  * Returns the milliseconds until the next check; null if none is needed. The intervals grow, because most
  * remaining objects are deleted within seconds, but some take very long.
  */
-export function nextLookMilliseconds(observed: ObservedNamespace, nowMs: number): number | null {
+export function nextLookMilliseconds(observed: ObservedNamespace, nowMilliseconds: number): number | null {
   const { namespace, contents, stale } = observed;
   if (namespace === null || !isDeleted(namespace)) return null;
   if (contents.length === 0 && stale.length === 0) return null;
   if (isFirstAttempt(observed)) return 0;
-  const sinceSeconds = (nowMs - Date.parse(stringAt(namespace.metadata, 'deletionTimestamp'))) / 1000;
-  return Math.min(Math.max(sinceSeconds / 4, 0.5), longestSeconds) * 1000;
+  const sinceSeconds = (nowMilliseconds - Date.parse(stringAt(namespace.metadata, 'deletionTimestamp'))) / 1000;
+  return Math.min(Math.max(sinceSeconds / 4, 0.5), maxSeconds) * 1000;
 }

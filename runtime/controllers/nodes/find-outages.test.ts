@@ -1,7 +1,7 @@
 import t from 'tap';
 import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import { until } from '../../testing/until.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import { fakeClock } from '../testing/fake-clock.ts';
 import { openCluster, runControllers } from '../testing/open-cluster.ts';
 import { findOutages } from './find-outages.ts';
@@ -58,7 +58,7 @@ t.test('lost nodes keep their pods during an outage, and an event says why', asy
     });
   await explained();
   // The events return after they have expired.
-  for (const { metadata } of await readEvents()) await client.remove(placeIn(resources.events, metadata));
+  for (const { metadata } of await readEvents()) await client.remove(refIn(resources.events, metadata));
   await explained();
   offline = ['a', 'b'];
   await client.patch(

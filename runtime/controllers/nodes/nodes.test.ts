@@ -11,7 +11,7 @@ import { planNodeHealth } from './plan-node-health.ts';
 import { planOwnNode } from './plan-own-node.ts';
 
 const now = '2026-01-01T00:00:00Z';
-const nowMs = Date.parse(now);
+const nowMilliseconds = Date.parse(now);
 const gibibyte = 1024 ** 3;
 const observation: NodeObservation = {
   name: 'pi-1',
@@ -59,17 +59,17 @@ t.test('newNode returns the Node object of a machine, tainted if the machine is 
 t.test('planOwnNode writes changes at once, and an unchanged status every five minutes', async (t) => {
   const node = newNode(observation, now);
   const plan = (of: NodeObservation, at: number) =>
-    planOwnNode({ observation: of, node, nowMs: at, now: 'later' });
-  t.same(plan(observation, nowMs + 299_000), []);
-  t.match(plan(observation, nowMs + 301_000), [{ place: { subresource: 'status' } }]);
-  const [changed, ...others] = plan(unready, nowMs + 10_000);
+    planOwnNode({ observation: of, node, nowMilliseconds: at, now: 'later' });
+  t.same(plan(observation, nowMilliseconds + 299_000), []);
+  t.match(plan(observation, nowMilliseconds + 301_000), [{ place: { subresource: 'status' } }]);
+  const [changed, ...others] = plan(unready, nowMilliseconds + 10_000);
   t.same(others, []);
   const conditions = listAt(changed, 'patch', 'body', 'status', 'conditions');
   t.match(conditions, [
     { type: 'Ready', status: 'False', lastTransitionTime: 'later' },
     { type: 'MemoryPressure', status: 'False', lastTransitionTime: now, lastHeartbeatTime: 'later' },
   ]);
-  t.match(plan({ ...observation, failureDomain: 'barn' }, nowMs), [
+  t.match(plan({ ...observation, failureDomain: 'barn' }, nowMilliseconds), [
     { kind: 'patch', patch: { body: { metadata: { labels: { 'topology.kubernetes.io/zone': 'barn' } } } } },
   ]);
 });
@@ -85,22 +85,22 @@ t.test(
       },
     ];
     for (const [name, observed, expected] of [
-      ['the member is online', { member, silentMs: 100_000 }, []],
-      ['the member is offline', { member: { ...member, isOnline: false }, silentMs: 0 }, unknown],
+      ['the member is online', { member, silentMilliseconds: 100_000 }, []],
+      ['the member is offline', { member: { ...member, isOnline: false }, silentMilliseconds: 0 }, unknown],
       [
         'the members are unknown, and the node was silent for over twelve minutes',
-        { member: 'unknown', silentMs: 721_000 },
+        { member: 'unknown', silentMilliseconds: 721_000 },
         unknown,
       ],
       [
         'the members are unknown, and the node was silent for less than twelve minutes',
-        { member: 'unknown', silentMs: 719_000 },
+        { member: 'unknown', silentMilliseconds: 719_000 },
         [],
       ],
-      ['the member has left the cluster', { member: 'none', silentMs: 0 }, [{ kind: 'remove' }]],
+      ['the member has left the cluster', { member: 'none', silentMilliseconds: 0 }, [{ kind: 'remove' }]],
       [
         'another member has the name of the Node',
-        { member: { ...member, id: 'id-2' }, silentMs: 0 },
+        { member: { ...member, id: 'id-2' }, silentMilliseconds: 0 },
         [{ kind: 'remove' }],
       ],
     ] as const) {
@@ -108,7 +108,7 @@ t.test(
     }
     const foreign = { ...node, metadata: { name: 'pi-1' } };
     t.same(
-      planNodeHealth({ node: foreign, now, member: 'none', silentMs: 0 }),
+      planNodeHealth({ node: foreign, now, member: 'none', silentMilliseconds: 0 }),
       [],
       'a Node that Trivet did not create is not deleted',
     );
@@ -125,7 +125,7 @@ t.test('planNodeHealth taints a node by its conditions, and keeps all other tain
     return { ...newNode(observation, now), spec: { taints, ...more }, status: { conditions } };
   };
   const plan = (node: ApiObject) => {
-    const [write] = planNodeHealth({ node, now, member, silentMs: 0 });
+    const [write] = planNodeHealth({ node, now, member, silentMilliseconds: 0 });
     const taints = listAt(write, 'patch', 'body', 'spec', 'taints') as readonly {
       key: string;
       effect: string;
@@ -250,13 +250,13 @@ t.test('a node applies changes of its settings and devices, and keeps the change
   });
   t.notMatch(JSON.stringify(second.status), 'hugepages');
   t.same(
-    planOwnNode({ observation: { ...observation, ...changed }, node: second, nowMs: Date.now(), now }),
+    planOwnNode({ observation: { ...observation, ...changed }, node: second, nowMilliseconds: Date.now(), now }),
     [],
   );
 });
 
 t.test('planOwnNode keeps a Node ready while its agent resumes, but not after a reboot', async (t) => {
-  const observed = { node: newNode(observation, now), isResuming: true, nowMs, now };
+  const observed = { node: newNode(observation, now), isResuming: true, nowMilliseconds, now };
   t.same(planOwnNode({ ...observed, observation: unready }), []);
   t.equal(planOwnNode({ ...observed, observation: { ...unready, bootId: 'next' } }).length, 1);
 });

@@ -70,11 +70,11 @@ async function keepReporting(
   beginRound: () => AbortSignal,
 ): Promise<void> {
   const { clock = realClock, log } = options;
-  const beganMs = clock.now();
-  const isStarting = (): boolean => clock.now() - beganMs < startMilliseconds;
+  const beganMilliseconds = clock.now();
+  const isStarting = (): boolean => clock.now() - beganMilliseconds < startMilliseconds;
   let retryMilliseconds = firstRetryMilliseconds;
   let wasReady = false;
-  let renewedMs: number | null = null;
+  let renewedMilliseconds: number | null = null;
   const backOff = async (signal: AbortSignal): Promise<void> => {
     await pause(clock, retryMilliseconds, signal);
     const longest = isStarting() ? startEveryMilliseconds : everyMilliseconds;
@@ -83,8 +83,8 @@ async function keepReporting(
   while (!stopping.aborted) {
     const signal = beginRound();
     try {
-      const nowMs = clock.now();
-      const isDue = renewedMs === null || nowMs - renewedMs >= renewLeaseMilliseconds;
+      const nowMilliseconds = clock.now();
+      const isDue = renewedMilliseconds === null || nowMilliseconds - renewedMilliseconds >= renewLeaseMilliseconds;
       const observation = await options.observe();
       if (observation === null) {
         await backOff(signal);
@@ -92,9 +92,9 @@ async function keepReporting(
       }
       const isReady = observation.conditions.some(({ type, holds }) => type === 'Ready' && holds);
       wasReady ||= isReady;
-      const isResuming = !wasReady && nowMs - beganMs < resumeMilliseconds;
+      const isResuming = !wasReady && nowMilliseconds - beganMilliseconds < resumeMilliseconds;
       await report(options, observation, { withLease: isDue, isResuming });
-      if (isDue) renewedMs = nowMs;
+      if (isDue) renewedMilliseconds = nowMilliseconds;
       retryMilliseconds = firstRetryMilliseconds;
       await pause(clock, isReady || !isStarting() ? everyMilliseconds : startEveryMilliseconds, signal);
     } catch (error) {
@@ -115,23 +115,23 @@ async function report(
 ): Promise<void> {
   const { name } = observation;
   const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet/v1.32' });
-  const place = { ...resources.nodes, namespace: '', name };
-  const nowMs = clock.wallNow();
+  const ref = { ...resources.nodes, namespace: '', name };
+  const nowMilliseconds = clock.wallNow();
   const findMarked = async () => {
-    const node = await client.find(place);
+    const node = await client.find(ref);
     const [write] = node === null ? [] : planNodeMarks(node, observation.marks);
     if (write === undefined) return node;
     // A node's own user may neither change taints nor set labels such as node-role.kubernetes.io/worker.
     await perform(apiClient({ server, user: masterUser, userAgent: 'trivet-settings' }), write);
-    return await client.find(place);
+    return await client.find(ref);
   };
   // The taints come before the status, so that a node never becomes ready without them.
   const before = await findMarked();
-  for (const write of planOwnNode({ observation, node: before, isResuming, nowMs, now: timeOf(nowMs) })) {
+  for (const write of planOwnNode({ observation, node: before, isResuming, nowMilliseconds, now: timeOf(nowMilliseconds) })) {
     await perform(client, write);
   }
   if (before === null) await findMarked();
-  if (withLease) await renewLease(client, before ?? (await client.get(place)), microTimeOf(nowMs));
+  if (withLease) await renewLease(client, before ?? (await client.get(ref)), microTimeOf(nowMilliseconds));
 }
 
 async function renewLease(

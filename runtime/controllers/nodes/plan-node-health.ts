@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { booleanAt, isSet, listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { NodeCondition, Taint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import { removalOf, type Write } from '../client/writes.ts';
 import { memberAnnotation, notReadyKey } from './node-object.ts';
 import { leaseSeconds } from './plan-own-node.ts';
@@ -22,7 +22,7 @@ export interface ObservedHealth {
     | 'none'
     | 'unknown';
   /** Milliseconds since this machine last saw a new heartbeat in the node's lease or status. */
-  readonly silentMs: number;
+  readonly silentMilliseconds: number;
   /** Whether most nodes of its zone seem lost (`find-outages.ts`). Default: false. */
   readonly hasOutage?: boolean;
   /** As `metav1.Time`. */
@@ -47,9 +47,9 @@ export function planNodeHealth(observed: ObservedHealth): readonly Write[] {
   return taintPatch(node, observed);
 }
 
-function isSilent({ member, silentMs }: ObservedHealth, isOfMember: boolean): boolean {
+function isSilent({ member, silentMilliseconds }: ObservedHealth, isOfMember: boolean): boolean {
   if (typeof member === 'object') return !member.isOnline && !member.isRestarting;
-  return silentMs > (isOfMember ? leaseSeconds * 1_000 : graceMilliseconds);
+  return silentMilliseconds > (isOfMember ? leaseSeconds * 1_000 : graceMilliseconds);
 }
 
 const types = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'] as const;
@@ -74,7 +74,7 @@ function silentConditions(node: ApiObject, now: string): readonly NodeCondition[
 function statusPatch(node: ApiObject, conditions: readonly NodeCondition[]): Write {
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, status: { conditions } };
-  const place = { ...placeIn(resources.nodes, node.metadata), subresource: 'status' };
+  const place = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
   return { kind: 'patch', place, patch: { kind: 'merge', body } };
 }
 
@@ -109,7 +109,7 @@ function taintPatch(node: ApiObject, { now, member, hasOutage = false }: Observe
   const taints = [...kept, ...timed];
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, spec: { taints: taints.length === 0 ? null : taints } };
-  return [{ kind: 'patch', place: placeIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', place: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
 function taintsOf(node: ApiObject, isOffline: boolean): readonly Taint[] {

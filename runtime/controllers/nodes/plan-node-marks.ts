@@ -5,7 +5,7 @@
 import * as z from 'zod';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../apiserver/objects/read-path.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 const marksSchema = z.object({
@@ -35,7 +35,7 @@ export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readon
     annotations: { [appliedAnnotation]: JSON.stringify(wanted) },
   };
   const body = { metadata, spec: { taints: [...kept, ...added] } };
-  return [{ kind: 'patch', place: placeIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', place: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
 function readApplied({ metadata }: ApiObject): NodeMarks {

@@ -8,7 +8,7 @@ import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { NodeCondition } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { labelsOf, memberAnnotation, type NodeObservation, newNode, statusOf } from './node-object.ts';
 
@@ -33,15 +33,15 @@ export interface ObservedNode {
   /** Whether the agent has just started, and has not found its containers yet. Default: false. */
   readonly isResuming?: boolean;
   /** Milliseconds since 1970. */
-  readonly nowMs: number;
-  /** The time `nowMs`, as `metav1.Time`. */
+  readonly nowMilliseconds: number;
+  /** The time `nowMilliseconds`, as `metav1.Time`. */
   readonly now: string;
 }
 
-export function planOwnNode({ observation, node, isResuming, nowMs, now }: ObservedNode): readonly Write[] {
+export function planOwnNode({ observation, node, isResuming, nowMilliseconds, now }: ObservedNode): readonly Write[] {
   if (node === null) return [{ kind: 'create', of: resources.nodes, object: newNode(observation, now) }];
   if (isResuming && isReadyInBoot(node, observation.bootId)) return describe(observation, node);
-  return [...report(observation, node, nowMs, now), ...describe(observation, node)];
+  return [...report(observation, node, nowMilliseconds, now), ...describe(observation, node)];
 }
 
 function isReadyInBoot(node: ApiObject, bootId: string): boolean {
@@ -57,10 +57,10 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
   const isOurs = stringAt(metadata, 'annotations', memberAnnotation) === observation.memberId;
   if (isLabelled && isOurs) return [];
   const body = { metadata: { labels, annotations: { [memberAnnotation]: observation.memberId } } };
-  return [{ kind: 'patch', place: placeIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', place: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
 }
 
-function report(observation: NodeObservation, node: ApiObject, nowMs: number, now: string): readonly Write[] {
+function report(observation: NodeObservation, node: ApiObject, nowMilliseconds: number, now: string): readonly Write[] {
   const before = listAt(node, 'status', 'conditions') as readonly NodeCondition[];
   const own = statusOf(observation, before, now);
   const status = {
@@ -70,9 +70,9 @@ function report(observation: NodeObservation, node: ApiObject, nowMs: number, no
     allocatable: resourcesOf(node, 'allocatable', own.allocatable),
   };
   const last = before.find(({ type }) => type === 'Ready')?.lastHeartbeatTime ?? '';
-  const isFresh = Math.abs(nowMs - Date.parse(last)) < statusMilliseconds;
+  const isFresh = Math.abs(nowMilliseconds - Date.parse(last)) < statusMilliseconds;
   if (isFresh && isDeepStrictEqual(withoutTimes(status), withoutTimes(objectAt(node, 'status')))) return [];
-  const place = { ...placeIn(resources.nodes, node.metadata), subresource: 'status' };
+  const place = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
   // The version keeps this patch from undoing a change of the extended resources that came in between.
   const metadata = { resourceVersion: node.metadata.resourceVersion };
   return [{ kind: 'patch', place, patch: { kind: 'merge', body: { metadata, status } } }];

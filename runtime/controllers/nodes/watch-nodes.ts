@@ -65,12 +65,12 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
       observe: (name): ObservedHealth => {
         const node = nodes.lister.byKey(name);
         const lease = leases.lister.get(leaseNamespace, name);
-        const silentMs =
+        const silentMilliseconds =
           node === null
             ? silence.forget(name)
             : silence.of(name, [heartbeatsOf(node), heartbeatsOf(lease)].join('/'));
         const isPaused = node !== null && isSilent(node) && hasOutage(node);
-        return { node, member: memberOf(name), silentMs, hasOutage: isPaused, now: timeOf(clock.wallNow()) };
+        return { node, member: memberOf(name), silentMilliseconds, hasOutage: isPaused, now: timeOf(clock.wallNow()) };
       },
       plan: (observed): readonly (Write | PausedNode)[] => [
         ...planNodeHealth(observed),
@@ -94,13 +94,13 @@ export function runNodeHealth(context: ControllerContext, members: () => readonl
  * the loss of many machines would at first look like the loss of a few. The result is cached for a whole
  * round of checks, to avoid scanning all nodes again for each lost node.
  */
-function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: () => number) {
+function outages(nodes: Lister, members: () => readonly Member[] | null, nowMilliseconds: () => number) {
   let last: { readonly key: string; readonly zones: ReadonlySet<string> } | null = null;
   return (node: ApiObject): boolean => {
     const offline = (members() ?? [])
       .filter(({ isOnline, isRestarting }) => !isOnline && !isRestarting)
       .map(({ name }) => name);
-    const key = [Math.floor(nowMs() / everyMilliseconds), ...offline].join();
+    const key = [Math.floor(nowMilliseconds() / everyMilliseconds), ...offline].join();
     if (last?.key !== key) {
       const isLost = (one: ApiObject): boolean => isSilent(one) || offline.includes(keyOf(one));
       last = {
@@ -113,11 +113,11 @@ function outages(nodes: Lister, members: () => readonly Member[] | null, nowMs: 
 }
 
 /** Returns a function that is true once for each name in each `reminderMilliseconds`. */
-function reminders(nowMs: () => number) {
+function reminders(nowMilliseconds: () => number) {
   let round = -1;
   const reminded = new Set<string>();
   return (name: string): boolean => {
-    const current = Math.floor(nowMs() / reminderMilliseconds);
+    const current = Math.floor(nowMilliseconds() / reminderMilliseconds);
     if (current !== round) reminded.clear();
     round = current;
     const isDue = !reminded.has(name);
@@ -148,13 +148,13 @@ function heartbeatsOf(object: ApiObject | null): string {
  * Measures how long each node's heartbeats have been unchanged. It uses only this machine's clock, because
  * the clocks of machines may differ.
  */
-function silences(nowMs: () => number) {
-  const seen = new Map<string, { readonly heartbeats: string; readonly atMs: number }>();
+function silences(nowMilliseconds: () => number) {
+  const seen = new Map<string, { readonly heartbeats: string; readonly atMilliseconds: number }>();
   return {
     of: (name: string, heartbeats: string): number => {
       const known = seen.get(name);
-      if (known?.heartbeats !== heartbeats) seen.set(name, { heartbeats, atMs: nowMs() });
-      return known?.heartbeats === heartbeats ? nowMs() - known.atMs : 0;
+      if (known?.heartbeats !== heartbeats) seen.set(name, { heartbeats, atMilliseconds: nowMilliseconds() });
+      return known?.heartbeats === heartbeats ? nowMilliseconds() - known.atMilliseconds : 0;
     },
     forget: (name: string): number => {
       seen.delete(name);

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { stringsAt } from '../../apiserver/objects/read-path.ts';
 import { addressIn, readAddressRange } from '../../cluster-network.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 /** The network of all pods. */
@@ -28,7 +28,7 @@ export function planPodRanges(nodes: readonly ApiObject[], network: PodNetwork):
       const podCIDRs = free.next().value;
       if (podCIDRs === undefined) return [];
       const body = { metadata: { uid: metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } };
-      return [{ kind: 'patch', place: placeIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
+      return [{ kind: 'patch', place: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
     });
 }
 

@@ -29,10 +29,10 @@ t.test('startControllers deletes the pods of a node that has been missing for 40
     });
   }
   await client.remove(nodePlace);
-  const removedAtMs = clock.now();
+  const removedAtMilliseconds = clock.now();
   const pod = { ...resources.pods, namespace: 'd', name: 'on-gone' };
   await later('the pod is deleted', async () => (await client.find(pod)) === null);
-  t.ok(clock.now() - removedAtMs >= 40_000);
+  t.ok(clock.now() - removedAtMilliseconds >= 40_000);
   t.ok(await client.find({ ...pod, name: 'on-stays' }));
   await stop();
   t.same(warnings, []);

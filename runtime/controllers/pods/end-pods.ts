@@ -23,10 +23,10 @@ export function runPodEnds(context: ControllerContext): void {
   let missing: ReadonlyMap<string, number> = new Map();
   const observe = (): ObservedPods => {
     const named = new Set(pods.lister.all().map((pod) => stringAt(pod, 'spec', 'nodeName')));
-    const nowMs = clock.now();
+    const nowMilliseconds = clock.now();
     const absent = [...named].filter((name) => name !== '' && nodes.lister.get('', name) === null);
-    missing = new Map(absent.map((name) => [name, missing.get(name) ?? nowMs]));
-    const gone = absent.filter((name) => nowMs - (missing.get(name) as number) >= quarantineMilliseconds);
+    missing = new Map(absent.map((name) => [name, missing.get(name) ?? nowMilliseconds]));
+    const gone = absent.filter((name) => nowMilliseconds - (missing.get(name) as number) >= quarantineMilliseconds);
     return {
       pods: pods.lister.all(),
       nodes: nodes.lister.all(),

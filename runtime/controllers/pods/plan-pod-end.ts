@@ -6,7 +6,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { PodCondition, Taint } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 
 export interface ObservedPods {
@@ -40,7 +40,7 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
 
 /** @param status written before the pod is deleted; null for none */
 function removal(pod: ApiObject, status: object | null): readonly Write[] {
-  const place = placeIn(resources.pods, pod.metadata);
+  const place = refIn(resources.pods, pod.metadata);
   const { uid = '' } = pod.metadata;
   const body = { metadata: { uid }, status };
   const told: readonly Write[] =

@@ -77,7 +77,7 @@ export function runQuotas(context: ControllerContext): void {
         );
         // Use the quota object that was read before counting. If admission has changed the usage meanwhile,
         // the write then fails with a conflict, and the count is repeated.
-        return { quota, counted, mayLower: key === queued, nowMs: clock.wallNow() };
+        return { quota, counted, mayLower: key === queued, nowMilliseconds: clock.wallNow() };
       },
       plan: planQuota,
       act: (write: Write) => perform(client, write),

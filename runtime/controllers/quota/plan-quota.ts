@@ -29,17 +29,17 @@ export interface ObservedQuota {
    */
   readonly mayLower: boolean;
   /** Milliseconds since 1970. */
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
-export function planQuota({ quota, counted, mayLower, nowMs }: ObservedQuota): readonly Write[] {
+export function planQuota({ quota, counted, mayLower, nowMilliseconds }: ObservedQuota): readonly Write[] {
   if (quota === null) return [];
   const hard = limitsOf(quota);
   const total = sumQuantities(
     counted.flatMap(({ of, objects }) =>
       objects
         .filter((object) => countsFor(quota as unknown as ResourceQuota, of, object))
-        .map((object) => usageOf(of, object, nowMs)),
+        .map((object) => usageOf(of, object, nowMilliseconds)),
     ),
   );
   const before = objectAt(quota, 'status', 'used') as Quantities;

@@ -17,7 +17,7 @@ t.test(
       'count/configmaps': '5',
       'count/nonsense.example.com': '1',
     };
-    const place = { ...resources.resourceQuotas, namespace: 'd', name: 'q' };
+    const ref = { ...resources.resourceQuotas, namespace: 'd', name: 'q' };
     await client.create(resources.resourceQuotas, {
       kind: 'ResourceQuota',
       apiVersion: 'v1',
@@ -26,7 +26,7 @@ t.test(
     });
     const used = (wanted: Readonly<Record<string, string>>) =>
       until(`the quota's status has the usage ${JSON.stringify(wanted)}`, async () => {
-        const { status } = (await client.get(place)) as ApiObject & {
+        const { status } = (await client.get(ref)) as ApiObject & {
           status?: { used?: Record<string, string> };
         };
         return Object.entries(wanted).every(([name, quantity]) => status?.used?.[name] === quantity);
@@ -46,7 +46,7 @@ t.test(
     await used({ pods: '2', 'requests.cpu': '500m', 'count/configmaps': '1' });
     // Admission has charged a third pod, which is not stored yet. Another new object must not undo that.
     await client.patch(
-      { ...place, subresource: 'status' },
+      { ...ref, subresource: 'status' },
       { kind: 'merge', body: { status: { used: { pods: '3' } } } },
     );
     await client.create(resources.configMaps, {
@@ -57,9 +57,9 @@ t.test(
     await used({ pods: '3', 'count/configmaps': '2' });
     await client.remove({ ...pods, namespace: 'd', name: 'a' }, { graceSeconds: 0 });
     await used({ pods: '1', 'requests.cpu': '250m' });
-    await client.patch(place, { kind: 'merge', body: { spec: { hard: { pods: null, secrets: '3' } } } });
+    await client.patch(ref, { kind: 'merge', body: { spec: { hard: { pods: null, secrets: '3' } } } });
     await used({ secrets: '0' });
-    const { status } = await client.get(place);
+    const { status } = await client.get(ref);
     t.notMatch(status, { used: { pods: /./ } });
     t.same([warnings, faults], [[], []]);
   },

@@ -3,7 +3,7 @@ import type { ApiObject, ObjectMetadata } from '../../apiserver/objects/object-b
 import type { PodFailure } from '../machinery/make-pods.ts';
 import { planReplicaSet } from './plan-replica-set.ts';
 
-const nowMs = Date.UTC(2026, 0, 2);
+const nowMilliseconds = Date.UTC(2026, 0, 2);
 const labels = { app: 'web' };
 const owner = { apiVersion: 'apps/v1', kind: 'ReplicaSet', name: 'web', uid: 'set', controller: true };
 
@@ -24,12 +24,12 @@ function pod(name: string, more: ObjectMetadata = {}, status: object = {}): ApiO
 }
 
 function ready(hoursAgo: number): object {
-  const lastTransitionTime = new Date(nowMs - hoursAgo * 3_600_000).toISOString();
+  const lastTransitionTime = new Date(nowMilliseconds - hoursAgo * 3_600_000).toISOString();
   return { phase: 'Running', conditions: [{ type: 'Ready', status: 'True', lastTransitionTime }] };
 }
 
 function plan(set: ApiObject, pods: readonly ApiObject[], failure: PodFailure | null = null) {
-  return planReplicaSet({ set, pods, related: pods, failure, nowMs });
+  return planReplicaSet({ set, pods, related: pods, failure, nowMilliseconds });
 }
 
 /** The changes without the status. */

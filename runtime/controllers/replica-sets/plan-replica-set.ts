@@ -14,7 +14,7 @@ import type { Write } from '../client/writes.ts';
 import { timeOf } from '../machinery/clock.ts';
 import { type PodAction, type PodFailure, podOf } from '../machinery/make-pods.ts';
 import { claimOwned, matcherOf } from '../machinery/ownership.ts';
-import { availableInMs, isActive, isReady } from '../machinery/pod-state.ts';
+import { availableInMilliseconds, isActive, isReady } from '../machinery/pod-state.ts';
 import { isSameStatus } from '../machinery/status.ts';
 import { surplusPods } from './rank-pods.ts';
 
@@ -26,7 +26,7 @@ export interface ObservedReplicaSet {
   /** The active pods of all ReplicaSets of the same Deployment. */
   readonly related: readonly ApiObject[];
   readonly failure: PodFailure | null;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 /** At most this many pods are created or deleted before the controller observes the state again. */
@@ -37,21 +37,21 @@ export function planReplicaSet({
   pods,
   related,
   failure,
-  nowMs,
+  nowMilliseconds,
 }: ObservedReplicaSet): readonly PodAction[] {
   if (set === null) return [];
   const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
   const isDeleted = isSet(set.metadata, 'deletionTimestamp');
   const { spec } = set as unknown as ReplicaSet;
   const missing = isDeleted ? 0 : (spec?.replicas ?? 1) - owned.length;
-  const status = statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMs });
+  const status = statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds });
   const isKept = isSameStatus(status, set.status);
   const object = { ...set, status };
   return [
     ...writes.map((write) => ({ kind: 'write', owner: set, write }) as const),
     ...(isKept ? [] : [statusWrite(set, object)]),
     ...(missing === 0 && failure !== null ? [{ kind: 'forget failure', owner: set } as const] : []),
-    ...changeOf(set, missing, () => surplusPods({ pods: owned, related, nowMs, count: -missing })),
+    ...changeOf(set, missing, () => surplusPods({ pods: owned, related, nowMilliseconds, count: -missing })),
   ];
 }
 
@@ -77,17 +77,17 @@ function changeOf(
 function statusOf(
   set: ApiObject,
   owned: readonly ApiObject[],
-  { failure, nowMs }: Pick<ObservedReplicaSet, 'failure' | 'nowMs'>,
+  { failure, nowMilliseconds }: Pick<ObservedReplicaSet, 'failure' | 'nowMilliseconds'>,
 ): ReplicaSetStatus {
   const { spec, status, metadata } = set as unknown as ReplicaSet;
   const { template, minReadySeconds = 0 } = spec ?? {};
   const hasAllLabels = matcherOf({ matchLabels: template?.metadata?.labels ?? {} });
-  const conditions = conditionsOf(status?.conditions ?? [], failure, nowMs);
+  const conditions = conditionsOf(status?.conditions ?? [], failure, nowMilliseconds);
   return {
     replicas: owned.length,
     fullyLabeledReplicas: owned.filter(hasAllLabels).length,
     readyReplicas: owned.filter(isReady).length,
-    availableReplicas: owned.filter((pod) => availableInMs(pod, minReadySeconds, nowMs) === 0).length,
+    availableReplicas: owned.filter((pod) => availableInMilliseconds(pod, minReadySeconds, nowMilliseconds) === 0).length,
     observedGeneration: metadata?.generation,
     ...(conditions.length === 0 ? {} : { conditions }),
   };
@@ -101,12 +101,12 @@ function statusOf(
 function conditionsOf(
   before: readonly ReplicaSetCondition[],
   failure: PodFailure | null,
-  nowMs: number,
+  nowMilliseconds: number,
 ): readonly ReplicaSetCondition[] {
   const others = before.filter(({ type }) => type !== 'ReplicaFailure');
   if (failure === null) return others;
   const known = before.find(({ type }) => type === 'ReplicaFailure');
   if (known?.reason === failure.reason) return before;
-  const condition = { type: 'ReplicaFailure', status: 'True', lastTransitionTime: timeOf(nowMs), ...failure };
+  const condition = { type: 'ReplicaFailure', status: 'True', lastTransitionTime: timeOf(nowMilliseconds), ...failure };
   return [...others, condition];
 }

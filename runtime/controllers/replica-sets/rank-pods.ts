@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { listAt, numberAt, stringAt } from '../../apiserver/objects/read-path.ts';
-import { readySinceMs } from '../machinery/pod-state.ts';
+import { readySinceMilliseconds } from '../machinery/pod-state.ts';
 
 export interface SurplusOptions {
   readonly pods: readonly ApiObject[];
@@ -12,14 +12,14 @@ export interface SurplusOptions {
   readonly count: number;
   /** The active pods of all ReplicaSets of the same Deployment, including `pods`. */
   readonly related: readonly ApiObject[];
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
-export function surplusPods({ pods, count, related, nowMs }: SurplusOptions): readonly ApiObject[] {
+export function surplusPods({ pods, count, related, nowMilliseconds }: SurplusOptions): readonly ApiObject[] {
   const perNode = new Map<string, number>();
   for (const pod of related) perNode.set(nodeOf(pod), (perNode.get(nodeOf(pod)) ?? 0) + 1);
   return pods
-    .map((pod) => [ranksOf(pod, perNode.get(nodeOf(pod)) ?? 0, nowMs), pod] as const)
+    .map((pod) => [ranksOf(pod, perNode.get(nodeOf(pod)) ?? 0, nowMilliseconds), pod] as const)
     .sort(([a], [b]) => compareRanks(a, b))
     .slice(0, count)
     .map(([, pod]) => pod);
@@ -33,8 +33,8 @@ const costAnnotation = 'controller.kubernetes.io/pod-deletion-cost';
  * Returns numbers that `compareRanks` compares one after the other. At the first difference, the pod with the
  * lower number is deleted first.
  */
-function ranksOf(pod: ApiObject, onSameNode: number, nowMs: number): readonly number[] {
-  const readySince = readySinceMs(pod);
+function ranksOf(pod: ApiObject, onSameNode: number, nowMilliseconds: number): readonly number[] {
+  const readySince = readySinceMilliseconds(pod);
   const restarts = (listAt(pod, 'status', 'containerStatuses') as readonly object[]).map((status) =>
     numberAt(status, 'restartCount'),
   );
@@ -44,9 +44,9 @@ function ranksOf(pod: ApiObject, onSameNode: number, nowMs: number): readonly nu
     readySince === null ? 0 : 1,
     Number(stringAt(pod.metadata, 'annotations', costAnnotation)) || 0,
     -onSameNode,
-    readySince === null ? 0 : magnitude(nowMs - readySince),
+    readySince === null ? 0 : magnitude(nowMilliseconds - readySince),
     -Math.max(0, ...restarts),
-    magnitude(nowMs - (Date.parse(stringAt(pod.metadata, 'creationTimestamp')) || 0)),
+    magnitude(nowMilliseconds - (Date.parse(stringAt(pod.metadata, 'creationTimestamp')) || 0)),
   ];
 }
 

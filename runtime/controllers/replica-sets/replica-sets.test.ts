@@ -22,7 +22,7 @@ function replicaSet(replicas: number): ApiObject {
   };
 }
 
-const place = { ...resources.replicaSets, namespace: 'd', name: 'web' };
+const ref = { ...resources.replicaSets, namespace: 'd', name: 'web' };
 
 /** Delays every event of a watch. */
 function withLateEvents(server: Server, milliseconds: number): Server {
@@ -62,14 +62,14 @@ t.test('a ReplicaSet creates no pod twice if the informers are late', async (t) 
   const hasStatus = (replicas: number) =>
     until(`the status has ${replicas} replicas`, async () => {
       const found = (await pods()).length === replicas;
-      return found && numberAt(await client.get(place), 'status', 'replicas') === replicas;
+      return found && numberAt(await client.get(ref), 'status', 'replicas') === replicas;
     });
   await hasStatus(40);
   t.equal(seen.size, 40, 'no pod was created and deleted again');
   const [first] = await pods();
   await client.remove({ ...resources.pods, namespace: 'd', name: first?.metadata.name ?? '' });
   await until('the deleted pod is replaced', async () => (await pods()).length === 40 && seen.size > 40);
-  await client.patch(place, { kind: 'merge', body: { spec: { replicas: 7 } } });
+  await client.patch(ref, { kind: 'merge', body: { spec: { replicas: 7 } } });
   await hasStatus(7);
   t.equal(seen.size, 41, 'only one pod was replaced');
   t.same(warnings, []);
@@ -95,7 +95,7 @@ t.test(
     await client.create(resources.namespaces, namespaceOf('d'));
     await client.create(resources.replicaSets, replicaSet(100));
     const failed = await until('the status has the reason', async () => {
-      const { status } = await client.get(place);
+      const { status } = await client.get(ref);
       return objectAt(status).conditions !== undefined && status;
     });
     const message = 'pods "web-" is forbidden: exceeded quota: q';
@@ -105,7 +105,7 @@ t.test(
     t.ok((refused ?? 0) < 30, `${refused} requests were refused`);
     refused = null;
     await until('all pods exist, and the reason is gone', async () => {
-      const { status } = await client.get(place);
+      const { status } = await client.get(ref);
       return numberAt(status, 'replicas') === 100 && objectAt(status).conditions === undefined;
     });
   },

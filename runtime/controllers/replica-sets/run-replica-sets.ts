@@ -4,13 +4,13 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
-import { keyOf, placeIn, type ResourceName, resources } from '../client/places.ts';
+import { keyOf, refIn, type ResourceName, resources } from '../client/places.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import { type PodAction, podMaker } from '../machinery/make-pods.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machinery/ownership.ts';
-import { isActive, nextAvailableInMs } from '../machinery/pod-state.ts';
+import { isActive, nextAvailableInMilliseconds } from '../machinery/pod-state.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
 import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts';
 
@@ -57,10 +57,10 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
   };
   const observe = async (key: string): Promise<ObservedReplicaSet> => {
     const known = sets.lister.byKey(key);
-    const nowMs = clock.wallNow();
+    const nowMilliseconds = clock.wallNow();
     if (known === null) {
       maker.forgetFailure(key);
-      return { set: null, pods: [], related: [], failure: null, nowMs };
+      return { set: null, pods: [], related: [], failure: null, nowMilliseconds };
     }
     const { namespace = '' } = known.metadata;
     const inNamespace = pods.lister.inNamespace(namespace);
@@ -68,11 +68,11 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
     // Before pods are adopted, ask the server whether the ReplicaSet still exists. If it was deleted, the
     // pods may have been orphaned on purpose.
     const set = hasOrphans(known, candidates.filter(isActive))
-      ? await client.get(placeIn(resource, known.metadata))
+      ? await client.get(refIn(resource, known.metadata))
       : known;
     const owners = new Set(siblingsOf(known, sets.lister.inNamespace(namespace)).map(uidOf));
     const related = inNamespace.filter((pod) => isActive(pod) && owners.has(controllerOf(pod)?.uid));
-    return { set, pods: candidates, related, failure: maker.failureOf(key), nowMs };
+    return { set, pods: candidates, related, failure: maker.failureOf(key), nowMilliseconds };
   };
   runController<ObservedReplicaSet, PodAction>(
     {
@@ -86,8 +86,8 @@ function run(context: ControllerContext, { kind, resource, name, component }: Va
       observe,
       plan: planReplicaSet,
       act: maker.act,
-      againAfter: ({ set, pods: owned, nowMs }) =>
-        set === null ? null : nextAvailableInMs(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMs),
+      againAfter: ({ set, pods: owned, nowMilliseconds }) =>
+        set === null ? null : nextAvailableInMilliseconds(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds),
     },
     context,
   );

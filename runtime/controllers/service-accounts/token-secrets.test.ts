@@ -61,13 +61,13 @@ t.test('startControllers adds a token to a Secret, and deletes the Secret with i
   );
   const { data: _, ...asked } = secretOf({ [nameKey]: 'default' });
   await client.create(resources.secrets, { ...asked, metadata: { ...asked.metadata, uid: '' } } as ApiObject);
-  const place = { ...resources.secrets, namespace: 'd', name: 's' };
+  const ref = { ...resources.secrets, namespace: 'd', name: 's' };
   const data = await until('the Secret has a token', async () => {
-    const found = objectAt(await client.get(place), 'data');
+    const found = objectAt(await client.get(ref), 'data');
     return found.token === undefined ? null : found;
   });
   t.same(data, { 'ca.crt': encode('CA'), namespace: encode('d'), token: encode('default/s') });
   await client.remove({ ...resources.serviceAccounts, namespace: 'd', name: 'default' });
-  await until('the Secret is deleted', async () => (await client.find(place)) === null);
+  await until('the Secret is deleted', async () => (await client.find(ref)) === null);
   t.same(warnings, []);
 });

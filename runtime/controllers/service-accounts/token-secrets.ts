@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt } from '../../apiserver/objects/read-path.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import { perform, removalOf, type Write } from '../client/writes.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
@@ -82,13 +82,13 @@ export function runTokenSecrets(
       observe: async (key): Promise<ObservedToken> => {
         const secret = secrets.lister.byKey(key);
         const { namespace = '' } = secret?.metadata ?? {};
-        const place = placeIn(resources.serviceAccounts, {
+        const ref = refIn(resources.serviceAccounts, {
           namespace,
           name: secret === null ? '' : accountOf(secret),
         });
         // Ask the server, not the informer: an outdated copy may miss a new account, and the account's Secret
         // would then be deleted by mistake.
-        const account = secret === null || place.name === '' ? null : await manager.find(place);
+        const account = secret === null || ref.name === '' ? null : await manager.find(ref);
         return { secret, account, certificate: certificate(), tokens };
       },
       plan: planTokenSecret,

@@ -8,7 +8,7 @@ import type { StatefulSetStatus } from '../../apiserver/schemas/generated/types/
 import { resources } from '../client/places.ts';
 import { removalOf, type Write } from '../client/writes.ts';
 import { claimOwned } from '../machinery/ownership.ts';
-import { availableInMs, hasEnded, isReady } from '../machinery/pod-state.ts';
+import { availableInMilliseconds, hasEnded, isReady } from '../machinery/pod-state.ts';
 import type { EventText } from '../machinery/record-events.ts';
 import { findRevisions, planOldRevisions, planRevision, revisionLabel } from '../machinery/revisions.ts';
 import { isSameStatus } from '../machinery/status.ts';
@@ -23,7 +23,7 @@ export interface ObservedStatefulSet {
   readonly revisions: readonly ApiObject[];
   /** The volume claims in the namespace, by name. */
   readonly claims: ReadonlyMap<string, ApiObject>;
-  readonly nowMs: number;
+  readonly nowMilliseconds: number;
 }
 
 export interface SetAction {
@@ -198,9 +198,9 @@ function planUpdate(facts: Facts): readonly SetAction[] {
   return [];
 }
 
-function isAvailable({ set, nowMs }: Facts, pod: ApiObject): boolean {
+function isAvailable({ set, nowMilliseconds }: Facts, pod: ApiObject): boolean {
   const seconds = specOf(set).minReadySeconds ?? 0;
-  return !isSet(pod.metadata, 'deletionTimestamp') && availableInMs(pod, seconds, nowMs) === 0;
+  return !isSet(pod.metadata, 'deletionTimestamp') && availableInMilliseconds(pod, seconds, nowMilliseconds) === 0;
 }
 
 function revisionOf({ metadata }: ApiObject): string {

@@ -5,12 +5,12 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { numberAt } from '../../apiserver/objects/read-path.ts';
 import { ApiError } from '../../apiserver/status.ts';
-import { keyOf, placeIn, resources } from '../client/places.ts';
+import { keyOf, refIn, resources } from '../client/places.ts';
 import type { ControllerContext } from '../controller-context.ts';
 import { runController } from '../machinery/controller.ts';
 import { openOwnWrites } from '../machinery/own-writes.ts';
 import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../machinery/ownership.ts';
-import { nextAvailableInMs } from '../machinery/pod-state.ts';
+import { nextAvailableInMilliseconds } from '../machinery/pod-state.ts';
 import { eventRecorder } from '../machinery/record-events.ts';
 import { podNameOf } from './plan-claims.ts';
 import { type ObservedStatefulSet, planStatefulSet, type SetAction } from './plan-stateful-set.ts';
@@ -37,8 +37,8 @@ export function runStatefulSets(context: ControllerContext): void {
       .map(keyOf);
   const observe = async (key: string): Promise<ObservedStatefulSet> => {
     const known = sets.lister.byKey(key);
-    const nowMs = clock.wallNow();
-    if (known === null) return { set: null, pods: [], revisions: [], claims: new Map(), nowMs };
+    const nowMilliseconds = clock.wallNow();
+    if (known === null) return { set: null, pods: [], revisions: [], claims: new Map(), nowMilliseconds };
     const { namespace = '' } = known.metadata;
     const mayOwn = (one: ApiObject): boolean => controllerOf(one) === null || isControlledBy(one, known);
     const found = {
@@ -49,8 +49,8 @@ export function runStatefulSets(context: ControllerContext): void {
     // Before objects are adopted, ask the server whether the StatefulSet still exists. If the StatefulSet was
     // deleted, the objects may have been orphaned on purpose.
     const isAdopting = hasOrphans(known, [...found.pods, ...found.revisions]);
-    const set = isAdopting ? await client.get(placeIn(resources.statefulSets, known.metadata)) : known;
-    return { ...found, set, nowMs };
+    const set = isAdopting ? await client.get(refIn(resources.statefulSets, known.metadata)) : known;
+    return { ...found, set, nowMilliseconds };
   };
   runController<ObservedStatefulSet, SetAction>(
     {
@@ -77,8 +77,8 @@ export function runStatefulSets(context: ControllerContext): void {
         }
         if (event !== undefined) record(owner, event);
       },
-      againAfter: ({ set, pods: owned, nowMs }) =>
-        set === null ? null : nextAvailableInMs(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMs),
+      againAfter: ({ set, pods: owned, nowMilliseconds }) =>
+        set === null ? null : nextAvailableInMilliseconds(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds),
     },
     context,
   );

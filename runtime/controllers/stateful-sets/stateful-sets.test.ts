@@ -10,7 +10,7 @@ import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testi
 t.setTimeout(60_000);
 
 const labels = { app: 'db' };
-const place = { ...resources.statefulSets, namespace: 'd', name: 'db' };
+const ref = { ...resources.statefulSets, namespace: 'd', name: 'db' };
 
 async function start(t: Test, more: object = {}) {
   const cluster = await openCluster(t);
@@ -57,7 +57,7 @@ async function start(t: Test, more: object = {}) {
     }
   };
   const status = async (): Promise<StatefulSetStatus> =>
-    (await client.get(place)).status as StatefulSetStatus;
+    (await client.get(ref)).status as StatefulSetStatus;
   return { client, pods, names, ready, status, warnings };
 }
 
@@ -79,7 +79,7 @@ t.test('a StatefulSet creates, updates and deletes its pods one after the other'
   t.same(claims.map(({ metadata }) => metadata.name).sort(), ['data-db-0', 'data-db-1', 'data-db-2']);
 
   const image = { spec: { template: { spec: { containers: [{ name: 'c', image: 'i:2' }] } } } };
-  await client.patch(place, { kind: 'strategic', body: image });
+  await client.patch(ref, { kind: 'strategic', body: image });
   const order: string[] = [];
   await until('all pods are updated', async () => {
     for (const { metadata, spec } of await pods()) {
@@ -92,7 +92,7 @@ t.test('a StatefulSet creates, updates and deletes its pods one after the other'
   });
   t.same(order, ['db-2', 'db-1', 'db-0']);
 
-  await client.patch(place, { kind: 'merge', body: { spec: { replicas: 1 } } });
+  await client.patch(ref, { kind: 'merge', body: { spec: { replicas: 1 } } });
   await until('only the first pod is left', async () => (await names()) === 'db-0');
   t.equal((await client.list({ ...resources.persistentVolumeClaims, namespace: 'd' })).items.length, 3);
   t.same(warnings, []);
@@ -109,7 +109,7 @@ t.test('a parallel StatefulSet does not wait, and a partition keeps the old temp
   await ready();
   await until('all pods are counted', async () => (await status()).readyReplicas === 3);
   const image = { spec: { template: { spec: { containers: [{ name: 'c', image: 'i:2' }] } } } };
-  await client.patch(place, { kind: 'strategic', body: image });
+  await client.patch(ref, { kind: 'strategic', body: image });
   await until('the last pod is updated', async () => {
     await ready();
     return (await status()).updatedReplicas === 1;
@@ -126,7 +126,7 @@ t.test('a parallel StatefulSet does not wait, and a partition keeps the old temp
 t.test('the claims of a StatefulSet follow a changed retention policy', async (t) => {
   const { client, names, warnings } = await start(t, { podManagementPolicy: 'Parallel', replicas: 2 });
   const claims = { ...resources.persistentVolumeClaims, namespace: 'd' };
-  const change = (spec: object) => client.patch(place, { kind: 'merge', body: { spec } });
+  const change = (spec: object) => client.patch(ref, { kind: 'merge', body: { spec } });
   const owned = (expected: string) =>
     until(`the owners of the claims are ${expected}`, async () => {
       const { items } = await client.list(claims);

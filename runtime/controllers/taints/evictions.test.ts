@@ -104,10 +104,10 @@ t.test('a pod of a dead machine is replaced after its toleration, if another nod
   await run('selector', { nodeSelector: { name: 'n' } });
   await run('web');
   member.isOnline = false;
-  const beganMs = clock.now();
+  const beganMilliseconds = clock.now();
   await later('no pod is ready', async () => !(await pods()).some(isReady));
   await later('there is another pod', async () => (await pods()).length > 4);
-  t.ok(clock.now() - beganMs >= 60_000);
+  t.ok(clock.now() - beganMilliseconds >= 60_000);
   t.same(await evicted(), ['web']);
 
   await client.patch(node, {
@@ -137,7 +137,7 @@ t.test('a machine that has returned gets five minutes to become ready', async (t
   member.isOnline = false;
   await later('the pod is not ready', async () => !(await pods()).some(isReady));
   member.isOnline = true;
-  const beganMs = clock.now();
+  const beganMilliseconds = clock.now();
   await later('the pod is evicted', async () => (await evicted()).length > 0);
-  t.ok(clock.now() - beganMs >= 300_000);
+  t.ok(clock.now() - beganMilliseconds >= 300_000);
 });

@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import { nextEvictionInMs, type ObservedPods, planEvictions } from './plan-evictions.ts';
+import { nextEvictionInMilliseconds, type ObservedPods, planEvictions } from './plan-evictions.ts';
 
 const unreachable = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
 const forSeconds = (tolerationSeconds: number) => ({ ...unreachable, operator: 'Exists', tolerationSeconds });
@@ -14,8 +14,8 @@ function pod(name: string, tolerations: readonly object[], more: object = {}): A
 function observe(pods: readonly ApiObject[], taints: readonly object[], ready: string): ObservedPods {
   const status = { conditions: [{ type: 'Ready', status: ready }] };
   const node = { kind: 'Node', apiVersion: 'v1', metadata: { name: 'n' }, spec: { taints }, status };
-  const limitedMs = new Map(pods.map(({ metadata }) => [metadata.uid ?? '', 100_000]));
-  return { node, pods, limitedMs, marked: new Set(['marked']), now: '2026-01-01T00:00:00Z' };
+  const limitedMilliseconds = new Map(pods.map(({ metadata }) => [metadata.uid ?? '', 100_000]));
+  return { node, pods, limitedMilliseconds, marked: new Set(['marked']), now: '2026-01-01T00:00:00Z' };
 }
 
 /** Describes the writes, for example as `remove web`. */
@@ -43,7 +43,7 @@ t.test('planEvictions deletes pods whose toleration ended, and marks pods as not
     'Ready long',
     'Ready always',
   ]);
-  t.equal(nextEvictionInMs(observed), 200_000);
+  t.equal(nextEvictionInMilliseconds(observed), 200_000);
 });
 
 t.test('planEvictions immediately deletes pods that do not tolerate a taint set by a user', async (t) => {
@@ -54,5 +54,5 @@ t.test('planEvictions immediately deletes pods that do not tolerate a taint set 
   ];
   t.same(writesFor(observe(pods, taints, 'True')), ['DisruptionTarget b', 'remove b']);
   t.same(writesFor(observe(pods, [{ ...taints[0], effect: 'NoSchedule' }], 'True')), []);
-  t.equal(nextEvictionInMs(observe(pods, taints, 'True')), null);
+  t.equal(nextEvictionInMilliseconds(observe(pods, taints, 'True')), null);
 });

@@ -10,7 +10,7 @@ import type {
   Taint,
   Toleration,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import type { Write } from '../client/writes.ts';
 import { conditionPatch } from '../machinery/patch-condition.ts';
 import { hasEnded, isReady } from '../machinery/pod-state.ts';
@@ -26,7 +26,7 @@ export interface ObservedPods {
    * How long ago this machine first noticed each pod on the tainted node, by the pod's UID. Contains only
    * pods that tolerate the taints for a limited time.
    */
-  readonly limitedMs: ReadonlyMap<string, number>;
+  readonly limitedMilliseconds: ReadonlyMap<string, number>;
   /**
    * UIDs of pods that have been seen as not ready since the node stopped responding. Each pod is marked as
    * not ready only once. If the pod becomes ready again, its node must still be writing statuses, and would
@@ -53,16 +53,16 @@ export function planEvictions(observed: ObservedPods): readonly Write[] {
     const isMisleading = isSilent(node) && isReady(pod) && !marked.has(pod.metadata.uid ?? '');
     return [
       ...(isMisleading ? [conditionPatch(pod, { type: 'Ready', status: 'False', ...silence }, now)] : []),
-      ...(leftMs(observed, pod) === 0 ? evictionOf(pod, now) : []),
+      ...(leftMilliseconds(observed, pod) === 0 ? evictionOf(pod, now) : []),
     ];
   });
 }
 
 /** Milliseconds until the next pod must be deleted or checked. Null if no pod has a time limit. */
-export function nextEvictionInMs(observed: ObservedPods): number | null {
+export function nextEvictionInMilliseconds(observed: ObservedPods): number | null {
   const left = observed.pods
     .filter(isAffected)
-    .map((pod) => leftMs(observed, pod))
+    .map((pod) => leftMilliseconds(observed, pod))
     .filter((milliseconds) => milliseconds !== null && milliseconds > 0) as readonly number[];
   if (observed.spared?.size) return Math.min(sparedMilliseconds, ...left);
   return left.length === 0 ? null : Math.min(...left);
@@ -72,7 +72,7 @@ export function nextEvictionInMs(observed: ObservedPods): number | null {
  * How long the pod may stay on a node with these taints. Null means no limit. 0 means that the pod does not
  * tolerate one of the taints.
  */
-export function toleratedMs(pod: ApiObject, node: ApiObject, isSpared = false): number | null {
+export function toleratedMilliseconds(pod: ApiObject, node: ApiObject, isSpared = false): number | null {
   const tolerations = listAt(pod, 'spec', 'tolerations') as readonly Toleration[];
   const limits = evictingTaints(node).map((taint) => {
     if (isSpared && healthKeys.includes(taint.key)) return null;
@@ -99,9 +99,9 @@ function isAffected(pod: ApiObject): boolean {
   return !isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod);
 }
 
-function leftMs({ node, limitedMs, spared }: ObservedPods, pod: ApiObject): number | null {
-  const tolerated = node === null ? null : toleratedMs(pod, node, spared?.has(pod.metadata.uid ?? ''));
-  return tolerated === null ? null : Math.max(0, tolerated - (limitedMs.get(pod.metadata.uid ?? '') ?? 0));
+function leftMilliseconds({ node, limitedMilliseconds, spared }: ObservedPods, pod: ApiObject): number | null {
+  const tolerated = node === null ? null : toleratedMilliseconds(pod, node, spared?.has(pod.metadata.uid ?? ''));
+  return tolerated === null ? null : Math.max(0, tolerated - (limitedMilliseconds.get(pod.metadata.uid ?? '') ?? 0));
 }
 
 const silence = { reason: 'NodeNotReady', message: 'Node is not ready' };
@@ -112,6 +112,6 @@ function evictionOf(pod: ApiObject, now: string): readonly Write[] {
   const message = 'Taint manager: deleting due to NoExecute taint';
   return [
     conditionPatch(pod, { type: 'DisruptionTarget', status: 'True', reason, message }, now),
-    { kind: 'remove', place: placeIn(resources.pods, pod.metadata), options: { uid } },
+    { kind: 'remove', place: refIn(resources.pods, pod.metadata), options: { uid } },
   ];
 }

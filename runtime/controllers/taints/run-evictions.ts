@@ -12,10 +12,10 @@ import { canMove, type ObservedPlacement } from './can-move.ts';
 import {
   evictingTaints,
   isSilent,
-  nextEvictionInMs,
+  nextEvictionInMilliseconds,
   type ObservedPods,
   planEvictions,
-  toleratedMs,
+  toleratedMilliseconds,
 } from './plan-evictions.ts';
 
 /** The state that the controller keeps for a node with taints. */
@@ -25,13 +25,13 @@ interface Tainted {
    * tainted node. A new leader starts measuring from zero, so a pod may stay longer than its limit, but never
    * shorter.
    */
-  readonly sinceMs: ReadonlyMap<string, number>;
+  readonly sinceMilliseconds: ReadonlyMap<string, number>;
   readonly marked: ReadonlySet<string>;
   /** When the machine was first seen running while its Node had the taints. */
-  readonly upSinceMs: number | null;
+  readonly upSinceMilliseconds: number | null;
 }
 
-const unknown: Tainted = { sinceMs: new Map(), marked: new Set(), upSinceMs: null };
+const unknown: Tainted = { sinceMilliseconds: new Map(), marked: new Set(), upSinceMilliseconds: null };
 /**
  * A machine that runs gets this time to become ready, as long as in Kubernetes. After a power cut, its pods
  * may already serve from the local copy.
@@ -56,24 +56,24 @@ export function runEvictions(
     // search for its pods.
     if (node === null || (evictingTaints(node).length === 0 && !isSilent(node))) {
       tainted.delete(name);
-      return { node, pods: [], limitedMs: new Map(), marked: new Set(), now };
+      return { node, pods: [], limitedMilliseconds: new Map(), marked: new Set(), now };
     }
     const own = pods.lister.all().filter((pod) => nodeOf(pod) === name);
     const before = tainted.get(name) ?? unknown;
-    const nowMs = clock.now();
-    const limited = own.filter((pod) => toleratedMs(pod, node) !== null);
+    const nowMilliseconds = clock.now();
+    const limited = own.filter((pod) => toleratedMilliseconds(pod, node) !== null);
     const unready = own.filter((pod) => !isReady(pod) || before.marked.has(uidOf(pod)));
-    const sinceMs = new Map(limited.map(uidOf).map((uid) => [uid, before.sinceMs.get(uid) ?? nowMs]));
+    const sinceMilliseconds = new Map(limited.map(uidOf).map((uid) => [uid, before.sinceMilliseconds.get(uid) ?? nowMilliseconds]));
     const marked = new Set(isSilent(node) ? unready.map(uidOf) : []);
     const known = members();
     const isUp = known?.some((one) => one.name === name && (one.isOnline || one.isRestarting)) ?? false;
-    const upSinceMs = before.upSinceMs ?? (isUp ? nowMs : null);
-    const mayRecover = known === null || (isUp && nowMs - (upSinceMs ?? nowMs) < recoveryMilliseconds);
+    const upSinceMilliseconds = before.upSinceMilliseconds ?? (isUp ? nowMilliseconds : null);
+    const mayRecover = known === null || (isUp && nowMilliseconds - (upSinceMilliseconds ?? nowMilliseconds) < recoveryMilliseconds);
     const cluster = { ...placement, nodes: nodes.lister.all() };
     const spared = new Set(limited.filter((pod) => mayRecover || !canMove(pod, cluster)).map(uidOf));
-    tainted.set(name, { sinceMs, marked, upSinceMs });
-    const limitedMs = new Map([...sinceMs].map(([uid, since]) => [uid, nowMs - since]));
-    return { node, pods: own, limitedMs, marked, spared, now };
+    tainted.set(name, { sinceMilliseconds, marked, upSinceMilliseconds });
+    const limitedMilliseconds = new Map([...sinceMilliseconds].map(([uid, since]) => [uid, nowMilliseconds - since]));
+    return { node, pods: own, limitedMilliseconds, marked, spared, now };
   };
   runController(
     {
@@ -86,7 +86,7 @@ export function runEvictions(
       observe,
       plan: planEvictions,
       act: (write: Write) => perform(client, write),
-      againAfter: nextEvictionInMs,
+      againAfter: nextEvictionInMilliseconds,
     },
     context,
   );

@@ -9,11 +9,11 @@ const validMilliseconds = 30_000;
 
 /** @returns a function that takes a candidate's identity and returns this candidate's claim to the lease */
 export function fakeClaims(clock: Clock): (identity: string) => Claim {
-  let held: { readonly by: string; readonly untilMs: number } | null = null;
+  let held: { readonly by: string; readonly untilMilliseconds: number } | null = null;
   return (identity) => ({
     hold: async () => {
-      if (held !== null && held.by !== identity && clock.now() < held.untilMs) return 'taken';
-      held = { by: identity, untilMs: clock.now() + validMilliseconds };
+      if (held !== null && held.by !== identity && clock.now() < held.untilMilliseconds) return 'taken';
+      held = { by: identity, untilMilliseconds: clock.now() + validMilliseconds };
       return 'held';
     },
     release: async () => {

@@ -8,32 +8,32 @@ export interface FakeClock extends Clock {
 }
 
 export function fakeClock(): FakeClock {
-  let nowMs = 0;
-  let timers: { readonly dueMs: number; readonly run: () => void }[] = [];
+  let nowMilliseconds = 0;
+  let timers: { readonly dueMilliseconds: number; readonly run: () => void }[] = [];
   return {
-    now: () => nowMs,
-    wallNow: () => Date.UTC(2026, 0, 1) + nowMs,
+    now: () => nowMilliseconds,
+    wallNow: () => Date.UTC(2026, 0, 1) + nowMilliseconds,
     after: (milliseconds, run) => {
-      const timer = { dueMs: nowMs + Math.max(0, milliseconds), run };
+      const timer = { dueMilliseconds: nowMilliseconds + Math.max(0, milliseconds), run };
       timers.push(timer);
       return () => {
         timers = timers.filter((one) => one !== timer);
       };
     },
     advance: async (milliseconds) => {
-      const endMs = nowMs + milliseconds;
+      const endMilliseconds = nowMilliseconds + milliseconds;
       for (;;) {
         await settle();
         const next = timers.reduce<(typeof timers)[number] | null>(
-          (first, one) => (first === null || one.dueMs < first.dueMs ? one : first),
+          (first, one) => (first === null || one.dueMilliseconds < first.dueMilliseconds ? one : first),
           null,
         );
-        if (next === null || next.dueMs > endMs) break;
+        if (next === null || next.dueMilliseconds > endMilliseconds) break;
         timers = timers.filter((one) => one !== next);
-        nowMs = next.dueMs;
+        nowMilliseconds = next.dueMilliseconds;
         next.run();
       }
-      nowMs = endMs;
+      nowMilliseconds = endMilliseconds;
       await settle();
     },
     timers: () => timers.length,

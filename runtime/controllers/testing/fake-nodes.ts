@@ -4,7 +4,7 @@ import type { Test } from 'tap';
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet } from '../../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../client/api-client.ts';
-import { placeIn, resources } from '../client/places.ts';
+import { refIn, resources } from '../client/places.ts';
 import { timeOf } from '../machinery/clock.ts';
 import { isReady } from '../machinery/pod-state.ts';
 
@@ -28,9 +28,9 @@ export function runFakeNodes(
     const { items } = await client.list({ ...resources.pods, namespace: '' });
     onPods(items);
     for (const pod of items) {
-      const place = placeIn(resources.pods, pod.metadata);
+      const ref = refIn(resources.pods, pod.metadata);
       if (isSet(pod.metadata, 'deletionTimestamp'))
-        await client.remove(place, { graceSeconds: 0 }).catch(() => {});
+        await client.remove(ref, { graceSeconds: 0 }).catch(() => {});
       else if (!isReady(pod) && works(pod)) {
         count += 1;
         await markReady(client, pod, `10.42.0.${count}`).catch(() => {});
@@ -51,8 +51,8 @@ export function runFakeNodes(
 }
 
 export async function markReady(client: ApiClient, { metadata }: ApiObject, podIP: string): Promise<void> {
-  const place = { ...placeIn(resources.pods, metadata), subresource: 'status' };
+  const ref = { ...refIn(resources.pods, metadata), subresource: 'status' };
   const ready = { type: 'Ready', status: 'True', lastTransitionTime: timeOf(Date.now()) };
   const status = { phase: 'Running', podIP, podIPs: [{ ip: podIP }], conditions: [ready] };
-  await client.patch(place, { kind: 'strategic', body: { status } });
+  await client.patch(ref, { kind: 'strategic', body: { status } });
 }

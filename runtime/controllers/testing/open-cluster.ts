@@ -69,9 +69,9 @@ function reviewsOf(authorizer: () => Promise<Authorizer>, reader: RbacReader): S
       issuer: '',
       ownAudiences: [],
       objects: none,
-      longestSeconds: null,
+      maxSeconds: null,
       key: () => makeKey().signing,
-      nowMs: Date.now,
+      nowMilliseconds: Date.now,
       makeId: () => '',
     },
   });

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
-import { shortDirectory, surroundings } from '../testing/etcd-face.ts';
+import { shortDirectory, dependencies } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { compactHistory } from './compact-history.ts';
 import { EtcdStore } from './etcd-store.ts';
@@ -11,7 +11,7 @@ t.setTimeout(120_000);
 
 async function openEtcd(t: Test): Promise<EtcdStore> {
   const cluster = await startEtcd(shortDirectory(t), 1);
-  const store = new EtcdStore({ endpoints: cluster.endpoints, surroundings });
+  const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
   t.teardown(async () => {
     await store.close();
     await cluster.close();
@@ -36,7 +36,7 @@ t.test(
     const put = () => store.transact({ success: [{ operation: 'put', key, value: Buffer.from('v') }] });
     const { revision: first } = await put();
     const { revision: second } = await put();
-    const stops = [1, 2, 3].map(() => compactHistory(watched, surroundings.clock, 400));
+    const stops = [1, 2, 3].map(() => compactHistory(watched, dependencies.clock, 400));
     t.teardown(() => {
       for (const stop of stops) stop();
     });
@@ -78,7 +78,7 @@ t.test(
       t.teardown(() => server.close());
       endpoints.push(`unix:${socket}`);
     }
-    const client = new EtcdStore({ endpoints, surroundings });
+    const client = new EtcdStore({ endpoints, dependencies });
     t.teardown(() => client.close());
     const seen: number[] = [];
     const started = Promise.withResolvers<void>();

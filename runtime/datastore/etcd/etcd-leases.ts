@@ -15,7 +15,7 @@ const keepAliveMethod = method('Lease/LeaseKeepAlive', 'LeaseIdRequest', 'LeaseK
 const infoMethod = method('Lease/LeaseTimeToLive', 'LeaseTimeToLiveRequest', 'LeaseTimeToLiveResponse');
 const listMethod = method('Lease/LeaseLeases', 'EmptyRequest', 'LeaseLeasesResponse');
 
-const longestSeconds = 9_000_000_000;
+const maxSeconds = 9_000_000_000;
 
 export class EtcdLeases {
   readonly #client: EtcdClient;
@@ -28,10 +28,10 @@ export class EtcdLeases {
 
   async grant(id: number, seconds: number): Promise<{ readonly id: number; readonly seconds: number }> {
     checkRequest.lease(id);
-    if (!Number.isSafeInteger(seconds) || seconds < 1 || seconds > longestSeconds) {
+    if (!Number.isSafeInteger(seconds) || seconds < 1 || seconds > maxSeconds) {
       throw new StoreError(
         'invalid',
-        `the TTL of a lease must be 1 to ${longestSeconds} seconds, not ${seconds}`,
+        `the TTL of a lease must be 1 to ${maxSeconds} seconds, not ${seconds}`,
       );
     }
     for (;;) {

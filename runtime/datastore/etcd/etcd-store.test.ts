@@ -10,7 +10,7 @@ t.test('EtcdStore passes the store suite on a real etcd', { timeout: 300_000 }, 
   const cluster = await startEtcd(t.testdir(), 1);
   const store = new EtcdStore({
     endpoints: cluster.endpoints,
-    surroundings: { clock: realClock, random: Math.random },
+    dependencies: { clock: realClock, random: Math.random },
   });
   t.teardown(async () => {
     await store.close();

@@ -3,7 +3,7 @@
  * Unlike the embedded store, this store never repeats a write whose response was lost. The write rejects with
  * `OutcomeUnknownError` instead.
  */
-import type { Surroundings } from '../clock.ts';
+import type { StoreDependencies } from '../clock.ts';
 import type { RangeQuery } from '../state-machine/model.ts';
 import {
   type Alarm,
@@ -30,7 +30,7 @@ import { keyValueTo, resultTo } from './to-model.ts';
 export interface EtcdStoreOptions {
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTlsFiles | undefined;
-  readonly surroundings: Surroundings;
+  readonly dependencies: StoreDependencies;
   readonly limitMilliseconds?: number;
 }
 
@@ -44,19 +44,19 @@ export class EtcdStore implements Store {
   readonly #client: EtcdClient;
   readonly #leases: EtcdLeases;
   readonly #maintenance: EtcdMaintenance;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: StoreDependencies;
   /** Aborted when the store closes. This ends every watch. */
   readonly #closing = new AbortController();
 
   constructor(options: EtcdStoreOptions) {
-    this.#surroundings = options.surroundings;
+    this.#dependencies = options.dependencies;
     this.#client = new EtcdClient({
       endpoints: options.endpoints,
       tls: options.tls,
-      clock: options.surroundings.clock,
+      clock: options.dependencies.clock,
       ...(options.limitMilliseconds === undefined ? {} : { limitMilliseconds: options.limitMilliseconds }),
     });
-    this.#leases = new EtcdLeases(this.#client, options.surroundings.random);
+    this.#leases = new EtcdLeases(this.#client, options.dependencies.random);
     this.#maintenance = new EtcdMaintenance(this.#client);
   }
 
@@ -98,7 +98,7 @@ export class EtcdStore implements Store {
     const either = AbortSignal.any([signal, this.#closing.signal]);
     return Promise.resolve()
       .then(() => checkRequest.watch(request))
-      .then(() => watchEtcd(this.#client, this.#surroundings.clock, request, handlers, either));
+      .then(() => watchEtcd(this.#client, this.#dependencies.clock, request, handlers, either));
   }
 
   grantLease(id: number, seconds: number): Promise<{ readonly id: number; readonly seconds: number }> {

@@ -9,7 +9,7 @@ import { etcdText, GrpcError, grpcCode } from './status.ts';
 
 const keepAliveRequests = codec('LeaseIdRequest');
 const keepAliveResponses = codec('LeaseKeepAliveResponse');
-const longestSeconds = 9_000_000_000;
+const maxSeconds = 9_000_000_000;
 
 const keepAliveNames = { request: keepAliveRequests.name, response: keepAliveResponses.name };
 
@@ -22,7 +22,7 @@ export function leaseService(
       'Lease/LeaseGrant',
       unary(codec('LeaseGrantRequest'), codec('LeaseGrantResponse'), async (request) => {
         const ttl = toNumber(request.ttl);
-        if (ttl > longestSeconds) throw new GrpcError(grpcCode.outOfRange, etcdText.leaseTooLong);
+        if (ttl > maxSeconds) throw new GrpcError(grpcCode.outOfRange, etcdText.leaseTooLong);
         const id = toLeaseId(request.id);
         if (id === null) throw new GrpcError(grpcCode.invalidArgument, unusableId);
         // Like etcd, raise a TTL that is below the minimum.

@@ -3,8 +3,8 @@
  * these values without an error.
  */
 import {
-  largestRequestBytes,
-  longestKeyBytes,
+  maxRequestBytes,
+  maxKeyBytes,
   type Operation,
   type RangeQuery,
 } from '../state-machine/model.ts';
@@ -21,8 +21,8 @@ function number(value: number | undefined, name: string): void {
 
 function key(value: Uint8Array): void {
   if (value.length === 0) throw new StoreError('invalid', 'the key is empty');
-  if (value.length > longestKeyBytes) {
-    throw new StoreError('invalid', `the key has ${value.length} bytes; the limit is ${longestKeyBytes}`);
+  if (value.length > maxKeyBytes) {
+    throw new StoreError('invalid', `the key has ${value.length} bytes; the limit is ${maxKeyBytes}`);
   }
 }
 
@@ -71,10 +71,10 @@ function transaction(request: Transaction): number {
     }
   }
   for (const item of [...request.success, ...(request.failure ?? [])]) bytes += operation(item);
-  if (bytes > largestRequestBytes) {
+  if (bytes > maxRequestBytes) {
     throw new StoreError(
       'tooLarge',
-      `the request has ${bytes} bytes of keys and values; the limit is ${largestRequestBytes}`,
+      `the request has ${bytes} bytes of keys and values; the limit is ${maxRequestBytes}`,
     );
   }
   return bytes;

@@ -2,7 +2,7 @@
  * The server side of gRPC on Node's HTTP/2: it finds the method for a path, reads and writes frames, and ends
  * calls with a status. It is used instead of grpc-js, which takes twice as long. Speed matters here, because
  * this server handles every read and write of etcd clients. All unary requests together may use at most
- * `mostHeldBytes` of memory. An error on one connection does not affect the others.
+ * `maxHeldBytes` of memory. An error on one connection does not affect the others.
  */
 import type {
   Http2SecureServer,
@@ -21,9 +21,9 @@ import type { Serving } from './serving-condition.ts';
 import { etcdText, GrpcError, grpcCode, toGrpcError } from './status.ts';
 
 /** The largest request that etcd accepts, plus etcd's allowance for the encoding around keys and values. */
-const largestMessageBytes = (1536 + 512) * 1024;
+const maxMessageBytes = (1536 + 512) * 1024;
 /** Memory limit for all unary requests that are arriving or being served. */
-const mostHeldBytes = 64 * 1024 * 1024;
+const maxHeldBytes = 64 * 1024 * 1024;
 /** Responses up to this size are written in one piece, larger ones in several. */
 const shortBytes = 64 * 1024;
 const frameHeaderBytes = 5;
@@ -63,7 +63,7 @@ export function serveRpc(
   };
   const onSession = (session: ServerHttp2Session): void => {
     // Use a large window, so that calls whose messages are not read yet do not block the others.
-    session.setLocalWindowSize(mostHeldBytes);
+    session.setLocalWindowSize(maxHeldBytes);
     session.on('error', ignore);
   };
   const either = server as Http2Server;
@@ -108,9 +108,9 @@ function serveUnary(stream: ServerHttp2Stream, method: UnaryMethod, memory: { he
     if (stream.headersSent) return;
     held += chunk.length;
     memory.heldBytes += chunk.length;
-    if (held > largestMessageBytes + frameHeaderBytes) {
+    if (held > maxMessageBytes + frameHeaderBytes) {
       fail(stream, new GrpcError(grpcCode.invalidArgument, etcdText.tooLarge));
-    } else if (memory.heldBytes > mostHeldBytes) {
+    } else if (memory.heldBytes > maxHeldBytes) {
       fail(stream, new GrpcError(grpcCode.resourceExhausted, etcdText.tooManyRequests));
     } else {
       // Copy the request only if it arrives in several chunks. Nearly every request arrives in one chunk.
@@ -190,7 +190,7 @@ async function serveStream(
   const outbox = new Outbox(stream);
   try {
     const handled = method.handle({
-      requests: readMessages(stream, largestMessageBytes),
+      requests: readMessages(stream, maxMessageBytes),
       send: (framed) => outbox.send(framed),
       gone: gone.signal,
     });

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { shortDirectory, startFace, surroundings } from '../testing/etcd-face.ts';
+import { shortDirectory, startFace, dependencies } from '../testing/etcd-face.ts';
 import { testEtcdctl } from '../testing/etcdctl-transcript.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { testStore } from '../testing/store-suite.ts';
@@ -14,7 +14,7 @@ t.test(
   { timeout: 300_000 },
   async (t) => {
     const face = await startFace(t as Test);
-    const through = new EtcdStore({ endpoints: [face.endpoint], surroundings });
+    const through = new EtcdStore({ endpoints: [face.endpoint], dependencies });
     t.teardown(() => through.close());
     testStore(t as Test, through);
   },

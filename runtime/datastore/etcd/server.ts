@@ -67,7 +67,7 @@ const serverOptions = {
   maxSessionRejectedStreams: 10_000,
   unknownProtocolTimeout: 10_000,
 } as const;
-const mostConnections = 1_024;
+const maxConnections = 1_024;
 /**
  * Interval between pings. A connection is closed if its last ping is still unanswered when the next ping is
  * due.
@@ -148,12 +148,12 @@ function methodsOf(store: Store, clock: Clock, clientUrls: ClientUrls): Methods 
 }
 
 /** The kernel's limit for the path of a unix socket, without the zero byte at its end. */
-const longestSocketBytes = 107;
+const maxSocketBytes = 107;
 
 async function openSocket(listener: Listener, socket: string): Promise<void> {
-  if (Buffer.byteLength(socket) > longestSocketBytes) {
+  if (Buffer.byteLength(socket) > maxSocketBytes) {
     throw new Error(
-      `the socket's name has more than ${longestSocketBytes} bytes: choose a shorter datastore.etcdApi.socket than ${socket}`,
+      `the socket's name has more than ${maxSocketBytes} bytes: choose a shorter datastore.etcdApi.socket than ${socket}`,
     );
   }
   await mkdir(path.dirname(socket), { recursive: true, mode: 0o700 });
@@ -222,7 +222,7 @@ class Listener {
   ) {
     this.#server = outer;
     this.#clock = clock;
-    outer.maxConnections = mostConnections;
+    outer.maxConnections = maxConnections;
     serveRpc(http2, methods, plainRoutes(store, methods), serving);
     outer.on('connection', (connection: Socket) => {
       this.#connections.add(connection);

@@ -4,7 +4,7 @@ import https from 'node:https';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { Authority } from '../testing/certificates.ts';
-import { shortDirectory, surroundings } from '../testing/etcd-face.ts';
+import { shortDirectory, dependencies } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { errorOf, makeSubject } from '../testing/suite/subject.ts';
@@ -25,7 +25,7 @@ t.test('startEtcdServer serves only clients with a certificate of its CA', async
     const client = new EtcdStore({
       endpoints: [endpoint],
       tls: files,
-      surroundings,
+      dependencies,
       limitMilliseconds: 1_500,
     });
     t.teardown(() => client.close());
@@ -76,12 +76,12 @@ t.test(
     ]);
     t.teardown(() => cluster.close());
     const { endpoints } = cluster;
-    const store = new EtcdStore({ endpoints, tls: await authority.issue('client'), surroundings });
+    const store = new EtcdStore({ endpoints, tls: await authority.issue('client'), dependencies });
     t.teardown(() => store.close());
     const { put, get } = makeSubject(store, 'tls');
     await put('k', 'v');
     t.ok(await get('k'));
-    const bare = new EtcdStore({ endpoints, surroundings, limitMilliseconds: 1_000 });
+    const bare = new EtcdStore({ endpoints, dependencies, limitMilliseconds: 1_000 });
     t.teardown(() => bare.close());
     t.equal((await errorOf(makeSubject(bare, 'tls').get('k')))?.code, 'unavailable');
   },

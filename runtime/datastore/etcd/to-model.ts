@@ -10,7 +10,7 @@ import {
   everyKeyEnd,
   type KeyRange,
   type KeyValue,
-  mostOperations,
+  maxOperations,
   type Operation,
   type OperationResult,
   type RangeQuery,
@@ -116,7 +116,7 @@ export function compareTo(message: Message<'Compare'>): Comparison {
  * @param room maximum length of each list (`compare`, `success`, `failure`). For a nested transaction, the
  * maximum is reduced by the length of the outer transaction's longest list.
  */
-export function transactionTo(message: Message<'TxnRequest'>, room = mostOperations): Required<Transaction> {
+export function transactionTo(message: Message<'TxnRequest'>, room = maxOperations): Required<Transaction> {
   const most = Math.max(message.compare.length, message.success.length, message.failure.length);
   if (most > room) throw invalid(etcdText.tooManyOperations);
   const operation = (item: Message<'RequestOp'>): Operation => operationTo(item, room - most);

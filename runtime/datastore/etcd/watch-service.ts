@@ -20,7 +20,7 @@ const responses = codec('WatchResponse');
 /** The field number of `events` in a response. */
 const eventsField = 11;
 /** Maximum number of watches on one stream, because each one uses memory here and in the store. */
-const mostWatches = 10_000;
+const maxWatches = 10_000;
 const progressMilliseconds = 10 * 60 * 1_000;
 /** The watch id in responses that do not belong to a single watch. */
 const noWatch = -1;
@@ -118,7 +118,7 @@ class WatchStream {
     if (this.#watches.has(toNumber(request.watchId)) && toNumber(request.watchId) !== 0) {
       return 'mvcc: duplicate watch ID provided on the WatchStream';
     }
-    if (this.#watches.size >= mostWatches) return `a stream carries at most ${mostWatches} watches`;
+    if (this.#watches.size >= maxWatches) return `a stream carries at most ${maxWatches} watches`;
     return null;
   }
 

@@ -3,7 +3,7 @@
  * share the next frame and its one sync (group commit). An append succeeds only after its data was synced.
  */
 import type { Entry, HardState, SnapshotMeta } from '../../raft/types.ts';
-import { realSurroundings, type Surroundings } from '../clock.ts';
+import { realDependencies, type StoreDependencies } from '../clock.ts';
 import { LogStorageError } from './errors.ts';
 import { type FileLayer, realFiles } from './files.ts';
 import { type LogRecord, recordBytes } from './records.ts';
@@ -71,7 +71,7 @@ export interface LogStorageOptions {
   /** Bytes preallocated for each segment. Default: 8 MiB. */
   readonly segmentBytes?: number;
   readonly files?: FileLayer;
-  readonly surroundings?: Surroundings;
+  readonly dependencies?: StoreDependencies;
 }
 
 /**
@@ -80,10 +80,10 @@ export interface LogStorageOptions {
  */
 export async function openLogStorage(options: LogStorageOptions): Promise<LogStorage> {
   const { directory, segmentBytes = 8 * 1024 * 1024, files = realFiles } = options;
-  const { surroundings = realSurroundings } = options;
+  const { dependencies = realDependencies } = options;
   await files.makeDirectory(directory);
   const recovery = await recoverLog(files, directory);
-  const writer = new SegmentWriter(files, surroundings, directory, segmentBytes, recovery);
+  const writer = new SegmentWriter(files, dependencies, directory, segmentBytes, recovery);
   await writer.open();
   return new SegmentedLog(recovery, writer);
 }

@@ -40,15 +40,15 @@ export class SpareSegments {
    * Returns a segment of at least this many bytes. Throws the file system's error, for example if the disk is
    * full.
    */
-  async take(leastBytes: number): Promise<SpareSegment> {
+  async take(minBytes: number): Promise<SpareSegment> {
     this.prepare();
     const making = this.#making!;
     this.#making = null;
     // If the preparation failed, try again: there may be space now.
-    const spare = await making.catch(() => this.#findOrMake(leastBytes));
-    if (spare.bytes >= leastBytes) return spare;
+    const spare = await making.catch(() => this.#findOrMake(minBytes));
+    if (spare.bytes >= minBytes) return spare;
     await spare.file.close();
-    return this.#make(leastBytes);
+    return this.#make(minBytes);
   }
 
   /** Waits for the preparation and closes its file. */

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import { messageOf } from '../../message-of.ts';
-import type { Surroundings } from '../clock.ts';
+import type { StoreDependencies } from '../clock.ts';
 import { isDiskFull, LogStorageError } from './errors.ts';
 import type { FileLayer, LogFile } from './files.ts';
 import { FRAME_ALIGNMENT, FRAME_HEADER_BYTES, SEGMENT_HEADER_BYTES } from './layout.ts';
@@ -23,7 +23,7 @@ type Segment = { -readonly [Key in keyof FoundSegment]: FoundSegment[Key] };
 
 export class SegmentWriter {
   readonly #files: FileLayer;
-  readonly #surroundings: Surroundings;
+  readonly #dependencies: StoreDependencies;
   readonly #directory: string;
   readonly #spares: SpareSegments;
   readonly #segments: Segment[];
@@ -34,13 +34,13 @@ export class SegmentWriter {
 
   constructor(
     files: FileLayer,
-    surroundings: Surroundings,
+    dependencies: StoreDependencies,
     directory: string,
     segmentBytes: number,
     recovery: Recovery,
   ) {
     this.#files = files;
-    this.#surroundings = surroundings;
+    this.#dependencies = dependencies;
     this.#directory = directory;
     this.#spares = new SpareSegments(files, directory, segmentBytes);
     this.#segments = recovery.segments.map((segment) => ({ ...segment }));
@@ -135,9 +135,9 @@ export class SegmentWriter {
     await this.#spares.close();
   }
 
-  async #takeSpare(leastBytes: number): ReturnType<SpareSegments['take']> {
+  async #takeSpare(minBytes: number): ReturnType<SpareSegments['take']> {
     try {
-      return await this.#spares.take(leastBytes);
+      return await this.#spares.take(minBytes);
     } catch (error) {
       throw isDiskFull(error) ? diskFullError(error) : failedError('make a segment', error);
     }
@@ -160,7 +160,7 @@ export class SegmentWriter {
    * the same offset.
    */
   async #putSynced(file: LogFile, bytes: Buffer, offset: number): Promise<void> {
-    const { clock } = this.#surroundings;
+    const { clock } = this.#dependencies;
     const start = clock.now();
     try {
       await file.writeSynced(bytes, offset);
@@ -187,7 +187,7 @@ export class SegmentWriter {
    * without it.
    */
   async #sync(file: LogFile): Promise<void> {
-    const { clock } = this.#surroundings;
+    const { clock } = this.#dependencies;
     const start = clock.now();
     await orFail('sync the log', file.sync());
     this.#noteSync(clock.now() - start);
@@ -199,7 +199,7 @@ export class SegmentWriter {
   }
 
   #drawNonce(): bigint {
-    const draw = (): bigint => BigInt(Math.floor(this.#surroundings.random() * 2 ** 32));
+    const draw = (): bigint => BigInt(Math.floor(this.#dependencies.random() * 2 ** 32));
     return (draw() << 32n) | draw();
   }
 

@@ -121,7 +121,7 @@ function repairVoters(view: View): readonly ObservedNode[] {
   // The last voter cannot be removed.
   if (voters.length === 0) return view.voters;
   const left = candidates.filter((node) => !replacing.includes(node));
-  const seats = largestOdd(Math.min(roles.voters, voters.length + left.length));
+  const seats = maxOdd(Math.min(roles.voters, voters.length + left.length));
   return [...voters, ...chooseBest(voters, left, Math.max(0, seats - voters.length))];
 }
 
@@ -213,7 +213,7 @@ function idsOf(nodes: readonly Placed[]): NodeId[] {
   return nodes.map((node) => node.id).sort();
 }
 
-function largestOdd(count: number): number {
+function maxOdd(count: number): number {
   return count % 2 === 1 ? count : Math.max(1, count - 1);
 }
 

@@ -3,9 +3,9 @@ import {
   after,
   type Comparison,
   type KeyRange,
-  largestRequestBytes,
-  longestKeyBytes,
-  mostOperations,
+  maxRequestBytes,
+  maxKeyBytes,
+  maxOperations,
   type Operation,
   type OperationResult,
   type RangeQuery,
@@ -77,8 +77,8 @@ export type CommandResult =
     };
 
 /** etcd's maximum TTL of a lease, in seconds. */
-export const longestLeaseSeconds = 9_000_000_000;
-const deepestNesting = 8;
+export const maxLeaseSeconds = 9_000_000_000;
+const maxNestingDepth = 8;
 
 /** Returns why a request is invalid, or null. A request that is too large has its own code, as in etcd. */
 export function findProblem(
@@ -90,10 +90,10 @@ export function findProblem(
     case 'compact':
       return invalidUnless(isWhole(body.revision), 'the revision must be a whole number');
     case 'grantLease': {
-      const fits = isWhole(body.seconds) && body.seconds >= 1 && body.seconds <= longestLeaseSeconds;
+      const fits = isWhole(body.seconds) && body.seconds >= 1 && body.seconds <= maxLeaseSeconds;
       if (!isWhole(body.lease) || body.lease === 0)
         return invalid('the lease id must be a whole number from 1 on');
-      return invalidUnless(fits, `the TTL of a lease must be 1 to ${longestLeaseSeconds} seconds`);
+      return invalidUnless(fits, `the TTL of a lease must be 1 to ${maxLeaseSeconds} seconds`);
     }
     case 'revokeLease':
       return invalidUnless(isWhole(body.lease), 'the lease id must be a whole number');
@@ -107,10 +107,10 @@ function findTransactionProblem(body: TransactionBody): ReturnType<typeof findPr
   const problem = findBranchProblem(body, 0);
   if (problem !== null) return problem;
   const bytes = sizeOfTransaction(body);
-  if (bytes <= largestRequestBytes) return null;
+  if (bytes <= maxRequestBytes) return null;
   return {
     code: 'tooLarge',
-    text: `the request has ${bytes} bytes; at most ${largestRequestBytes} are accepted`,
+    text: `the request has ${bytes} bytes; at most ${maxRequestBytes} are accepted`,
   };
 }
 
@@ -118,9 +118,9 @@ type Branches = Pick<TransactionBody, 'compare' | 'success' | 'failure'>;
 
 function findBranchProblem(branches: Branches, depth: number): ReturnType<typeof findProblem> {
   const { compare, success, failure } = branches;
-  if (depth > deepestNesting) return invalid(`transactions are nested deeper than ${deepestNesting}`);
-  if ([compare, success, failure].some((list) => list.length > mostOperations))
-    return invalid(`at most ${mostOperations} comparisons and operations are accepted`);
+  if (depth > maxNestingDepth) return invalid(`transactions are nested deeper than ${maxNestingDepth}`);
+  if ([compare, success, failure].some((list) => list.length > maxOperations))
+    return invalid(`at most ${maxOperations} comparisons and operations are accepted`);
   for (const each of compare) {
     const problem = findComparisonProblem(each);
     if (problem !== null) return problem;
@@ -185,7 +185,7 @@ export function findQueryProblem(query: RangeQuery): ReturnType<typeof findProbl
 }
 
 function findRangeProblem({ key, end }: KeyRange): ReturnType<typeof findProblem> {
-  if (end !== undefined && end.length > longestKeyBytes + 1)
+  if (end !== undefined && end.length > maxKeyBytes + 1)
     return invalid('the end of the range is too long');
   return findKeyProblem(key);
 }
@@ -193,8 +193,8 @@ function findRangeProblem({ key, end }: KeyRange): ReturnType<typeof findProblem
 function findKeyProblem(key: Uint8Array): ReturnType<typeof findProblem> {
   if (key.length === 0) return invalid('key is not provided');
   return invalidUnless(
-    key.length <= longestKeyBytes,
-    `the key has ${key.length} bytes; at most ${longestKeyBytes} are accepted`,
+    key.length <= maxKeyBytes,
+    `the key has ${key.length} bytes; at most ${maxKeyBytes} are accepted`,
   );
 }
 

@@ -17,7 +17,7 @@ export type VersionRow = Omit<KeyValue, 'value'> & { readonly value: Uint8Array 
  * Limit on the total size of the values that callers read in one step. A single row or revision may be
  * larger.
  */
-export const mostPageBytes = 512 * 1024;
+export const maxPageBytes = 512 * 1024;
 
 type SmallRows =
   | { readonly kind: 'rows'; readonly rows: VersionRow[] }

@@ -116,10 +116,10 @@ export function changeOf(type: Change['type'], item: KeyValue, previous?: KeyVal
 /** The value of a deleted key. */
 export const noBytes = new Uint8Array();
 
-export const longestKeyBytes = 4096;
+export const maxKeyBytes = 4096;
 /** Maximum total size of the keys and values of one request, as in etcd. */
-export const largestRequestBytes = 1536 * 1024;
-export const mostOperations = 128;
+export const maxRequestBytes = 1536 * 1024;
+export const maxOperations = 128;
 
 /** The smallest key greater than `key`. */
 export function after(key: Uint8Array): Uint8Array {
@@ -142,7 +142,7 @@ export function prefixEnd(prefix: Uint8Array): Uint8Array {
 }
 
 /** Greater than every valid key. */
-export const everyKeyEnd = new Uint8Array(longestKeyBytes + 1).fill(0xff);
+export const everyKeyEnd = new Uint8Array(maxKeyBytes + 1).fill(0xff);
 
 /**
  * Converts a key to a string with one character per byte. Such strings sort like the bytes, and compare much

@@ -82,9 +82,9 @@ t.test('RangeReader.search keeps every value that contains one of the texts', as
   const byte = fc.constantFrom(...Buffer.from('aA"\\*?[]^-\n é€'), 0xff);
   const text = (maxLength: number) =>
     fc.array(byte, { maxLength, size: 'max' }).map((all) => Buffer.from(all));
-  const surroundings = fc.array(fc.tuple(text(4), fc.constantFrom(0, 1), text(4)), { maxLength: 8 });
+  const dependencies = fc.array(fc.tuple(text(4), fc.constantFrom(0, 1), text(4)), { maxLength: 8 });
   fc.assert(
-    fc.property(fc.tuple(text(20), text(3)), surroundings, (search, values) => {
+    fc.property(fc.tuple(text(20), text(3)), dependencies, (search, values) => {
       const keys = values.map((_, index) => `k${index}`);
       const reader = readerOver(
         values.map(([before, which, behind], index) => [

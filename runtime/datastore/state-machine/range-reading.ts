@@ -1,6 +1,6 @@
 /** Reads ranges of keys, one page at a time, and counts the keys in them. */
 import type Database from 'better-sqlite3';
-import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
+import { JoinedRows, maxPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type KeyRange, type KeyValue } from './model.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
 import { matchesSearch, patternsOf, type TextSearch } from './text-search.ts';
@@ -82,17 +82,17 @@ export class RangeReader {
   }
 
   /** Reads the first page of the range. `revision` must not be compacted; null means the newest revision. */
-  read(range: KeyRange, revision: number | null, mostItems: number, keysOnly: boolean): Rows {
+  read(range: KeyRange, revision: number | null, maxItems: number, keysOnly: boolean): Rows {
     const { key, end } = boundsOf(range);
-    if (revision === null) return this.#current.read([key, end], mostItems, keysOnly);
-    return this.#past.read([key, end, firstId(revision + 1)], mostItems, keysOnly);
+    if (revision === null) return this.#current.read([key, end], maxItems, keysOnly);
+    return this.#past.read([key, end, firstId(revision + 1)], maxItems, keysOnly);
   }
 
   /** Like `read`, but may leave out items that do not match. So even an empty page can have a next one. */
-  search(range: KeyRange, revision: number | null, mostItems: number, search: TextSearch): Rows {
+  search(range: KeyRange, revision: number | null, maxItems: number, search: TextSearch): Rows {
     const bounds = boundsOf(range);
-    if (revision === null) return this.#searchCurrent.read(bounds, [], mostItems, search);
-    return this.#searchPast.read(bounds, [firstId(revision + 1)], mostItems, search);
+    if (revision === null) return this.#searchCurrent.read(bounds, [], maxItems, search);
+    return this.#searchPast.read(bounds, [firstId(revision + 1)], maxItems, search);
   }
 
   /** Counts the keys in the range. `revision` must not be compacted; null means the newest revision. */
@@ -114,9 +114,9 @@ class PageReader<Bounds extends readonly unknown[]> {
   }
 
   /** Each query reads one item more than the page has, because its key is where the next page begins. */
-  read(bounds: Bounds, mostItems: number, keysOnly: boolean): Rows {
-    if (keysOnly) return pageOf(this.#keys.read(...bounds, mostItems + 1), mostItems);
-    return readItems(this.#items, bounds, mostItems);
+  read(bounds: Bounds, maxItems: number, keysOnly: boolean): Rows {
+    if (keysOnly) return pageOf(this.#keys.read(...bounds, maxItems + 1), maxItems);
+    return readItems(this.#items, bounds, maxItems);
   }
 }
 
@@ -137,12 +137,12 @@ class PageSearcher<More extends readonly unknown[]> {
     this.#items = new JoinedRows(connection, items);
   }
 
-  read({ key, end }: Range, more: More, mostItems: number, search: TextSearch): Rows {
+  read({ key, end }: Range, more: More, maxItems: number, search: TextSearch): Rows {
     const stop = this.#stop.get(key, end) ?? null;
     const { items, next } = readItems(
       this.#items,
       [key, stop ?? end, ...more, ...patternsOf(search)],
-      mostItems,
+      maxItems,
     );
     return { items, next: next ?? stop };
   }
@@ -151,12 +151,12 @@ class PageSearcher<More extends readonly unknown[]> {
 function readItems<Bounds extends readonly unknown[]>(
   rows: JoinedRows<readonly [...Bounds, limit: number]>,
   bounds: Bounds,
-  mostItems: number,
+  maxItems: number,
 ): Rows {
-  const maxValueBytes = Math.floor(mostPageBytes / Math.max(1, mostItems));
-  const small = rows.readIfSmall(maxValueBytes, ...bounds, mostItems + 1);
-  if (small.kind === 'rows') return pageOf(small.rows, mostItems);
-  const most = Math.min(mostItems, countFitting(small.sizes));
+  const maxValueBytes = Math.floor(maxPageBytes / Math.max(1, maxItems));
+  const small = rows.readIfSmall(maxValueBytes, ...bounds, maxItems + 1);
+  if (small.kind === 'rows') return pageOf(small.rows, maxItems);
+  const most = Math.min(maxItems, countFitting(small.sizes));
   return pageOf(rows.read(...bounds, most + 1), most);
 }
 
@@ -172,7 +172,7 @@ function countFitting(sizes: readonly number[]): number {
   let bytes = 0;
   const tooMany = sizes.findIndex((size) => {
     bytes += size;
-    return bytes > mostPageBytes;
+    return bytes > maxPageBytes;
   });
   return tooMany === -1 ? sizes.length : Math.max(1, tooMany);
 }

@@ -5,7 +5,7 @@
 
 import type Database from 'better-sqlite3';
 import type { AlarmKind } from './commands.ts';
-import { JoinedRows, mostPageBytes, type VersionRow } from './joined-rows.ts';
+import { JoinedRows, maxPageBytes, type VersionRow } from './joined-rows.ts';
 import { after, type Change, changeOf, type KeyRange, type KeyValue, noBytes } from './model.ts';
 import { NewestVersions } from './newest-versions.ts';
 import { isOwnKey, OwnKeyCache } from './own-key-cache.ts';
@@ -32,7 +32,7 @@ export type Page =
 export interface PageQuery extends KeyRange {
   /** 0 means the newest. */
   readonly revision: number;
-  readonly mostItems: number;
+  readonly maxItems: number;
   readonly keysOnly: boolean;
 }
 
@@ -139,7 +139,7 @@ export class StateView {
   }
 
   /** @param search with it, the page may lack items that do not match */
-  page({ key, end, revision, mostItems, keysOnly }: PageQuery, search: TextSearch | null = null): Page {
+  page({ key, end, revision, maxItems, keysOnly }: PageQuery, search: TextSearch | null = null): Page {
     const newest = this.number('revision');
     if (revision > newest) return { kind: 'future', revision: newest };
     if (revision > 0) {
@@ -148,15 +148,15 @@ export class StateView {
     }
     const isNewest = revision === 0 || revision === newest;
     const readAt = isNewest ? newest : revision;
-    if (end === undefined && isNewest && mostItems > 0 && !keysOnly) {
+    if (end === undefined && isNewest && maxItems > 0 && !keysOnly) {
       const item = this.get(key);
       return { kind: 'page', revision: newest, readAt, items: item === null ? [] : [item], next: null };
     }
     const past = isNewest ? null : revision;
     const { items, next } =
       search === null
-        ? this.#ranges.read({ key, end }, past, mostItems, keysOnly)
-        : this.#ranges.search({ key, end }, past, mostItems, search);
+        ? this.#ranges.read({ key, end }, past, maxItems, keysOnly)
+        : this.#ranges.search({ key, end }, past, maxItems, search);
     return { kind: 'page', revision: newest, readAt, items, next };
   }
 
@@ -175,8 +175,8 @@ export class StateView {
     const items: KeyValue[] = [];
     let key: Uint8Array | null = from;
     while (key !== null && items.length < most) {
-      const mostItems = Math.min(1000, most - items.length);
-      const page = this.page({ key, end, revision, mostItems, keysOnly });
+      const maxItems = Math.min(1000, most - items.length);
+      const page = this.page({ key, end, revision, maxItems, keysOnly });
       if (page.kind !== 'page') throw new Error(`revision ${revision} is ${page.kind}`);
       items.push(...page.items);
       key = page.next;
@@ -191,15 +191,15 @@ export class StateView {
   }
 
   /**
-   * The changes from revision `from` on. A page has whole revisions: at most `mostRevisions`, and fewer if
+   * The changes from revision `from` on. A page has whole revisions: at most `maxRevisions`, and fewer if
    * the page would become too large.
    * @param range only the changes of these keys are returned. Default: all keys
    */
-  changes(from: number, mostRevisions: number, previous: boolean, range?: KeyRange): ChangesPage {
+  changes(from: number, maxRevisions: number, previous: boolean, range?: KeyRange): ChangesPage {
     const oldest = this.number('compactedRevision');
     // The changes of the compacted revision itself are still available.
     if (from < oldest) return { kind: 'compacted', oldest };
-    const last = Math.min(this.number('revision'), from + mostRevisions - 1);
+    const last = Math.min(this.number('revision'), from + maxRevisions - 1);
     const recent = this.recent.between(from, last);
     const { changes: all, through } =
       recent === null ? this.#readChanges(from, last) : { changes: recent, through: last };
@@ -216,7 +216,7 @@ export class StateView {
     last: number,
   ): { readonly changes: readonly Change[]; readonly through: number } {
     let through = last;
-    while (through > from && this.#changes.weight(firstId(from), firstId(through + 1)) > mostPageBytes)
+    while (through > from && this.#changes.weight(firstId(from), firstId(through + 1)) > maxPageBytes)
       through = from + Math.floor((through - from) / 2);
     return { changes: this.#changes.read(firstId(from), firstId(through + 1)).map(toChange), through };
   }

@@ -21,7 +21,7 @@ export interface Renewal {
   readonly ownPrefix: Uint8Array;
   /**
    * Returns the new cluster's own records. They all get the same revision, so there must be fewer than
-   * `mostChangesInARevision`. The function may read the old records.
+   * `maxChangesInARevision`. The function may read the old records.
    */
   readonly records: (old: StateView) => readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
   readonly configuration: Configuration;

@@ -17,7 +17,7 @@ const sessionEntries = 1_000_000;
 /** Expired sessions are removed at every entry whose index is a multiple of this. */
 const lookEvery = 10_000;
 /** Results larger than this are not kept: only the fact that the command was applied is recorded. */
-const largestKeptAnswer = 4096;
+const maxKeptAnswer = 4096;
 
 interface Session {
   acknowledged: number;
@@ -98,7 +98,7 @@ export class Sessions {
     const session = this.#sessions.get(id.session);
     const bytes = encodeResult(result);
     // Copy the bytes out of Node's pool. The answers would keep all its buffers alive until the next commit.
-    session?.answers.set(id.sequence, new Uint8Array(bytes.length <= largestKeptAnswer ? bytes : []));
+    session?.answers.set(id.sequence, new Uint8Array(bytes.length <= maxKeptAnswer ? bytes : []));
     session?.unsaved.push(id.sequence);
   }
 

@@ -134,7 +134,7 @@ t.test(
       transaction(put('b', '1')),
     );
     const at = (revision: number) =>
-      machine.view.page({ key: bytes('a'), revision, mostItems: 10, keysOnly: false });
+      machine.view.page({ key: bytes('a'), revision, maxItems: 10, keysOnly: false });
     t.match(at(2), { kind: 'page', items: [{ modifyRevision: 2 }] });
     t.match(at(3), { kind: 'page', items: [] });
     t.match(at(9), { kind: 'future', revision: 4 });
@@ -173,7 +173,7 @@ t.test('page limits the size of a page in bytes, and items joins all pages', asy
     key: bytes('k'),
     end: bytes('l'),
     revision: 0,
-    mostItems: 100,
+    maxItems: 100,
     keysOnly: false,
   });
   t.ok(

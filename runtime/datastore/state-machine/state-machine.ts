@@ -17,8 +17,8 @@ export type { Applied } from './applying.ts';
 type DecodeConfiguration = (data: Uint8Array) => Configuration | null;
 
 /** Maximum number and total size of the applied entries that are not committed yet. */
-const mostUncommittedEntries = 2_000;
-const mostUncommittedBytes = 4 * 1024 * 1024;
+const maxUncommittedEntries = 2_000;
+const maxUncommittedBytes = 4 * 1024 * 1024;
 /**
  * Applied entries are also committed when their size reaches this fraction of the write-ahead log's maximum
  * size.
@@ -31,7 +31,7 @@ export class StateMachine {
   readonly #writer: Writer;
   readonly #applier: Applier;
   readonly #sweeper: Sweeper;
-  readonly #mostUncommittedBytes: number;
+  readonly #maxUncommittedBytes: number;
   /**
    * Entries that were applied since the last commit. They are kept because SQLite rolls back the whole
    * transaction if there is no space.
@@ -44,7 +44,7 @@ export class StateMachine {
 
   /** `name` identifies the state in error messages. */
   constructor(writer: Writer, name: string, writeAheadBytes = Number.POSITIVE_INFINITY) {
-    this.#mostUncommittedBytes = Math.min(mostUncommittedBytes, writeAheadBytes * uncommittedShare);
+    this.#maxUncommittedBytes = Math.min(maxUncommittedBytes, writeAheadBytes * uncommittedShare);
     this.#file = name;
     this.#writer = writer;
     this.view = new StateView(writer);
@@ -83,8 +83,8 @@ export class StateMachine {
     const repeated = [...this.#applyAgain(decodeConfiguration)].filter(([index]) => index >= first);
     const results = new Map([...repeated, ...this.#applyAll(entries, decodeConfiguration)]);
     const full =
-      this.#uncommitted.length >= mostUncommittedEntries ||
-      this.#uncommittedBytes >= this.#mostUncommittedBytes;
+      this.#uncommitted.length >= maxUncommittedEntries ||
+      this.#uncommittedBytes >= this.#maxUncommittedBytes;
     if (full) this.commit();
     return results;
   }
@@ -126,11 +126,11 @@ export class StateMachine {
    * Removes some of the history that compaction has made unreadable. Returns false if nothing is left to
    * remove, or if rolled-back entries must be applied first. Throws `StateError`.
    */
-  sweep(mostChanges: number): boolean {
+  sweep(maxChanges: number): boolean {
     if (this.#again.length > 0 || !this.#sweeper.isDue) return false;
     this.#guard(() => {
       this.#begin();
-      this.#sweeper.step(mostChanges);
+      this.#sweeper.step(maxChanges);
     });
     return this.#sweeper.isDue;
   }

@@ -21,7 +21,7 @@ export const stateFormat = 2;
  * The id of a row is its revision times this number, plus its position among the changes of the revision. Ids
  * stay below 2^53 for 137 billion revisions, which is a thousand per second for four years.
  */
-export const mostChangesInARevision = 2 ** 16;
+export const maxChangesInARevision = 2 ** 16;
 
 const schema = `
   CREATE TABLE meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID;

@@ -7,7 +7,7 @@ import type { RefusalCode, TransactionBody } from './commands.ts';
 import type { Comparison, KeyValue, Operation, OperationResult, RangeQuery } from './model.ts';
 import { isPlain, needsValues, selectItems } from './range-query.ts';
 import type { StateView } from './reading.ts';
-import { mostChangesInARevision } from './tables.ts';
+import { maxChangesInARevision } from './tables.ts';
 import type { Versions } from './versions.ts';
 
 export interface Refusal {
@@ -103,8 +103,8 @@ function findStepRefusal(
         ? findOperationRefusal(context, operation, budget)
         : findStepRefusal(context, inner, budget);
     if (refusal !== null) return refusal;
-    if (budget.changes >= mostChangesInARevision) {
-      const reason = `more than ${mostChangesInARevision - 1} keys would change at once: do it in parts`;
+    if (budget.changes >= maxChangesInARevision) {
+      const reason = `more than ${maxChangesInARevision - 1} keys would change at once: do it in parts`;
       return { code: 'invalid', reason, at: 0 };
     }
   }

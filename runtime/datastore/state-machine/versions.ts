@@ -6,7 +6,7 @@
 import { changeOf, type KeyValue, noBytes, type PutOperation } from './model.ts';
 import type { StateView } from './reading.ts';
 import { firstId, revisionOf } from './revision-ids.ts';
-import { mostChangesInARevision, type Writer } from './tables.ts';
+import { maxChangesInARevision, type Writer } from './tables.ts';
 
 type Present = Pick<KeyValue, 'createRevision' | 'version' | 'lease'>;
 
@@ -104,7 +104,7 @@ export class Versions {
     if (present.lease !== 0) this.#detach.run(present.lease, key);
     // Only the revocation of a lease can delete this many keys in one step. These deletions then get several
     // revisions.
-    if (this.#changes === mostChangesInARevision) this.finish();
+    if (this.#changes === maxChangesInARevision) this.finish();
   }
 
   #present(key: Uint8Array): Present | null {

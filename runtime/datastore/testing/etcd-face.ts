@@ -11,7 +11,7 @@ import { EtcdStore } from '../etcd/etcd-store.ts';
 import { startEtcdServer } from '../etcd/server.ts';
 import { startEtcd } from './etcd-process.ts';
 
-export const surroundings = { clock: realClock, random: Math.random };
+export const dependencies = { clock: realClock, random: Math.random };
 
 export interface Face {
   readonly socket: string;
@@ -32,7 +32,7 @@ export async function startFace(t: Test): Promise<Face> {
   const directory = shortDirectory(t);
   const cluster = await startEtcd(directory, 1);
   t.teardown(() => cluster.close());
-  const store = new EtcdStore({ endpoints: cluster.endpoints, surroundings });
+  const store = new EtcdStore({ endpoints: cluster.endpoints, dependencies });
   t.teardown(() => store.close());
   const socket = path.join(directory, 'run/etcd.sock');
   const server = await startEtcdServer({ store, socket });

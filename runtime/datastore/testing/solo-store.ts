@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { createLog } from '../../logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { filesWithBallast } from '../ballast.ts';
-import { type Clock, realSurroundings } from '../clock.ts';
+import { type Clock, realDependencies } from '../clock.ts';
 import { RemoteCore, serveCore } from '../core-port.ts';
 import type { DiskBudget } from '../disk-budget.ts';
 import { EmbeddedStore } from '../embedded-store.ts';
@@ -53,12 +53,12 @@ export async function openSoloStore(
 ): Promise<SoloStore> {
   const paths = storagePaths(directory);
   mkdirSync(paths.snapshots, { recursive: true });
-  const surroundings = { ...realSurroundings, clock: options.clock ?? realSurroundings.clock };
+  const dependencies = { ...realDependencies, clock: options.clock ?? realDependencies.clock };
   const budget = options.budget ?? readDiskBudget(directory);
   let core: ReplicatedCore | null = null;
   const replica = await Replica.open({
     id,
-    surroundings,
+    dependencies,
     logStorage: {
       directory: paths.log,
       segmentBytes: budget.segmentBytes,
@@ -86,7 +86,7 @@ export async function openSoloStore(
   };
   const { spaceLimitBytes = budget.databaseBytes, keepRevisions = 1_000_000, historySeconds = 300 } = options;
   const built = new ReplicatedCore(replica, network, {
-    ...surroundings,
+    ...dependencies,
     version: '0.0.0',
     spaceLimitBytes,
     keepRevisions,
@@ -102,7 +102,7 @@ export async function openSoloStore(
     await replica.close();
   };
   t.teardown(close);
-  const store = new EmbeddedStore(options.overPort ? throughPort(t, built) : built, realSurroundings.random);
+  const store = new EmbeddedStore(options.overPort ? throughPort(t, built) : built, realDependencies.random);
   return { store, core: built, replica, close };
 }
 

@@ -22,10 +22,10 @@ export async function openRemote(server: Server): Promise<GitRemote> {
   const address = new URL(`${showUrl(server.url).replace(/\/+$/, '')}/info/refs?service=${service}`);
   const { url, bytes } = await download(server, address);
   const { refs, capabilities } = parseAdvertisement(bytes, server.url);
-  const fetch = async (id: string, wishes: readonly string[], haves: readonly string[]) => {
+  const fetch = async (id: string, options: readonly string[], haves: readonly string[]) => {
     const used = ['side-band-64k', 'ofs-delta', 'no-progress', 'shallow', 'filter'];
     const want = ['want', id, ...used.filter((name) => capabilities.includes(name))].join(' ');
-    const body = [...[want, ...wishes].map(packet), flush, ...[...haves, 'done'].map(packet)].join('');
+    const body = [...[want, ...options].map(packet), flush, ...[...haves, 'done'].map(packet)].join('');
     const headers = {
       'content-type': `application/x-${service}-request`,
       accept: `application/x-${service}-result`,

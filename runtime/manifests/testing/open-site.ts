@@ -68,9 +68,9 @@ export async function openSite(t: Test, directory: string) {
     if (image !== null) await publish(image.version, manifests.hash);
     const lead = (): AbortController => {
       const term = new AbortController();
-      const surroundings = { clock, random: Math.random, log, signal: term.signal };
-      const informers = openInformers({ client, ...surroundings });
-      manifests.lead({ ...openContext({ server, ...surroundings }), informers }, server);
+      const dependencies = { clock, random: Math.random, log, signal: term.signal };
+      const informers = openInformers({ client, ...dependencies });
+      manifests.lead({ ...openContext({ server, ...dependencies }), informers }, server);
       t.teardown(() => term.abort());
       return term;
     };

@@ -6,10 +6,10 @@ import { resources } from '../../controllers/client/places.ts';
 import { pause } from '../../controllers/machinery/clock.ts';
 import { messageOf } from '../../message-of.ts';
 import { rangesOfNode } from '../node-network.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 import { blockingRules } from './blocking-rules.ts';
 
-export interface BlockingOptions extends Surroundings {
+export interface BlockingOptions extends NetworkContext {
   /** The setting in force. Null if the cluster has none. */
   readonly blocked: () => readonly Destination[] | null;
 }
@@ -29,7 +29,7 @@ const advice = `Pods can reach the peer port and a cloud's metadata service, whi
 export function runBlocking({ blocked, informers, ask, clock, log, signal }: BlockingOptions): Blocking {
   const nodes = informers.of(resources.nodes);
   const first = Promise.withResolvers<void>();
-  let written = { key: '', atMs: 0 };
+  let written = { key: '', atMilliseconds: 0 };
   let problem = '';
   let addresses: readonly string[] | null = null;
   nodes.listen(() => {
@@ -39,10 +39,10 @@ export function runBlocking({ blocked, informers, ask, clock, log, signal }: Blo
     const destinations = blocked() ?? [];
     addresses ??= nodes.lister.all().flatMap(addressesOf).sort();
     const key = JSON.stringify([destinations, addresses]);
-    const isDue = destinations.length > 0 && clock.now() - written.atMs >= repairMilliseconds;
+    const isDue = destinations.length > 0 && clock.now() - written.atMilliseconds >= repairMilliseconds;
     if (isDue || key !== written.key) {
       await ask({ operation: 'nft', input: blockingRules(destinations, addresses) });
-      written = { key, atMs: clock.now() };
+      written = { key, atMilliseconds: clock.now() };
     }
     problem = '';
   };

@@ -10,7 +10,7 @@ import { keyOf, resources } from '../../controllers/client/places.ts';
 import { pause } from '../../controllers/machinery/clock.ts';
 import { dnsAddressesOf, dnsPort, heartbeatPort } from '../node-network.ts';
 import { addressOf } from '../node-probes.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 
 export interface BackupTransport {
   /** Whether the DNS server of the node with this address answers. Those of version 0.2.0 do not. */
@@ -31,7 +31,7 @@ const answerMilliseconds = 1_000;
 const maxCandidates = 3;
 
 export function followBackupServer(
-  options: Surroundings,
+  options: NetworkContext,
   transport: BackupTransport = realTransport(options.signal),
 ): BackupServer {
   const { serviceRanges, informers, clock, signal } = options;
@@ -65,7 +65,7 @@ export function followBackupServer(
 }
 
 /** Begins with the node after this one, so that the nodes choose different servers. */
-function candidates({ nodeName, informers, members }: Surroundings): readonly string[] {
+function candidates({ nodeName, informers, members }: NetworkContext): readonly string[] {
   const nodes = informers
     .of(resources.nodes)
     .lister.all()

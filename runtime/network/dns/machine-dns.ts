@@ -60,10 +60,10 @@ export function followNameServers(
   clock: Pick<Clock, 'now'>,
 ): () => readonly NameServer[] {
   let servers: readonly NameServer[] = [];
-  let readAtMs = Number.NEGATIVE_INFINITY;
+  let readAtMilliseconds = Number.NEGATIVE_INFINITY;
   return () => {
-    if (clock.now() - readAtMs < readAgainMilliseconds) return servers;
-    readAtMs = clock.now();
+    if (clock.now() - readAtMilliseconds < readAgainMilliseconds) return servers;
+    readAtMilliseconds = clock.now();
     servers = readMachineDns()
       .servers.filter((address) => !own.includes(address))
       .map((address) => ({ address, port: 53 }));

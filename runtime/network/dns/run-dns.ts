@@ -8,14 +8,14 @@ import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, dnsPort } from '../node-network.ts';
 import type { ServiceIndex } from '../service-index.ts';
 import { serviceNetworks } from '../service-networks.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
 import type { ClusterNames } from './cluster-names.ts';
 import { type DnsSocket, serveDns } from './dns-server.ts';
 import { followNameServers, type NameServer } from './machine-dns.ts';
 import { openUpstream } from './upstream.ts';
 
-export interface DnsOptions extends Surroundings {
+export interface DnsOptions extends NetworkContext {
   /** If the list is empty, the server opens its sockets itself. */
   readonly sockets: readonly DnsSocket[];
   /** The name servers for names outside of the cluster. Default: those of this machine. */

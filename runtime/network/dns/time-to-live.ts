@@ -24,7 +24,7 @@ export function findTimes(message: Buffer): readonly number[] | null {
 }
 
 /** Returns the shortest TTL in seconds; 0 if the answer has no records. */
-export function shortestTime(message: Buffer, places: readonly number[]): number {
+export function minTime(message: Buffer, places: readonly number[]): number {
   return places.length === 0 ? 0 : Math.min(...places.map((place) => message.readUInt32BE(place)));
 }
 

@@ -6,7 +6,7 @@ import type { Clock } from '../../controllers/machinery/clock.ts';
 import { Failover } from './failover.ts';
 import type { NameServer } from './machine-dns.ts';
 import { isFailure } from './message.ts';
-import { agedCopy, findTimes, shortestTime } from './time-to-live.ts';
+import { agedCopy, findTimes, minTime } from './time-to-live.ts';
 
 export interface Upstream {
   /** @returns the answer with the id of the question; null if no server answers */
@@ -16,7 +16,7 @@ export interface Upstream {
 interface Remembered {
   readonly answer: Buffer;
   readonly times: readonly number[];
-  readonly receivedMs: number;
+  readonly receivedMilliseconds: number;
   readonly validSeconds: number;
 }
 
@@ -54,7 +54,7 @@ export function openUpstream(
   const recall = (key: string): Remembered | null => {
     const found = remembered.get(key);
     if (found === undefined) return null;
-    if (clock.now() - found.receivedMs < found.validSeconds * 1000) return found;
+    if (clock.now() - found.receivedMilliseconds < found.validSeconds * 1000) return found;
     forget(key, found);
     return null;
   };
@@ -62,8 +62,8 @@ export function openUpstream(
     const answer = await failover.ask(question, isTcp);
     const times = answer === null ? null : findTimes(answer);
     if (answer === null || times === null) return null;
-    const validSeconds = isFailure(answer) ? 0 : Math.min(shortestTime(answer, times), maxCachedSeconds);
-    const received = { answer, times, receivedMs: clock.now(), validSeconds };
+    const validSeconds = isFailure(answer) ? 0 : Math.min(minTime(answer, times), maxCachedSeconds);
+    const received = { answer, times, receivedMilliseconds: clock.now(), validSeconds };
     if (validSeconds > 0) remember(key, received);
     return received;
   };
@@ -78,7 +78,7 @@ export function openUpstream(
     }
     const result = await found;
     if (result === null) return null;
-    const seconds = Math.floor((clock.now() - result.receivedMs) / 1000);
+    const seconds = Math.floor((clock.now() - result.receivedMilliseconds) / 1000);
     return agedCopy(result.answer, result.times, question.readUInt16BE(0), seconds);
   };
   return {

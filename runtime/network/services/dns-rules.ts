@@ -12,7 +12,7 @@ import type { Target } from './choose-endpoints.ts';
 import type { Elements } from './service-elements.ts';
 
 /** Both addresses are IPv4. */
-export interface DnsPlace {
+export interface DnsAddresses {
   /** The address to which pods send their questions. */
   readonly service: string;
   /** The address at which the server listens. */
@@ -23,7 +23,7 @@ export interface DnsPlace {
 const aliveSeconds = 2;
 
 export function dnsRules(
-  dns: DnsPlace | null,
+  dns: DnsAddresses | null,
   nodeAddress: string,
   tunnel: string,
 ): Record<'incoming' | 'outgoing' | 'translated', string> {
@@ -60,7 +60,7 @@ function replace(side: 's' | 'd', from: Target, to: Target): string {
 }
 
 /** @param backup the address of another node in the pod network; null if no other server answers */
-export function dnsBackupElements(dns: DnsPlace | null, backup: string | null): Elements {
+export function dnsBackupElements(dns: DnsAddresses | null, backup: string | null): Elements {
   if (dns === null || backup === null) return new Map();
   return new Map([
     [`dns-with-backup ${dns.service}`, ''],

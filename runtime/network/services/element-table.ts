@@ -6,7 +6,7 @@
  */
 import type { Elements } from './service-elements.ts';
 
-interface Wish {
+interface WantedValue {
   readonly owner: string;
   readonly value: string;
 }
@@ -22,7 +22,7 @@ export interface ElementChanges {
 
 export class ElementTable {
   /** For each element, the values that its owners want, sorted by owner. The first value is used. */
-  readonly #wishes = new Map<string, readonly Wish[]>();
+  readonly #options = new Map<string, readonly WantedValue[]>();
   readonly #byOwner = new Map<string, Elements>();
   /**
    * For each changed element, the old value that is still in the kernel. Null if the kernel does not have the
@@ -33,9 +33,9 @@ export class ElementTable {
   /** Replaces all elements of this owner. */
   put(owner: string, elements: Elements): void {
     const before = this.#byOwner.get(owner) ?? new Map<string, string>();
-    for (const element of before.keys()) if (!elements.has(element)) this.#wish(element, owner, null);
+    for (const element of before.keys()) if (!elements.has(element)) this.#wanted(element, owner, null);
     for (const [element, value] of elements)
-      if (before.get(element) !== value) this.#wish(element, owner, value);
+      if (before.get(element) !== value) this.#wanted(element, owner, value);
     if (elements.size === 0) this.#byOwner.delete(owner);
     else this.#byOwner.set(owner, elements);
   }
@@ -56,20 +56,20 @@ export class ElementTable {
 
   takeAll(): Elements {
     this.#before.clear();
-    return new Map([...this.#wishes].map(([element, [first]]) => [element, first?.value ?? '']));
+    return new Map([...this.#options].map(([element, [first]]) => [element, first?.value ?? '']));
   }
 
-  #wish(element: string, owner: string, value: string | null): void {
+  #wanted(element: string, owner: string, value: string | null): void {
     const before = this.#valueOf(element);
-    const others = (this.#wishes.get(element) ?? []).filter((wish) => wish.owner !== owner);
-    const wishes = value === null ? others : [...others, { owner, value }];
-    if (wishes.length > 1) wishes.sort((one, other) => (one.owner < other.owner ? -1 : 1));
-    if (wishes.length === 0) this.#wishes.delete(element);
-    else this.#wishes.set(element, wishes);
+    const others = (this.#options.get(element) ?? []).filter((wanted) => wanted.owner !== owner);
+    const options = value === null ? others : [...others, { owner, value }];
+    if (options.length > 1) options.sort((one, other) => (one.owner < other.owner ? -1 : 1));
+    if (options.length === 0) this.#options.delete(element);
+    else this.#options.set(element, options);
     if (!this.#before.has(element)) this.#before.set(element, before);
   }
 
   #valueOf(element: string): string | null {
-    return this.#wishes.get(element)?.[0]?.value ?? null;
+    return this.#options.get(element)?.[0]?.value ?? null;
   }
 }

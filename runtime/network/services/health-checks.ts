@@ -6,10 +6,10 @@ import { createServer, type ServerResponse } from 'node:http';
 import { pause } from '../../controllers/machinery/clock.ts';
 import { messageOf } from '../../message-of.ts';
 import type { ServiceIndex } from '../service-index.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 import { isForwarded } from './service-elements.ts';
 
-export interface HealthCheckOptions extends Pick<Surroundings, 'nodeName' | 'clock' | 'log' | 'signal'> {
+export interface HealthCheckOptions extends Pick<NetworkContext, 'nodeName' | 'clock' | 'log' | 'signal'> {
   readonly services: Pick<ServiceIndex, 'service' | 'slices' | 'listen'>;
   /** Whether the kernel has the current rules for Services. */
   readonly hasRules: () => boolean;

@@ -120,9 +120,9 @@ t.test('Services work between simulated machines', { skip: whyNoMachines() }, as
   await t.test('a host port leads to the pod on that node', async (t) => {
     const containers = [{ name: 'c', image: 'i', ports: [{ containerPort: 8080, hostPort: 8081 }] }];
     await client.create(resources.pods, object('Pod', 'a', { spec: { nodeName: 'node-1', containers } }));
-    const place = { ...resources.pods, namespace: 'default', name: 'a', subresource: 'status' };
+    const ref = { ...resources.pods, namespace: 'default', name: 'a', subresource: 'status' };
     const status = { phase: 'Running', podIP: a, podIPs: [{ ip: a }] };
-    await client.patch(place, { kind: 'merge', body: { status } });
+    await client.patch(ref, { kind: 'merge', body: { status } });
     const get = () => outside.get('192.168.77.1:8081');
     await until('the server answers', async () => /^a/.test(await get()), 10);
     t.equal(await get(), `a ${fromOutside}`);

@@ -17,7 +17,7 @@ import type { BackupServer } from '../dns/backup-server.ts';
 import { lostMachines } from '../lost-machines.ts';
 import { dnsAddressesOf, dnsListener, type NodeRange } from '../node-network.ts';
 import { serviceNetworks } from '../service-networks.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 import type { Viewpoint } from './choose-endpoints.ts';
 import { dnsBackupElements } from './dns-rules.ts';
 import { serveHealthChecks } from './health-checks.ts';
@@ -33,7 +33,7 @@ const interfacesMilliseconds = 5_000;
 const outdatedMilliseconds = 60_000;
 const rules = 'rules';
 
-export interface ServicesOptions extends Surroundings {
+export interface ServicesOptions extends NetworkContext {
   readonly tunnel: TunnelName;
   readonly dnsBackup: BackupServer;
   /** Resolves when `members` is reliable. Until then, the rules of the agent's previous run stay. */
@@ -46,8 +46,8 @@ export function runServices(options: ServicesOptions): void {
   const tables = options.ranges.map((range) => openTable(options, range));
   const changed = new Set<string>();
   let view = viewOf(options, nodes.lister.all());
-  let writtenAtMs = Number.NEGATIVE_INFINITY;
-  serveHealthChecks({ ...options, hasRules: () => clock.now() - writtenAtMs < outdatedMilliseconds });
+  let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
+  serveHealthChecks({ ...options, hasRules: () => clock.now() - writtenAtMilliseconds < outdatedMilliseconds });
 
   const work = async (): Promise<void> => {
     await Promise.all([services.synced, nodes.synced, pods?.synced, options.probed]);
@@ -73,7 +73,7 @@ export function runServices(options: ServicesOptions): void {
         await ask({ operation: 'nft', input });
       });
     }
-    writtenAtMs = clock.now();
+    writtenAtMilliseconds = clock.now();
     // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
     // connections would go to the old endpoint again.
     for (const table of tables) {
@@ -123,7 +123,7 @@ interface View extends Viewpoint {
   readonly key: string;
 }
 
-function viewOf({ nodeName, members }: Surroundings, nodes: readonly ApiObject[]): View {
+function viewOf({ nodeName, members }: NetworkContext, nodes: readonly ApiObject[]): View {
   const { isLost, key } = lostMachines(nodes, nodeName, members);
   const own = nodes.find((node) => keyOf(node) === nodeName);
   const zone = own?.metadata.labels?.[zoneLabel] ?? '';

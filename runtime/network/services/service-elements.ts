@@ -21,17 +21,17 @@ import {
 export type Elements = ReadonlyMap<string, string>;
 
 /** Up to this number of endpoints, each endpoint has exactly one place. */
-export const mostSinglePlaces = 256;
+export const maxSinglePositions = 256;
 /**
- * The number of places if a Service has more than `mostSinglePlaces` endpoints. Each endpoint gets nearly the
+ * The number of places if a Service has more than `maxSinglePositions` endpoints. Each endpoint gets nearly the
  * same number of places.
  */
-export const sharedPlaces = 4096;
+export const sharedPositions = 4096;
 /**
  * The first place number for clients outside of the cluster. These places are used if such clients may reach
  * only endpoints on this node.
  */
-export const firstOutsidePlace = 65_536;
+export const firstOutsidePosition = 65_536;
 /**
  * The first place number for session affinity. For each client, the kernel remembers one place from this
  * range.
@@ -153,7 +153,7 @@ function elementsOfKey(
       ? []
       : [
           [`${kind}services-outside ${key}`, verdict(outside, 'outside')] as const,
-          ...fill(outside, firstOutsidePlace),
+          ...fill(outside, firstOutsidePosition),
         ]),
     ...remembered.map((target) => place(target, rememberedPlace(target))),
     ...(affinitySeconds === null
@@ -163,7 +163,7 @@ function elementsOfKey(
 }
 
 function placesFor(count: number): number {
-  return count <= mostSinglePlaces ? count : sharedPlaces;
+  return count <= maxSinglePositions ? count : sharedPositions;
 }
 
 /**

@@ -9,15 +9,15 @@
 
 import { podLinkElements } from '../../cluster-network.ts';
 import type { Family } from '../addresses.ts';
-import { type DnsPlace, dnsRules } from './dns-rules.ts';
-import { firstOutsidePlace, mostSinglePlaces, sharedPlaces } from './service-elements.ts';
+import { type DnsAddresses, dnsRules } from './dns-rules.ts';
+import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
 
 export interface ServiceFacts {
   readonly family: Family;
   /** This node's address as its pods see it. */
   readonly nodeAddress: string;
   /** How pods reach the DNS server of their own node. Null if this family has none. */
-  readonly dns: DnsPlace | null;
+  readonly dns: DnsAddresses | null;
   /** The interface that leads to the pods of other nodes. */
   readonly tunnel: string;
 }
@@ -207,9 +207,9 @@ ${dns.outgoing}
 
 /** Returns the chains that choose a place at random: two chains for each number of places. */
 function places(): readonly string[] {
-  const counts = [...Array.from({ length: mostSinglePlaces }, (_, index) => index + 1), sharedPlaces];
+  const counts = [...Array.from({ length: maxSinglePositions }, (_, index) => index + 1), sharedPositions];
   return counts.flatMap((count) => [
     `  chain any-${count} { meta mark set numgen random mod ${count} goto translate; }`,
-    `  chain outside-${count} { meta mark set numgen random mod ${count} offset ${firstOutsidePlace} goto translate; }`,
+    `  chain outside-${count} { meta mark set numgen random mod ${count} offset ${firstOutsidePosition} goto translate; }`,
   ]);
 }

@@ -36,11 +36,11 @@ t.test('senders follow ports that appear or change', { skip: whyNoMachines() }, 
     const ports = [{ containerPort: 8080, hostPort: 514, protocol: 'UDP' }];
     const spec = { nodeName: 'node-1', containers: [{ name: 'c', image: 'i', ports }] };
     await client.create(resources.pods, object('Pod', name, { spec }));
-    const place = { ...resources.pods, namespace: 'default', name, subresource: 'status' };
+    const ref = { ...resources.pods, namespace: 'default', name, subresource: 'status' };
     const status = { phase: 'Running', podIP: addresses[0], podIPs: addresses.map((ip) => ({ ip })) };
-    await client.patch(place, { kind: 'merge', body: { status } });
+    await client.patch(ref, { kind: 'merge', body: { status } });
     for (const reaches of senders) await t.resolves(reaches(name), `the host port leads to ${name}`);
-    await client.patch(place, { kind: 'merge', body: { status: { phase: 'Failed' } } });
+    await client.patch(ref, { kind: 'merge', body: { status: { phase: 'Failed' } } });
   }
 
   const reaches = await startSender('192.168.77.1', 30_514);

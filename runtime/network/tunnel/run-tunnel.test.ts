@@ -35,8 +35,8 @@ t.test('pods reach pods of other machines, and keep their own source addresses',
 
   await second.run('ip address delete 192.168.77.2/24 dev eth0 && ip address add 192.168.77.22/24 dev eth0');
   const status = { addresses: [{ type: 'InternalIP', address: '192.168.77.22' }] };
-  const place = { ...resources.nodes, namespace: '', name: 'node-2', subresource: 'status' };
-  await client.patch(place, { kind: 'merge', body: { status } });
+  const ref = { ...resources.nodes, namespace: '', name: 'node-2', subresource: 'status' };
+  await client.patch(ref, { kind: 'merge', body: { status } });
   await until('the new address is used', async () => /^b/.test(await first.get(`${b}:8080`, 'a')), 20);
   t.match(await first.run('wg show trivet0 endpoints'), /192\.168\.77\.22:51820/);
 

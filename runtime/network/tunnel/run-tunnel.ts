@@ -12,13 +12,13 @@ import { pause } from '../../controllers/machinery/clock.ts';
 import { openWorkQueue } from '../../controllers/machinery/work-queue.ts';
 import { messageOf } from '../../message-of.ts';
 import { serviceNetworks } from '../service-networks.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { NetworkContext } from '../surroundings.ts';
 import type { OwnAddress } from './choose-endpoint.ts';
 import { readLinks } from './mtu.ts';
 import { openNodeKey } from './node-key.ts';
 import { keyAnnotation, planTunnel, type TunnelPlan } from './plan-tunnel.ts';
 
-export interface TunnelOptions extends Surroundings {
+export interface TunnelOptions extends NetworkContext {
   readonly api: ApiClient;
   readonly tunnel: TunnelName;
   /** The file with this node's private key. */
@@ -36,7 +36,7 @@ export function runTunnel(options: TunnelOptions): void {
   const nodes = informers.of(resources.nodes);
   const key = openNodeKey(options.keyFile);
   publishKey(options, key.publicKey);
-  let written: TunnelPlan & { readonly atMs: number } = { settings: '', routes: '', atMs: 0 };
+  let written: TunnelPlan & { readonly atMilliseconds: number } = { settings: '', routes: '', atMilliseconds: 0 };
   /** The inputs of the plan in `written`. No new plan is needed while they stay the same. */
   let planned: object | null = null;
 
@@ -49,14 +49,14 @@ export function runTunnel(options: TunnelOptions): void {
       links: (options.links ?? readLinks)(Object.keys(interfaces)),
       nodes: nodes.lister.all(),
     };
-    const isDue = written.settings === '' || clock.now() - written.atMs >= repairMilliseconds;
+    const isDue = written.settings === '' || clock.now() - written.atMilliseconds >= repairMilliseconds;
     if (!isDue && isDeepStrictEqual(seen, planned)) return;
     const plan = planTunnel({ ...options, ...seen, key });
     if (isDue) await addInterface(options);
     if (isDue || plan.settings !== written.settings)
       await ask({ operation: 'wg', interface: tunnel, input: plan.settings });
     if (isDue || plan.routes !== written.routes) await ask({ operation: 'ip', input: plan.routes });
-    written = { ...plan, atMs: isDue ? clock.now() : written.atMs };
+    written = { ...plan, atMilliseconds: isDue ? clock.now() : written.atMilliseconds };
     planned = seen;
   };
   const queue = openWorkQueue({
@@ -65,7 +65,7 @@ export function runTunnel(options: TunnelOptions): void {
     work,
     signal,
     onFailure: (_key, error, retryInMs) => {
-      written = { settings: '', routes: '', atMs: 0 };
+      written = { settings: '', routes: '', atMilliseconds: 0 };
       const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
       log.warn(fields, 'the tunnel to the pods of other nodes could not be updated; trying again');
     },

@@ -10,7 +10,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { ConfigError } from '../container/config-error.ts';
 import type { TellEvent } from '../events.ts';
 import { namesIn } from '../logs/log-files.ts';
-import { type PodDirectories, placesOf } from '../pods/places.ts';
+import { type PodDirectories, podPathsOf } from '../pods/places.ts';
 
 export class EarlierWorkloads {
   readonly #directories: PodDirectories;
@@ -31,7 +31,7 @@ export class EarlierWorkloads {
    */
   record(pods: readonly Pod[]): void {
     const earlier = pods.filter((pod) => {
-      const { directory, admittedMark } = placesOf(this.#directories, pod);
+      const { directory, admittedMark } = podPathsOf(this.#directories, pod);
       return existsSync(directory) && !existsSync(admittedMark) && !this.has(pod);
     });
     const keys = earlier.map(workloadKey);

@@ -1,5 +1,5 @@
 /** Reads objects from the API's store, for requests that connect to pods, Services or nodes. */
-import { placeOf } from '../../apiserver/handlers/served-kind.ts';
+import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
 import { kindOf, type SpecialRequest } from '../../apiserver/handlers/special.ts';
 import { decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
@@ -19,7 +19,7 @@ export async function findObject<Type>(
   { namespace, name }: ObjectName,
 ): Promise<Type> {
   const kind = kindOf(asked, resource);
-  const stored = await kind.objects.get(placeOf(kind, namespace, name));
+  const stored = await kind.objects.get(storageKeyOf(kind, namespace, name));
   if (stored === null) throw notFound(resource, name);
   return decodeFromStore(stored.bytes, stored.revision) as unknown as Type;
 }

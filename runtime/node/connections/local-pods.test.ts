@@ -17,7 +17,7 @@ t.test('the previous log belongs to the run that the status names as the last on
   const local = {
     engine,
     directories: { pods: logs, logs, kubelet: logs },
-    nowMs: () => 0,
+    nowMilliseconds: () => 0,
   } as unknown as LocalPods;
   const request = { query: new URLSearchParams('previous=True') } as Parameters<typeof serveLog>[2];
   for (const id of ['run0', 'run1']) {

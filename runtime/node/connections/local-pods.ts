@@ -11,14 +11,14 @@ import { openStream, type StreamRequest } from '../engine/streams.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { streamLog } from '../logs/stream-log.ts';
 import { podUidLabel } from '../pods/labels.ts';
-import { logPath, type PodDirectories, placesOf } from '../pods/places.ts';
+import { logPath, type PodDirectories, podPathsOf } from '../pods/places.ts';
 import { chooseContainer } from './choose-container.ts';
-import { readLogWishes } from './log-wishes.ts';
+import { readLogOptions } from './log-wishes.ts';
 
 export interface LocalPods {
   readonly engine: CriClient;
   readonly directories: PodDirectories;
-  readonly nowMs: () => number;
+  readonly nowMilliseconds: () => number;
   /** Opens a connection to the engine's stream server. Default: TCP. */
   readonly connect?: StreamRequest['connect'];
 }
@@ -27,10 +27,10 @@ type Container = CriMessage<'Container'>;
 
 /** @throws ApiError */
 export async function serveLog(local: LocalPods, pod: Pod, { query }: HttpRequest): Promise<HttpAnswer> {
-  const wishes = readLogWishes(query, local.nowMs());
+  const options = readLogOptions(query, local.nowMilliseconds());
   const name = chooseContainer(pod, query.get('container') ?? '');
   const isPrevious = readFlag(query, 'previous');
-  const { logs } = placesOf(local.directories, pod);
+  const { logs } = podPathsOf(local.directories, pod);
   const runs = await runsOf(local, pod, name);
   const known = runs.map(({ id, metadata }) => ({ id, restarts: metadata?.attempt ?? 0 }));
   // While a container waits for its restart, the previous run is the one that has just crashed.
@@ -51,7 +51,7 @@ export async function serveLog(local: LocalPods, pod: Pod, { query }: HttpReques
     code: 200,
     headers: { 'content-type': 'text/plain' },
     body: (sink, signal) =>
-      streamLog(file, wishes, hasEnded, sink, signal).catch((error: unknown) => {
+      streamLog(file, options, hasEnded, sink, signal).catch((error: unknown) => {
         // A container that has written nothing has no log file yet.
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       }),

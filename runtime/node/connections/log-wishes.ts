@@ -4,10 +4,10 @@
  */
 import { readFlag } from '../../apiserver/request/flags.ts';
 import { ApiError } from '../../apiserver/status.ts';
-import type { LogWishes } from '../logs/stream-log.ts';
+import type { LogOptions } from '../logs/stream-log.ts';
 
 /** @throws ApiError (400) that names the invalid option and the valid values */
-export function readLogWishes(query: URLSearchParams, nowMs: number): LogWishes {
+export function readLogOptions(query: URLSearchParams, nowMilliseconds: number): LogOptions {
   const numberAt = (name: string, smallest: number): number | null => {
     const text = query.get(name);
     if (text === null || text === '') return null;
@@ -26,6 +26,6 @@ export function readLogWishes(query: URLSearchParams, nowMs: number): LogWishes 
     timestamps: readFlag(query, 'timestamps'),
     tailLines: numberAt('tailLines', 0),
     limitBytes: numberAt('limitBytes', 1),
-    sinceMs: time !== '' ? Date.parse(time) : seconds === null ? null : nowMs - seconds * 1000,
+    sinceMilliseconds: time !== '' ? Date.parse(time) : seconds === null ? null : nowMilliseconds - seconds * 1000,
   };
 }

@@ -20,7 +20,7 @@ import {
 import { connectMilliseconds, sendRequest, sendUpgrade } from '../../apiserver/outgoing/send-request.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import { messageOf } from '../../message-of.ts';
-import { HtmlLinks, type ProxiedPlace, proxiedLink } from './proxied-links.ts';
+import { HtmlLinks, type ProxiedLocation, proxiedLink } from './proxied-links.ts';
 
 /** Opens a TCP connection. Rejects if nothing answers. */
 export type Dial = (host: string, port: number, signal: AbortSignal) => Promise<Duplex>;
@@ -161,7 +161,7 @@ const crossOrigin = [
 function withProxiedLinks(
   { method, hold }: HttpRequest,
   response: IncomingMessage,
-  place: ProxiedPlace,
+  place: ProxiedLocation,
 ): HttpAnswer {
   const answer = toAnswer(response);
   const headers = { ...answer.headers };
@@ -194,7 +194,7 @@ const decoders: Readonly<Record<string, (() => Transform | null) | undefined>> =
   br: () => zlib.createBrotliDecompress(),
 };
 
-function rewritten(response: IncomingMessage, decoder: Transform | null, place: ProxiedPlace): Readable {
+function rewritten(response: IncomingMessage, decoder: Transform | null, place: ProxiedLocation): Readable {
   const links = new HtmlLinks(place);
   const rewriter = new Transform({
     transform: (piece: Buffer, _encoding, done) => done(null, links.write(piece)),

@@ -4,7 +4,7 @@
  * (k8s.io/apimachinery/pkg/util/proxy/transport.go) Pure.
  */
 
-export interface ProxiedPlace {
+export interface ProxiedLocation {
   /** The path of the proxy, without a slash at its end. */
   readonly prefix: string;
   /** Links with one of these hosts lead to the proxied server. Each is written as `HOST` or `HOST:PORT`. */
@@ -12,7 +12,7 @@ export interface ProxiedPlace {
 }
 
 /** Rewrites one link. Relative links and links to other hosts stay unchanged. */
-export function proxiedLink(link: string, { prefix, hosts }: ProxiedPlace): string {
+export function proxiedLink(link: string, { prefix, hosts }: ProxiedLocation): string {
   const [, host = '', rest = ''] = /^(?:https?:)?\/\/([^/?#]*)(.*)$/is.exec(link) ?? [];
   if (host !== '' && !hosts.includes(host)) return link;
   const path = host === '' ? link : rest.startsWith('/') ? rest : `/${rest}`;
@@ -45,17 +45,17 @@ const linkAttributes: ReadonlySet<string> = new Set([
 const textElements = /^<(script|style|textarea|title|xmp)\b/i;
 const comment = { begin: '<!--', end: /-->/ };
 /** A tag longer than this is forwarded unchanged, because buffering them could fill the memory. */
-const longestTag = 64 * 1024;
+const maxTag = 64 * 1024;
 
 /** Rewrites the links of an HTML page, piece by piece. Works for all ASCII-compatible encodings. */
 export class HtmlLinks {
-  readonly #place: ProxiedPlace;
+  readonly #place: ProxiedLocation;
   /** Received text that is not processed yet, because it may continue in the next piece. */
   #rest = '';
   /** Matches the end of the current comment or text element; null outside of them. */
   #end: RegExp | null = null;
 
-  constructor(place: ProxiedPlace) {
+  constructor(place: ProxiedLocation) {
     this.#place = place;
   }
 
@@ -86,7 +86,7 @@ export class HtmlLinks {
     if (comment.begin.startsWith(text)) return null;
     if (!/^<[a-z]/i.test(text)) return this.#take(1);
     const [tag] = /^<(?:[^"'>]|"[^"]*"|'[^']*')*>/.exec(text) ?? [];
-    if (tag === undefined) return text.length > longestTag ? this.#take(text.length) : null;
+    if (tag === undefined) return text.length > maxTag ? this.#take(text.length) : null;
     const [, name] = textElements.exec(tag) ?? [];
     if (name !== undefined) this.#end = new RegExp(`</${name}`, 'i');
     this.#take(tag.length);
@@ -111,7 +111,7 @@ export class HtmlLinks {
   }
 }
 
-function withProxiedLinks(tag: string, place: ProxiedPlace): string {
+function withProxiedLinks(tag: string, place: ProxiedLocation): string {
   return tag.replace(
     // The lookbehind tries each name only once. Without it, a long name would take quadratic time.
     /(?<![^\s"'<>/=])([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,

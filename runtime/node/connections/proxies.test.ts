@@ -32,7 +32,7 @@ function engineOf(addresses: Addresses): LocalPods {
       status: { network: { ip: addresses.get(podSandboxId) } },
     }),
   };
-  return { engine, directories: { pods: '', logs: '' }, nowMs: Date.now } as unknown as LocalPods;
+  return { engine, directories: { pods: '', logs: '' }, nowMilliseconds: Date.now } as unknown as LocalPods;
 }
 
 /** Opens the API server of the node `n1`. It forwards requests for the node `n2` to a second API server. */

@@ -58,9 +58,9 @@ export function proxies(options: ProxiesOptions): ConnectionHandlers {
   const toService: ConnectionHandler = async (asked, request) => {
     const { namespace, name: text } = asked.request.info;
     const wanted = readProxyName('service', text);
-    const place = { namespace, name: wanted.name };
-    const portName = portNameOf(await findObject<Service>(asked, resources.services, place), wanted);
-    const { pod, port } = await chooseEndpoint(options, { asked, request }, { ...place, portName });
+    const ref = { namespace, name: wanted.name };
+    const portName = portNameOf(await findObject<Service>(asked, resources.services, ref), wanted);
+    const { pod, port } = await chooseEndpoint(options, { asked, request }, { ...ref, portName });
     const rawHeaders = [...request.rawHeaders, endpointHeader, pod.metadata?.name ?? ''];
     const passed = { asked, request: { ...request, rawHeaders } };
     return await passToPod(options, passed, pod, { scheme: wanted.scheme, port });
@@ -159,10 +159,10 @@ async function chooseEndpoint(
   for (const { endpoint } of left) {
     const pod = await findPod(asked, { namespace, name: endpoint.podName }).catch(() => null);
     if (pod === null || !hasAddress(pod, endpoint)) continue;
-    const place = pod.spec?.nodeName ?? '';
+    const ref = pod.spec?.nodeName ?? '';
     // If another node has already chosen the pod, accept it only if it runs on this node. Otherwise, nodes
     // could forward requests in circles.
-    if (chosen === undefined ? isOnline(place) : place === nodeName()) return { pod, port: endpoint.port };
+    if (chosen === undefined ? isOnline(ref) : ref === nodeName()) return { pod, port: endpoint.port };
   }
   const why = 'none of its pods is ready: "kubectl get pods" shows their state';
   throw unavailable(`no endpoints available for service "${name}": ${why}`);
@@ -179,8 +179,8 @@ function unavailable(why: string): ApiError {
 /** Splits the path of a request after `/proxy`. The server gets the second part unchanged. */
 function pathOf({ asked, request: { path } }: Passed): ProxiedPath {
   const { info } = asked.request;
-  const place = info.namespace === '' ? [] : ['namespaces', info.namespace];
-  const parts = ['api', info.version, ...place, info.resource, info.name, 'proxy'];
+  const ref = info.namespace === '' ? [] : ['namespaces', info.namespace];
+  const parts = ['api', info.version, ...ref, info.resource, info.name, 'proxy'];
   const [, rest = ''] = new RegExp(`^(?:/+[^/]+){${parts.length}}(.*)$`, 's').exec(path) ?? [];
   return { prefix: `/${parts.join('/')}`, rest };
 }

@@ -10,7 +10,7 @@ import type {
 import { nanosOf } from '../../resources/meta/quantities.ts';
 
 /** Facts about a pod that only its node knows. */
-export interface PodSurroundings {
+export interface PodContext {
   readonly hostAddresses: readonly string[];
   readonly podAddresses: readonly string[];
   /**
@@ -21,7 +21,7 @@ export interface PodSurroundings {
 }
 
 /** Returns the value of a field such as `metadata.name` or `metadata.labels['app']`; '' if it is missing. */
-export function fieldValue({ metadata, spec }: Pod, fieldPath: string, around: PodSurroundings): string {
+export function fieldValue({ metadata, spec }: Pod, fieldPath: string, around: PodContext): string {
   const [, path = fieldPath, key] = /^([^[]+)\['(.*)'\]$/s.exec(fieldPath) ?? [];
   switch (path) {
     case 'metadata.name':
@@ -64,7 +64,7 @@ function textOf(texts: Readonly<Record<string, string>> = {}, key: string | unde
 export function resourceValue(
   { resources = {} }: Pick<Container, 'resources'>,
   { resource, divisor }: ResourceFieldSelector,
-  { allocatable }: PodSurroundings,
+  { allocatable }: PodContext,
 ): string {
   const [kind, name = ''] = splitOnce(resource);
   const amounts = (kind === 'limits' ? resources.limits : resources.requests) ?? {};

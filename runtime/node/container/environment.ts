@@ -11,7 +11,7 @@ import type {
   Service,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from './config-error.ts';
-import { fieldValue, type PodSurroundings, resourceValue } from './downward-api.ts';
+import { fieldValue, type PodContext, resourceValue } from './downward-api.ts';
 import { expand } from './expansion.ts';
 import { serviceVariables } from './service-variables.ts';
 
@@ -27,7 +27,7 @@ export function environmentOf(
   pod: Pod,
   container: Container,
   sources: PodSources,
-  around: PodSurroundings,
+  around: PodContext,
 ): ReadonlyMap<string, string> {
   const links = serviceVariables(
     sources.services,
@@ -66,7 +66,7 @@ function valueOfVariable(
   container: Container,
   { value = '', valueFrom }: EnvVar,
   sources: PodSources,
-  around: PodSurroundings,
+  around: PodContext,
   earlier: ReadonlyMap<string, string>,
 ): string | null {
   if (valueFrom === undefined) return expand(value, earlier);

@@ -6,9 +6,9 @@ import { nanosOf } from '../../resources/meta/quantities.ts';
 /** The period of the CPU quota, in microseconds. */
 export const quotaPeriod = 100_000;
 /** The kernel refuses a smaller quota. */
-const smallestQuota = 1_000;
-const smallestShares = 2;
-const largestShares = 262_144;
+const minQuota = 1_000;
+const minShares = 2;
+const maxShares = 262_144;
 
 /** The fields of CRI's `LinuxContainerResources`. */
 export interface ContainerResources {
@@ -71,11 +71,11 @@ export function hugePageLimits({ resources }: Container, allocatable: Readonly<R
 
 /** Returns the CPU time in microseconds that a container may use in each period. 0 for no limit. */
 export function quotaOf(milliCpus: number): number {
-  return milliCpus === 0 ? 0 : Math.max((milliCpus * quotaPeriod) / 1000, smallestQuota);
+  return milliCpus === 0 ? 0 : Math.max((milliCpus * quotaPeriod) / 1000, minQuota);
 }
 
 export function sharesOf(milliCpus: number): number {
-  return Math.min(largestShares, Math.max(smallestShares, Math.floor((milliCpus * 1024) / 1000)));
+  return Math.min(maxShares, Math.max(minShares, Math.floor((milliCpus * 1024) / 1000)));
 }
 
 /**

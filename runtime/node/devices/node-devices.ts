@@ -12,7 +12,7 @@ import { messageOf } from '../../message-of.ts';
 import { milliOf } from '../container/resources.ts';
 import { isFinal } from '../plan/phase.ts';
 import { StartError } from '../pods/start-error.ts';
-import { Turns } from '../pods/turns.ts';
+import { Semaphore } from '../pods/turns.ts';
 import { type Assignment, type Checkpoint, readCheckpoint } from './checkpoint.ts';
 import type { DeviceGrant, GrantDevices } from './device-grant.ts';
 import { connectPlugin, type DevicePlugin } from './device-plugin.ts';
@@ -36,7 +36,7 @@ export class NodeDevices {
   readonly #options: NodeDevicesOptions;
   readonly #plugins = new Map<string, DevicePlugin>();
   /** The devices of each resource are assigned to one container at a time. */
-  readonly #turns = new Map<string, Turns>();
+  readonly #startLimit = new Map<string, Semaphore>();
   #checkpoint: Checkpoint;
 
   constructor(options: NodeDevicesOptions) {
@@ -73,10 +73,10 @@ export class NodeDevices {
     for (const resource of this.#checkpoint.resources) {
       const size = milliOf(resources?.limits?.[resource]) / 1000;
       if (size === 0) continue;
-      const turns = this.#turns.get(resource) ?? new Turns(1);
-      this.#turns.set(resource, turns);
+      const startLimit = this.#startLimit.get(resource) ?? new Semaphore(1);
+      this.#startLimit.set(resource, startLimit);
       try {
-        grants.push(await turns.take(() => this.#assign(resource, { pod, container: name, size })));
+        grants.push(await startLimit.take(() => this.#assign(resource, { pod, container: name, size })));
       } catch (error) {
         throw new StartError('CreateContainerConfigError', `waiting for ${resource}: ${messageOf(error)}`);
       }

@@ -15,23 +15,23 @@ export interface PullProgress {
 const sourceLabel = 'containerd.io/distribution.source.';
 
 /**
- * @param sinceMs the start of the pull, by this machine's wall clock
+ * @param sinceMilliseconds the start of the pull, by this machine's wall clock
  * @throws CriError, also if a download ends during the measurement
  */
 export async function measurePull(
   socket: string,
   repository: string,
-  sinceMs: number,
+  sinceMilliseconds: number,
 ): Promise<PullProgress> {
   const api = new ContainerdApi(socket, '');
   try {
     const leases = (await api.call('listLeases', {})).leases
       .map(({ id, createdAt }) => ({
         id,
-        atMs: (createdAt?.seconds ?? 0) * 1e3 + (createdAt?.nanos ?? 0) / 1e6,
+        atMilliseconds: (createdAt?.seconds ?? 0) * 1e3 + (createdAt?.nanos ?? 0) / 1e6,
       }))
-      .filter(({ atMs }) => atMs >= sinceMs)
-      .toSorted((a, b) => a.atMs - b.atMs);
+      .filter(({ atMilliseconds }) => atMilliseconds >= sinceMilliseconds)
+      .toSorted((a, b) => a.atMilliseconds - b.atMilliseconds);
     for (const { id } of leases) {
       const progress = await measureLease(api, id, repository);
       if (progress !== null) return progress;

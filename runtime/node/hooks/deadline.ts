@@ -3,24 +3,24 @@ import type { Clock } from '../../controllers/machinery/clock.ts';
 
 export class Deadline {
   readonly #clock: Clock;
-  #atMs: number;
+  #atMilliseconds: number;
   #callOff: () => void = () => {};
   #passing = Promise.withResolvers<void>();
 
-  /** @param atMs the deadline, as a time of `clock.now()` */
-  constructor(clock: Clock, atMs: number) {
+  /** @param atMilliseconds the deadline, as a time of `clock.now()` */
+  constructor(clock: Clock, atMilliseconds: number) {
     this.#clock = clock;
-    this.#atMs = atMs;
-    this.moveTo(atMs);
+    this.#atMilliseconds = atMilliseconds;
+    this.moveTo(atMilliseconds);
   }
 
-  get atMs(): number {
-    return this.#atMs;
+  get atMilliseconds(): number {
+    return this.#atMilliseconds;
   }
 
   /** The time until the deadline; 0 after it. */
-  get leftMs(): number {
-    return Math.max(0, this.#atMs - this.#clock.now());
+  get leftMilliseconds(): number {
+    return Math.max(0, this.#atMilliseconds - this.#clock.now());
   }
 
   /**
@@ -31,10 +31,10 @@ export class Deadline {
     return this.#passing.promise;
   }
 
-  moveTo(atMs: number): void {
+  moveTo(atMilliseconds: number): void {
     this.#callOff();
-    this.#atMs = atMs;
-    this.#callOff = this.#clock.after(this.leftMs, () => {
+    this.#atMilliseconds = atMilliseconds;
+    this.#callOff = this.#clock.after(this.leftMilliseconds, () => {
       const { resolve } = this.#passing;
       this.#passing = Promise.withResolvers();
       resolve();

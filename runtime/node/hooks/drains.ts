@@ -43,10 +43,10 @@ export class Drains {
   async #run(pod: Pod, limitMilliseconds: number): Promise<void> {
     const { clock, signal } = this.#options;
     if (this.#endpointsOf(pod).length === 0) return;
-    const limitMs = clock.now() + limitMilliseconds;
-    while (this.#endpointsOf(pod).some(isChosen) && clock.now() < limitMs && !signal.aborted)
+    const deadlineMilliseconds = clock.now() + limitMilliseconds;
+    while (this.#endpointsOf(pod).some(isChosen) && clock.now() < deadlineMilliseconds && !signal.aborted)
       await pause(clock, pollMilliseconds, signal);
-    await pause(clock, Math.min(spreadMilliseconds, Math.max(0, limitMs - clock.now())), signal);
+    await pause(clock, Math.min(spreadMilliseconds, Math.max(0, deadlineMilliseconds - clock.now())), signal);
   }
 
   #endpointsOf({ metadata }: Pod): readonly Endpoint[] {

@@ -60,7 +60,7 @@ export class ContainerEnds {
     { readonly uid: string; readonly deadline: Deadline; readonly ended: Promise<void> }
   >();
   /** The times at which whole pods began to end, by their UID. */
-  readonly #podBeganMs = new Map<string, number>();
+  readonly #podBeganMilliseconds = new Map<string, number>();
   /** The ID of the container that was last stopped, by the pod's UID and the container's name. */
   readonly #stopped = new Map<string, Map<string, string>>();
 
@@ -73,16 +73,16 @@ export class ContainerEnds {
     const { clock, tell } = this.#options;
     const { pod, containerId, graceSeconds, isWholePod, name } = request;
     const uid = pod.metadata?.uid ?? '';
-    const nowMs = clock.now();
-    if (isWholePod && !this.#podBeganMs.has(uid)) this.#podBeganMs.set(uid, nowMs);
-    const beganMs = isWholePod ? (this.#podBeganMs.get(uid) ?? nowMs) : nowMs;
-    const atMs = Math.max(beganMs + graceSeconds * 1000, nowMs + minEndMilliseconds);
+    const nowMilliseconds = clock.now();
+    if (isWholePod && !this.#podBeganMilliseconds.has(uid)) this.#podBeganMilliseconds.set(uid, nowMilliseconds);
+    const beganMilliseconds = isWholePod ? (this.#podBeganMilliseconds.get(uid) ?? nowMilliseconds) : nowMilliseconds;
+    const atMilliseconds = Math.max(beganMilliseconds + graceSeconds * 1000, nowMilliseconds + minEndMilliseconds);
     const known = this.#ending.get(containerId)?.deadline;
     if (known !== undefined) {
-      if (atMs < known.atMs) known.moveTo(atMs);
+      if (atMilliseconds < known.atMilliseconds) known.moveTo(atMilliseconds);
       return;
     }
-    const deadline = new Deadline(clock, atMs);
+    const deadline = new Deadline(clock, atMilliseconds);
     // A sidecar's hook runs at once, so that a proxy can begin to drain. Only its SIGTERM waits for the
     // others.
     const waits = isWholePod && endRank(pod, name) > 0;
@@ -107,14 +107,14 @@ export class ContainerEnds {
 
   /** Shortens the grace period of a pod's ending containers to the minimum, after a forced deletion. */
   hurry(uid: string): void {
-    const atMs = this.#options.clock.now() + minEndMilliseconds;
+    const atMilliseconds = this.#options.clock.now() + minEndMilliseconds;
     for (const { uid: of, deadline } of this.#ending.values())
-      if (of === uid && atMs < deadline.atMs) deadline.moveTo(atMs);
+      if (of === uid && atMilliseconds < deadline.atMilliseconds) deadline.moveTo(atMilliseconds);
   }
 
   /** Call this when nothing of the pod is left on the node. */
   forget(uid: string): void {
-    this.#podBeganMs.delete(uid);
+    this.#podBeganMilliseconds.delete(uid);
     this.#stopped.delete(uid);
     this.#options.drains?.forget(uid);
   }
@@ -124,26 +124,26 @@ export class ContainerEnds {
     const { clock } = this.#options;
     if (request.graceSeconds > 0)
       await Promise.all([this.#runHook(request, deadline), this.#drain(request, deadline)]);
-    if (before.length > 0 && deadline.leftMs > 0) await Promise.race([Promise.all(before), deadline.passed]);
-    const leastMs = clock.now() + minEndMilliseconds;
-    if (deadline.atMs < leastMs) deadline.moveTo(leastMs);
+    if (before.length > 0 && deadline.leftMilliseconds > 0) await Promise.race([Promise.all(before), deadline.passed]);
+    const minMilliseconds = clock.now() + minEndMilliseconds;
+    if (deadline.atMilliseconds < minMilliseconds) deadline.moveTo(minMilliseconds);
     // A later deletion can set an earlier deadline while the engine still waits for the original timeout. So
     // kill the container at the new deadline.
     const late = deadline.passed.then(() => this.#stop(request, 0));
-    await Promise.race([this.#stop(request, Math.ceil(deadline.leftMs / 1000)), late]);
+    await Promise.race([this.#stop(request, Math.ceil(deadline.leftMilliseconds / 1000)), late]);
   }
 
   /** An overloaded engine can confirm a stop, and still list the container as running. */
   async #repeat(request: EndRequest, deadline: Deadline): Promise<void> {
     await pause(this.#options.clock, retryMilliseconds, this.#options.signal);
-    await this.#stop(request, Math.ceil(deadline.leftMs / 1000));
+    await this.#stop(request, Math.ceil(deadline.leftMilliseconds / 1000));
   }
 
   /** Waits for at most half of the grace period, so that the program has time to end. */
   async #drain({ pod, isWholePod }: EndRequest, deadline: Deadline): Promise<void> {
     const { drains } = this.#options;
     if (drains === undefined || !isWholePod || pod.metadata?.deletionTimestamp === undefined) return;
-    await Promise.race([drains.wait(pod, deadline.leftMs / 2), deadline.passed]);
+    await Promise.race([drains.wait(pod, deadline.leftMilliseconds / 2), deadline.passed]);
   }
 
   async #runHook(request: EndRequest, deadline: Deadline): Promise<void> {

@@ -13,7 +13,7 @@ export interface HookParts {
 
 /** The time limit of an HTTP hook. Hooks that run a command have no limit. */
 const requestMilliseconds = 60_000;
-const longestOutput = 1_024;
+const maxOutput = 1_024;
 
 /**
  * Runs a hook to its end. Never rejects.
@@ -65,6 +65,6 @@ async function run(
     { signal },
   );
   if (exitCode === 0) return null;
-  const output = Buffer.concat([stdout, stderr]).toString('utf8', 0, longestOutput).trim();
+  const output = Buffer.concat([stdout, stderr]).toString('utf8', 0, maxOutput).trim();
   return `the command ended with the exit code ${exitCode}${output === '' ? '' : `: ${output}`}`;
 }

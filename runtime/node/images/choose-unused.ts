@@ -6,25 +6,25 @@ export interface KnownImage {
   readonly isPinned: boolean;
   readonly isUsed: boolean;
   /** When the image was last used, or first seen. */
-  readonly lastUsedMs: number;
+  readonly lastUsedMilliseconds: number;
 }
 
 /**
  * An image stays for this time after its last use, because a container that is just being created may need
  * it.
  */
-const leastAgeMilliseconds = 120_000;
+const minAgeMilliseconds = 120_000;
 
 /** Returns the least recently used images, as many as are needed to free `excessBytes`. */
 export function chooseUnused(
   images: readonly KnownImage[],
   excessBytes: number,
-  nowMs: number,
+  nowMilliseconds: number,
 ): readonly KnownImage[] {
   let left = excessBytes;
   return images
-    .filter((one) => !one.isPinned && !one.isUsed && nowMs - one.lastUsedMs >= leastAgeMilliseconds)
-    .toSorted((a, b) => a.lastUsedMs - b.lastUsedMs)
+    .filter((one) => !one.isPinned && !one.isUsed && nowMilliseconds - one.lastUsedMilliseconds >= minAgeMilliseconds)
+    .toSorted((a, b) => a.lastUsedMilliseconds - b.lastUsedMilliseconds)
     .filter(({ bytes }) => {
       if (left <= 0) return false;
       left -= bytes;

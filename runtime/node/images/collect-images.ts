@@ -24,7 +24,7 @@ const lowShare = 0.8;
 export class ImageCollector {
   readonly #options: ImageCollectorOptions;
   /** The time at which each image was last seen in use, or first seen at all, by image ID. */
-  readonly #lastUsedMs = new Map<string, number>();
+  readonly #lastUsedMilliseconds = new Map<string, number>();
 
   constructor(options: ImageCollectorOptions) {
     this.#options = options;
@@ -49,17 +49,17 @@ export class ImageCollector {
     const used = new Set(
       containers.flatMap(({ imageRef, imageId, image }) => [imageRef, imageId, image?.image]),
     );
-    const nowMs = clock.now();
+    const nowMilliseconds = clock.now();
     const known = images.map(({ id, repoTags, repoDigests, size, pinned }) => {
       const isUsed = [id, ...repoTags, ...repoDigests].some((name) => used.has(name));
-      const lastUsedMs = isUsed ? nowMs : (this.#lastUsedMs.get(id) ?? nowMs);
-      return { id, bytes: size, isPinned: pinned, isUsed, lastUsedMs, name: repoTags[0] ?? id };
+      const lastUsedMilliseconds = isUsed ? nowMilliseconds : (this.#lastUsedMilliseconds.get(id) ?? nowMilliseconds);
+      return { id, bytes: size, isPinned: pinned, isUsed, lastUsedMilliseconds, name: repoTags[0] ?? id };
     });
-    this.#lastUsedMs.clear();
-    for (const { id, lastUsedMs } of known) this.#lastUsedMs.set(id, lastUsedMs);
+    this.#lastUsedMilliseconds.clear();
+    for (const { id, lastUsedMilliseconds } of known) this.#lastUsedMilliseconds.set(id, lastUsedMilliseconds);
     const { usedDisk, diskBytes } = readState();
     if (usedDisk < highShare || (1 - usedDisk) * diskBytes >= plentifulDiskBytes) return;
-    for (const { id } of chooseUnused(known, (usedDisk - lowShare) * diskBytes, nowMs)) {
+    for (const { id } of chooseUnused(known, (usedDisk - lowShare) * diskBytes, nowMilliseconds)) {
       await engine.removeImage({ image: { image: id } });
       const name = known.find((one) => one.id === id)?.name;
       log.info({ image: name }, 'an unused image was removed, because the disk is nearly full');

@@ -13,14 +13,14 @@ function secretWith(auths: object): Secret {
 }
 
 t.test('credentialsIn finds the credentials for the registry and the path of an image', async (t) => {
-  const places = [
+  const paths = [
     'https://index.docker.io/v1/',
     'registry.example.com',
     'registry.example.com/team',
     '*.example.org',
     'localhost:5000',
   ];
-  const secret = secretWith(Object.fromEntries(places.map((place) => [place, { username: place }])));
+  const secret = secretWith(Object.fromEntries(paths.map((place) => [place, { username: place }])));
   for (const [image, expected] of [
     ['busybox', ['https://index.docker.io/v1/']],
     ['docker.io/library/busybox:1', ['https://index.docker.io/v1/']],
@@ -52,12 +52,12 @@ t.test('credentialsIn reads both formats, and says how to correct an invalid sec
 });
 
 t.test('chooseUnused returns the least recently used images', async (t) => {
-  const image = (id: string, lastUsedMs: number, more: Partial<KnownImage> = {}): KnownImage => ({
+  const image = (id: string, lastUsedMilliseconds: number, more: Partial<KnownImage> = {}): KnownImage => ({
     id,
     bytes: 10,
     isPinned: false,
     isUsed: false,
-    lastUsedMs,
+    lastUsedMilliseconds,
     ...more,
   });
   const images = [

@@ -13,7 +13,7 @@ t.test('a node pulls private images, and removes unused ones', { skip: whyNoCont
   let usedDisk = 0.5;
   const readState = () => ({
     availableMemoryBytes: 1e9,
-    leastMemoryBytes: 1e8,
+    minMemoryBytes: 1e8,
     usedDisk,
     freeInodes: 1,
     diskBytes: 1e10,

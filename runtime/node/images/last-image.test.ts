@@ -17,7 +17,7 @@ async function provide(
   pullImage: Call,
   get = fails('no Secret'),
   lastId = 'last',
-  fullAtMs = 1e9,
+  fullAtMilliseconds = 1e9,
 ): Promise<string> {
   const clock = fakeClock();
   const imageStatus = async ({ image }: { image: { image: string } }) => ({
@@ -29,7 +29,7 @@ async function provide(
     api: { get } as unknown as ApiClient,
     tell: () => {},
     clock,
-    isDiskFull: () => clock.now() >= fullAtMs,
+    isDiskFull: () => clock.now() >= fullAtMilliseconds,
   });
   const pod = { spec: { containers: [], imagePullSecrets: [{ name: 'login' }] } };
   const result = images

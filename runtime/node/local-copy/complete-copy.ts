@@ -33,7 +33,7 @@ export function completeCopy({ copy, pods, api, clock, log, signal }: CompleteCo
   const queue = openWorkQueue({
     clock,
     workers: 2,
-    longestRetryMilliseconds: everyMilliseconds,
+    maxRetryMilliseconds: everyMilliseconds,
     signal,
     work: async (key) => {
       if (!pods.lister.all().some((pod) => keysOf(pod).includes(key))) return void followed.delete(key);

@@ -77,9 +77,9 @@ const advice = 'When the quorum is back, let every node keep a copy: trivet conf
 
 /** Resolves with false if the API has answered in time. */
 async function untilApiIsLate({ quorum, clock, signal }: KeepCopyOptions, copy: LocalCopy): Promise<boolean> {
-  const startMs = clock.now();
+  const startMilliseconds = clock.now();
   while (copy.state === 'waiting' && !signal.aborted) {
-    if (clock.now() - startMs >= (quorum.isLost ? quorumMilliseconds : apiMilliseconds)) return true;
+    if (clock.now() - startMilliseconds >= (quorum.isLost ? quorumMilliseconds : apiMilliseconds)) return true;
     await pause(clock, everyMilliseconds, signal);
   }
   return false;
@@ -92,7 +92,7 @@ async function saveChanges(
 ): Promise<void> {
   let hasChanged = false;
   let wanted: boolean | null = null;
-  let tokensAtMs = clock.now() + tokensMilliseconds;
+  let tokensAtMilliseconds = clock.now() + tokensMilliseconds;
   copy.listen(() => {
     hasChanged = true;
   });
@@ -103,8 +103,8 @@ async function saveChanges(
     if (!hasChanged && wanted === before) continue;
     hasChanged = false;
     copy.prune();
-    const withTokens = clock.now() >= tokensAtMs;
-    if (withTokens) tokensAtMs = clock.now() + tokensMilliseconds;
+    const withTokens = clock.now() >= tokensAtMilliseconds;
+    if (withTokens) tokensAtMilliseconds = clock.now() + tokensMilliseconds;
     try {
       if (wanted === false) await files.erase();
       if (wanted === true)

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
-import type { ObjectPlace } from '../../controllers/client/places.ts';
+import type { ObjectRef } from '../../controllers/client/places.ts';
 import type { Informer } from '../../controllers/machinery/informer.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { informerView } from './informer-view.ts';
@@ -93,29 +93,29 @@ export class LocalCopy {
 
   /** Returns a client that records the objects which it reads for pods. */
   recording(client: ApiClient): ApiClient {
-    const record = <T extends ApiObject | null>(place: ObjectPlace, object: T): T => {
-      const { resource } = place;
+    const record = <T extends ApiObject | null>(ref: ObjectRef, object: T): T => {
+      const { resource } = ref;
       if (podResources.has(resource))
-        this.put(recordKey(resource, place), object && recordOf(resource, object));
+        this.put(recordKey(resource, ref), object && recordOf(resource, object));
       return object;
     };
     return {
       ...client,
-      get: async (place) => record(place, await client.get(place)),
-      find: async (place) => record(place, await client.find(place)),
+      get: async (ref) => record(ref, await client.get(ref)),
+      find: async (ref) => record(ref, await client.find(ref)),
     };
   }
 
   /** Returns a client that reads objects from the copy if the API is unavailable. */
   withFallback(client: ApiClient): ApiClient {
-    const saved = (place: ObjectPlace, error: unknown): ApiObject | null => {
+    const saved = (ref: ObjectRef, error: unknown): ApiObject | null => {
       if (!isOutage(error) || this.#state === 'waiting') throw error;
-      return this.read(recordKey(place.resource, place)) as ApiObject | null;
+      return this.read(recordKey(ref.resource, ref)) as ApiObject | null;
     };
     return {
       ...client,
-      get: (place) => client.get(place).catch((error) => saved(place, error) ?? Promise.reject(error)),
-      find: (place) => client.find(place).catch((error) => saved(place, error)),
+      get: (ref) => client.get(ref).catch((error) => saved(ref, error) ?? Promise.reject(error)),
+      find: (ref) => client.find(ref).catch((error) => saved(ref, error)),
     };
   }
 }

@@ -29,11 +29,11 @@ export async function openAtTail(file: string, count: number): Promise<LogReader
   return await LogReader.open(file);
 }
 
-/** Opens the log at the first file that may contain lines written at or after `sinceMs`. */
-export async function openSince(file: string, sinceMs: number): Promise<LogReader> {
+/** Opens the log at the first file that may contain lines written at or after `sinceMilliseconds`. */
+export async function openSince(file: string, sinceMilliseconds: number): Promise<LogReader> {
   const old = fullFiles(file).filter((number) => {
     const { mtimeMs = 0 } = statSync(`${file}.${number}`, { throwIfNoEntry: false }) ?? {};
-    return mtimeMs < sinceMs;
+    return mtimeMs < sinceMilliseconds;
   });
   return await LogReader.open(file, old.at(-1) ?? 0);
 }

@@ -7,19 +7,19 @@ import path from 'node:path';
 import type { Log } from '../../logging/log.ts';
 import { messageOf } from '../../message-of.ts';
 import type { ObservedPod } from '../plan/observed.ts';
-import { logPath, type PodDirectories, placesOf } from '../pods/places.ts';
+import { logPath, type PodDirectories, podPathsOf } from '../pods/places.ts';
 import { namesIn } from './log-files.ts';
 
 /** A file name has at most 255 bytes, including `.log`. */
-const longestStem = 251;
+const maxStem = 251;
 
 /** Creates the missing links of a pod. Never throws, because pods must run and end on a full disk too. */
 export function linkLogs(directories: PodDirectories, { pod, containers }: ObservedPod, log: Log): void {
   const links = linksDirectory(directories.logs);
   for (const { id, name, restarts } of containers) {
     const stem = `${pod.metadata?.name}_${pod.metadata?.namespace}_${name}-${id}`;
-    const link = path.join(links, `${stem.slice(0, longestStem)}.log`);
-    const file = path.join(placesOf(directories, pod).logs, logPath(name, restarts));
+    const link = path.join(links, `${stem.slice(0, maxStem)}.log`);
+    const file = path.join(podPathsOf(directories, pod).logs, logPath(name, restarts));
     if (existsSync(link) || !existsSync(file)) continue;
     try {
       // The umask removes permissions that collectors without root rights need.

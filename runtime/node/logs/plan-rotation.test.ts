@@ -6,7 +6,7 @@ const file = (log: string, number: number | null, bytes: number): LogFile => ({
   log,
   number,
   bytes,
-  modifiedMs: number ?? 1000,
+  modifiedMilliseconds: number ?? 1000,
 });
 const names = (files: readonly LogFile[]) => files.map(({ log, number }) => `${log}.${number}`);
 

@@ -9,7 +9,7 @@ export interface LogFile {
   /** The number of a full file; null if the engine still writes into the file. */
   readonly number: number | null;
   readonly bytes: number;
-  readonly modifiedMs: number;
+  readonly modifiedMilliseconds: number;
 }
 
 export interface LogLimits {
@@ -67,7 +67,7 @@ export function planRotation(files: readonly LogFile[], limits: LogLimits): Rota
     });
   const left = files.filter((one) => one.number !== null && !tooMany.includes(one));
   const oldest = takeUntilEnough(
-    left.toSorted((a, b) => Number(isFlood(b)) - Number(isFlood(a)) || a.modifiedMs - b.modifiedMs),
+    left.toSorted((a, b) => Number(isFlood(b)) - Number(isFlood(a)) || a.modifiedMilliseconds - b.modifiedMilliseconds),
   );
   // If removing the oldest files is not enough, rotate the largest logs. The next plan can then remove the
   // rotated files.

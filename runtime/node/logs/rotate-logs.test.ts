@@ -29,7 +29,7 @@ t.test('rotateLogs loses no line, and removes old files', { skip: whyNoContainer
   const ending = new AbortController();
   const following = streamLog(
     path.join(directory, '0.log'),
-    { follow: true, timestamps: false, tailLines: null, sinceMs: null, limitBytes: null },
+    { follow: true, timestamps: false, tailLines: null, sinceMilliseconds: null, limitBytes: null },
     async () => false,
     (bytes) => void pieces.push(Buffer.from(bytes).toString()),
     ending.signal,

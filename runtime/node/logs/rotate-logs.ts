@@ -67,9 +67,9 @@ async function pauseWhileQuiet(
   limits: LogLimits,
 ): Promise<void> {
   const before = readSpace().freeBytes;
-  const stepMs = Math.min(watchMilliseconds(limits, before), usualMilliseconds);
-  for (let waitedMs = 0; waitedMs < usualMilliseconds && !signal.aborted; waitedMs += stepMs) {
-    await pause(clock, stepMs, signal);
+  const stepMilliseconds = Math.min(watchMilliseconds(limits, before), usualMilliseconds);
+  for (let waitedMilliseconds = 0; waitedMilliseconds < usualMilliseconds && !signal.aborted; waitedMilliseconds += stepMilliseconds) {
+    await pause(clock, stepMilliseconds, signal);
     if (before - readSpace().freeBytes > limits.fileBytes) return;
   }
 }
@@ -114,8 +114,8 @@ function filesBelow(directory: string): readonly LogFile[] {
     const [, log = '', number] = /^(.*\/\d+\.log)(?:\.(\d+))?$/s.exec(file) ?? [];
     const stat = statSync(file, { throwIfNoEntry: false });
     if (log === '' || stat === undefined) return [];
-    const { size: bytes, mtimeMs: modifiedMs } = stat;
-    return [{ log, number: number === undefined ? null : Number(number), bytes, modifiedMs }];
+    const { size: bytes, mtimeMs: modifiedMilliseconds } = stat;
+    return [{ log, number: number === undefined ? null : Number(number), bytes, modifiedMilliseconds }];
   });
 }
 

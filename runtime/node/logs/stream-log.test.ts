@@ -2,9 +2,9 @@ import { appendFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
-import { type LogWishes, streamLog } from './stream-log.ts';
+import { type LogOptions, streamLog } from './stream-log.ts';
 
-const all: LogWishes = { follow: false, timestamps: false, tailLines: null, sinceMs: null, limitBytes: null };
+const all: LogOptions = { follow: false, timestamps: false, tailLines: null, sinceMilliseconds: null, limitBytes: null };
 const time = (second: number): string => `2026-01-01T00:00:0${second}.000000001Z`;
 const lines = [
   `${time(1)} stdout F one\n`,
@@ -14,10 +14,10 @@ const lines = [
   `${time(4)} stdout F four\n`,
 ];
 
-async function read(file: string, wishes: Partial<LogWishes>): Promise<string> {
+async function read(file: string, options: Partial<LogOptions>): Promise<string> {
   const pieces: string[] = [];
   const sink = (bytes: Uint8Array): void => void pieces.push(Buffer.from(bytes).toString());
-  await streamLog(file, { ...all, ...wishes }, async () => true, sink, new AbortController().signal);
+  await streamLog(file, { ...all, ...options }, async () => true, sink, new AbortController().signal);
   return pieces.join('');
 }
 
@@ -35,7 +35,7 @@ t.test('streamLog sends only the requested lines', async (t) => {
   t.equal(await read(file, { tailLines: 3 }), 'two, in parts\n\nfour\n');
   t.equal(await read(file, { tailLines: 4 }), 'one\ntwo, in parts\n\nfour\n');
   t.equal(await read(file, { tailLines: 100 }), 'one\ntwo, in parts\n\nfour\n');
-  t.equal(await read(file, { sinceMs: Date.parse(time(3)) }), '\nfour\n');
+  t.equal(await read(file, { sinceMilliseconds: Date.parse(time(3)) }), '\nfour\n');
   t.equal(await read(file, { limitBytes: 6 }), 'one\ntw');
   t.equal(
     await read(file, { timestamps: true, tailLines: 3 }),
@@ -86,7 +86,7 @@ t.test('streamLog reads a log that has several files', async (t) => {
     [9, 'one\ntwo, in parts\n\nfour\n'],
   ] as const)
     t.equal(await read(file, { tailLines }), text, `${tailLines} lines`);
-  t.equal(await read(file, { sinceMs: Date.parse(time(3)) }), '\nfour\n');
+  t.equal(await read(file, { sinceMilliseconds: Date.parse(time(3)) }), '\nfour\n');
 });
 
 t.test('streamLog follows a log whose files are renamed and removed', async (t) => {

@@ -4,7 +4,7 @@ import { openAtTail, openSince } from './find-start.ts';
 import { readLogLine } from './log-line.ts';
 import { LogReader } from './log-reader.ts';
 
-export interface LogWishes {
+export interface LogOptions {
   /** Send new lines until the container ends. */
   readonly follow: boolean;
   /** Begin each line with its time. */
@@ -12,7 +12,7 @@ export interface LogWishes {
   /** Only the last lines; null for all. */
   readonly tailLines: number | null;
   /** Only lines from this moment on, in milliseconds since 1970; null for all. */
-  readonly sinceMs: number | null;
+  readonly sinceMilliseconds: number | null;
   readonly limitBytes: number | null;
 }
 
@@ -31,20 +31,20 @@ const pollMilliseconds = 200;
  */
 export async function streamLog(
   file: string,
-  wishes: LogWishes,
+  options: LogOptions,
   hasEnded: () => Promise<boolean>,
   sink: LogSink,
   signal: AbortSignal,
 ): Promise<void> {
-  const { follow, tailLines, sinceMs } = wishes;
+  const { follow, tailLines, sinceMilliseconds } = options;
   const reader = await (tailLines !== null
     ? openAtTail(file, tailLines)
-    : sinceMs !== null
-      ? openSince(file, sinceMs)
+    : sinceMilliseconds !== null
+      ? openSince(file, sinceMilliseconds)
       : LogReader.open(file));
   const wait = () => pause(pollMilliseconds, undefined, { signal }).catch(() => {});
   try {
-    const writer = new LogWriter(wishes, sink);
+    const writer = new LogWriter(options, sink);
     const block = Buffer.alloc(blockBytes);
     let rest: Buffer = Buffer.alloc(0);
     // Call `hasEnded` before reading. If it returns true, the following read is sure to get the container's
@@ -77,19 +77,19 @@ export async function streamLog(
 
 /** Converts the lines of the log to the output that the client has requested. */
 class LogWriter {
-  readonly #wishes: LogWishes;
+  readonly #options: LogOptions;
   readonly #sink: LogSink;
   #left: number;
   #linesLeft: number;
   /** Whether the next part begins a line. */
   #isStart = true;
 
-  constructor(wishes: LogWishes, sink: LogSink) {
-    this.#wishes = wishes;
+  constructor(options: LogOptions, sink: LogSink) {
+    this.#options = options;
     this.#sink = sink;
-    this.#left = wishes.limitBytes ?? Number.POSITIVE_INFINITY;
+    this.#left = options.limitBytes ?? Number.POSITIVE_INFINITY;
     // The container may write more lines while its last lines are read.
-    this.#linesLeft = (wishes.follow ? null : wishes.tailLines) ?? Number.POSITIVE_INFINITY;
+    this.#linesLeft = (options.follow ? null : options.tailLines) ?? Number.POSITIVE_INFINITY;
   }
 
   get isFull(): boolean {
@@ -97,12 +97,12 @@ class LogWriter {
   }
 
   async write(lines: string): Promise<void> {
-    const { sinceMs, timestamps } = this.#wishes;
+    const { sinceMilliseconds, timestamps } = this.#options;
     const texts: string[] = [];
     for (const each of lines.split('\n')) {
       if (this.isFull) break;
       const line = readLogLine(each);
-      if (line === null || (sinceMs !== null && Date.parse(line.time) < sinceMs)) continue;
+      if (line === null || (sinceMilliseconds !== null && Date.parse(line.time) < sinceMilliseconds)) continue;
       if (timestamps && this.#isStart) texts.push(withNineDigits(line.time), ' ');
       texts.push(line.text, line.isPart ? '' : '\n');
       this.#isStart = !line.isPart;

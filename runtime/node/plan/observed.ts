@@ -28,12 +28,12 @@ export interface ObservedContainer {
   readonly reason: string;
   readonly message: string;
   /** The wall-clock times of the start and the end; 0 if the container has not started, or not ended. */
-  readonly startedMs: number;
-  readonly finishedMs: number;
+  readonly startedMilliseconds: number;
+  readonly finishedMilliseconds: number;
   /** The duration of an ended run; 0 if the container's program is missing. */
-  readonly ranMs: number;
+  readonly ranMilliseconds: number;
   /** The time since the agent noticed that the container has ended. Measured with a monotonic clock. */
-  readonly endedForMs: number;
+  readonly endedForMilliseconds: number;
   /** The image's name and its ID. */
   readonly image: string;
   readonly imageId: string;
@@ -59,7 +59,7 @@ export interface StartProblem {
   readonly reason: string;
   readonly message: string;
   /** Milliseconds until the next try. */
-  readonly againInMs: number;
+  readonly againInMilliseconds: number;
 }
 
 /** The reason why a node ends a pod. The pod's status shows `reason` and `message`. */
@@ -90,11 +90,11 @@ export interface ObservedPod {
    * Milliseconds until the files of the pod's volumes must be updated: 0 if a ConfigMap or Secret has
    * changed, otherwise the time until a token must be renewed. Null if the files need no update.
    */
-  readonly refreshInMs: number | null;
+  readonly refreshInMilliseconds: number | null;
   /** Set if this node has decided to end the pod, for example because memory is short. */
   readonly end: PodEnd | null;
   /** Milliseconds until the pod's deadline; null if it has none. */
-  readonly deadlineInMs: number | null;
+  readonly deadlineInMilliseconds: number | null;
 }
 
 export function newestSandbox({ sandboxes }: ObservedPod): ObservedSandbox | null {

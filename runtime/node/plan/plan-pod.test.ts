@@ -177,10 +177,10 @@ t.test('an evicted pod gets the phase Failed, but only after it has stopped', as
 });
 
 t.test('if a sandbox cannot start, the next try follows after a pause', async (t) => {
-  const problem = { reason: 'FailedCreatePodSandBox', message: '', againInMs: 5_000 };
+  const problem = { reason: 'FailedCreatePodSandBox', message: '', againInMilliseconds: 5_000 };
   t.same(planPod({ ...makePod({}).seen, problems: new Map([['', problem]]) }), {
     actions: [],
-    againInMs: 5_000,
+    againInMilliseconds: 5_000,
   });
 });
 

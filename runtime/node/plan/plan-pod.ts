@@ -35,17 +35,17 @@ export type PodAction =
 export interface PodPlan {
   readonly actions: readonly PodAction[];
   /** Milliseconds until the pod must be planned again, even without a change. Null: only after a change. */
-  readonly againInMs: number | null;
+  readonly againInMilliseconds: number | null;
 }
 
-const nothing: PodPlan = { actions: [], againInMs: null };
+const nothing: PodPlan = { actions: [], againInMilliseconds: null };
 
 export function planPod(seen: ObservedPod): PodPlan {
-  if (isOver(seen)) return { actions: planEnd(seen), againInMs: null };
+  if (isOver(seen)) return { actions: planEnd(seen), againInMilliseconds: null };
   const sandbox = newestSandbox(seen);
-  const { againInMs: pauseMs = 0 } = seen.problems.get('') ?? {};
-  if (pauseMs > 0 && sandbox?.isReady !== true) return { actions: [], againInMs: pauseMs };
-  if (sandbox === null) return { actions: [{ kind: 'startSandbox', attempt: 0 }], againInMs: null };
+  const { againInMilliseconds: pauseMilliseconds = 0 } = seen.problems.get('') ?? {};
+  if (pauseMilliseconds > 0 && sandbox?.isReady !== true) return { actions: [], againInMilliseconds: pauseMilliseconds };
+  if (sandbox === null) return { actions: [{ kind: 'startSandbox', attempt: 0 }], againInMilliseconds: null };
   if (!sandbox.isReady) {
     // Stop the old sandbox first, because its containers may still run and it still has an address.
     return {
@@ -53,27 +53,27 @@ export function planPod(seen: ObservedPod): PodPlan {
         { kind: 'stopSandbox', sandboxId: sandbox.id },
         { kind: 'startSandbox', attempt: sandbox.attempt + 1 },
       ],
-      againInMs: null,
+      againInMilliseconds: null,
     };
   }
   const plans: readonly PodPlan[] = [
     ...planContainers(seen, seen.pod.spec ?? { containers: [] }, sandbox.id),
-    { actions: planLeftovers(seen), againInMs: null },
+    { actions: planLeftovers(seen), againInMilliseconds: null },
     // Refresh the volumes last, because a refresh fails while the API does not answer, and containers must
     // start even then.
     planRefresh(seen, sandbox.id),
   ];
-  const again = [seen.deadlineInMs, ...plans.map(({ againInMs }) => againInMs)].filter((one) => one !== null);
+  const again = [seen.deadlineInMilliseconds, ...plans.map(({ againInMilliseconds }) => againInMilliseconds)].filter((one) => one !== null);
   return {
     actions: plans.flatMap(({ actions }) => actions),
-    againInMs: again.length === 0 ? null : Math.min(...again),
+    againInMilliseconds: again.length === 0 ? null : Math.min(...again),
   };
 }
 
-function planRefresh({ containers, refreshInMs }: ObservedPod, sandboxId: string): PodPlan {
+function planRefresh({ containers, refreshInMilliseconds }: ObservedPod, sandboxId: string): PodPlan {
   const isRunning = containers.some((one) => one.state === 'running' && one.sandboxId === sandboxId);
-  if (!isRunning || refreshInMs !== 0) return { actions: [], againInMs: isRunning ? refreshInMs : null };
-  return { actions: [{ kind: 'refreshVolumes' }], againInMs: null };
+  if (!isRunning || refreshInMilliseconds !== 0) return { actions: [], againInMilliseconds: isRunning ? refreshInMilliseconds : null };
+  return { actions: [{ kind: 'refreshVolumes' }], againInMilliseconds: null };
 }
 
 /**
@@ -114,12 +114,12 @@ function planContainer(seen: ObservedPod, container: Container, sandboxId: strin
   if (run.state === 'running') return planRunning(seen, container, run);
   if (!mayRestart(seen.pod, run)) return nothing;
   const left = backOffLeft(run, container);
-  return left > 0 ? { actions: [], againInMs: left } : planStart(seen, container, sandboxId);
+  return left > 0 ? { actions: [], againInMilliseconds: left } : planStart(seen, container, sandboxId);
 }
 
 function planStart(seen: ObservedPod, container: Container, sandboxId: string): PodPlan {
   const problem = seen.problems.get(container.name);
-  if (problem !== undefined && problem.againInMs > 0) return { actions: [], againInMs: problem.againInMs };
+  if (problem !== undefined && problem.againInMilliseconds > 0) return { actions: [], againInMilliseconds: problem.againInMilliseconds };
   const before = lastRun(seen.containers, container.name);
   // If there is a new sandbox, the container probably ended because the old sandbox stopped. So start the
   // container without a back-off.
@@ -128,7 +128,7 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
   if (before?.state === 'created' && !isNewSandbox) {
     const { id: containerId, restarts, shortRuns } = before;
     const start = { kind: 'startContainer', container, sandboxId, restarts, shortRuns } as const;
-    return { actions: [{ kind: 'removeContainer', containerId }, start], againInMs: null };
+    return { actions: [{ kind: 'removeContainer', containerId }, start], againInMilliseconds: null };
   }
   return {
     actions: [
@@ -140,7 +140,7 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
         shortRuns: before === null || isNewSandbox ? 0 : shortRunsBefore(before, container),
       },
     ],
-    againInMs: null,
+    againInMilliseconds: null,
   };
 }
 
@@ -162,7 +162,7 @@ function planRunning(seen: ObservedPod, { image = '' }: Container, run: Observed
     cause === 'imageChanged' || (cause === 'probeFailed' && restartPolicyOf(seen.pod, run.name) !== 'Never');
   return {
     actions: [{ kind: 'endContainer', containerId: run.id, name: run.name, cause, mustRestart }],
-    againInMs: null,
+    againInMilliseconds: null,
   };
 }
 

@@ -3,7 +3,7 @@ import type { Container, Pod } from '../../apiserver/schemas/generated/types/api
 import { type ObservedContainer, roleOf } from './observed.ts';
 
 const firstBackOffMilliseconds = 10_000;
-const longestBackOffMilliseconds = 300_000;
+const maxBackOffMilliseconds = 300_000;
 /** If a container runs for at least this long, its back-off is reset. */
 const longRunMilliseconds = 600_000;
 
@@ -24,16 +24,16 @@ export function restartPolicyOf(pod: Pod, name: string): string {
  * before it. Runs of another image do not count.
  */
 export function shortRunsBefore(ended: ObservedContainer, { image = '' }: Container): number {
-  return ended.ranMs >= longRunMilliseconds || ended.wantedImage !== image ? 0 : ended.shortRuns + 1;
+  return ended.ranMilliseconds >= longRunMilliseconds || ended.wantedImage !== image ? 0 : ended.shortRuns + 1;
 }
 
 /** Returns the milliseconds until an ended container may restart. The first restart is immediate. */
 export function backOffLeft(ended: ObservedContainer, container: Container): number {
-  return Math.max(0, backOffOf(shortRunsBefore(ended, container)) - ended.endedForMs);
+  return Math.max(0, backOffOf(shortRunsBefore(ended, container)) - ended.endedForMilliseconds);
 }
 
 /** Returns the back-off pause after the given number of consecutive short runs. */
 export function backOffOf(shortRuns: number): number {
   if (shortRuns <= 1) return 0;
-  return Math.min(firstBackOffMilliseconds * 2 ** (shortRuns - 2), longestBackOffMilliseconds);
+  return Math.min(firstBackOffMilliseconds * 2 ** (shortRuns - 2), maxBackOffMilliseconds);
 }

@@ -18,7 +18,7 @@ import type { ExitCodes } from './exit-codes.ts';
 import type { PodDirectories } from './places.ts';
 import type { ShimGroups } from './shim-groups.ts';
 import type { StartSources } from './start-sources.ts';
-import type { Turns } from './turns.ts';
+import type { Semaphore } from './turns.ts';
 
 export interface PodActorParts {
   readonly engine: CriClient;
@@ -42,9 +42,9 @@ export interface PodActorParts {
   readonly images: Images;
   readonly grantDevices: GrantDevices | undefined;
   /** Limits how many sandboxes and containers start at the same time. */
-  readonly turns: Turns;
+  readonly startLimit: Semaphore;
   /** Limits how many sandboxes stop at the same time. */
-  readonly stopTurns: Turns;
+  readonly stopLimit: Semaphore;
   readonly node: () => {
     readonly hostAddresses: readonly string[];
     readonly allocatable: Readonly<Record<string, string>>;

@@ -9,7 +9,7 @@ import { type SecurityOptions, securityOf } from '../container/security.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { Image } from '../images/provide-image.ts';
 import { labelsOfContainer, shortRunsAnnotation, wantedImageAnnotation } from './labels.ts';
-import { logPath, type PodPlaces } from './places.ts';
+import { logPath, type PodPaths } from './places.ts';
 
 export interface ContainerStart extends SecurityOptions {
   readonly pod: Pod;
@@ -18,7 +18,7 @@ export interface ContainerStart extends SecurityOptions {
   readonly shortRuns: number;
   readonly image: Image;
   readonly environment: ReadonlyMap<string, string>;
-  readonly places: PodPlaces;
+  readonly paths: PodPaths;
   /** The mounts and block devices of the container's volumes. */
   readonly mounts: readonly CriDraft<'Mount'>[];
   readonly devices: readonly CriDraft<'Device'>[];
@@ -66,12 +66,12 @@ export function containerConfig(start: ContainerStart): CriDraft<'ContainerConfi
   };
 }
 
-function mountsOf({ container, restarts, places, mounts }: ContainerStart): readonly CriDraft<'Mount'>[] {
+function mountsOf({ container, restarts, paths, mounts }: ContainerStart): readonly CriDraft<'Mount'>[] {
   const isMounted = (path: string): boolean => mounts.some(({ containerPath }) => containerPath === path);
   const message = (container.terminationMessagePath ?? '/dev/termination-log').replace(/^\/?/, '/');
   const own = [
-    { containerPath: '/etc/hosts', hostPath: places.hostsFile },
-    { containerPath: message, hostPath: places.terminationMessage(container.name, restarts) },
+    { containerPath: '/etc/hosts', hostPath: paths.hostsFile },
+    { containerPath: message, hostPath: paths.terminationMessage(container.name, restarts) },
   ];
   return [...mounts, ...own.filter(({ containerPath }) => !isMounted(containerPath))];
 }

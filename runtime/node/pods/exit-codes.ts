@@ -10,11 +10,11 @@ import { readTextIfPresent } from '../../files/durable.ts';
 import type { Log } from '../../logging/log.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
 import { restartPolicyOf } from '../plan/restarts.ts';
-import { type PodDirectories, placesOf } from './places.ts';
-import { type ShimPlaces, savedExitCode, waitAtShim } from './shim-wait.ts';
+import { type PodDirectories, podPathsOf } from './places.ts';
+import { type ShimPaths, savedExitCode, waitAtShim } from './shim-wait.ts';
 
 export interface ExitCodesOptions {
-  readonly shims: ShimPlaces;
+  readonly shims: ShimPaths;
   readonly directories: PodDirectories;
   readonly log: Log;
   readonly signal: AbortSignal;
@@ -62,6 +62,6 @@ export class ExitCodes {
   }
 
   #fileOf(pod: Pod, name: string): string {
-    return path.join(placesOf(this.#options.directories, pod).directory, `exit-${name}`);
+    return path.join(podPathsOf(this.#options.directories, pod).directory, `exit-${name}`);
   }
 }

@@ -11,15 +11,15 @@ fe00::1\tip6-allnodes
 fe00::2\tip6-allrouters
 `;
 
-const longestLabel = 63;
+const maxLabel = 63;
 /** The kernel refuses a longer host name. */
-export const longestHostname = 64;
+export const maxHostname = 64;
 
 /**
  * Returns the pod's short name, and its name in the cluster's DNS. Without a subdomain, both are the same.
  */
 export function hostnamesOf({ metadata, spec }: Pod): { readonly short: string; readonly full: string } {
-  const short = spec?.hostname || (metadata?.name ?? '').slice(0, longestLabel).replace(/[-.]+$/, '');
+  const short = spec?.hostname || (metadata?.name ?? '').slice(0, maxLabel).replace(/[-.]+$/, '');
   return {
     short,
     full: spec?.subdomain ? `${short}.${spec.subdomain}.${metadata?.namespace}.svc.${zone}` : short,

@@ -5,7 +5,7 @@ import { cri } from '../engine/cri-messages.ts';
 import { podUidLabel } from './labels.ts';
 import { pacer } from './pace.ts';
 import { groupAnnotation, ShimGroups } from './shim-groups.ts';
-import { Turns } from './turns.ts';
+import { Semaphore } from './turns.ts';
 
 const podOf = (uid: string, more = {}): Pod => ({
   metadata: { uid, ...more },
@@ -46,14 +46,14 @@ t.test('pacer lets other work run between the steps of many pods', async (t) => 
 });
 
 t.test('Turns lets urgent operations overtake the waiting ones', async (t) => {
-  const turns = new Turns(1);
+  const startLimit = new Semaphore(1);
   const order: string[] = [];
   const note = (name: string) => async () => order.push(name);
   await Promise.all([
-    turns.take(note('a')),
-    turns.take(note('b')),
-    turns.takeFirst(note('c')),
-    turns.takeFirst(note('d')),
+    startLimit.take(note('a')),
+    startLimit.take(note('b')),
+    startLimit.takeFirst(note('c')),
+    startLimit.takeFirst(note('d')),
   ]);
   t.same(order, ['a', 'c', 'd', 'b']);
 });

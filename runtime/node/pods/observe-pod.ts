@@ -13,7 +13,7 @@ import { isPublished } from '../volumes/kubelet-layout.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import { showsObjects } from '../volumes/source-names.ts';
 import type { ExitCodes } from './exit-codes.ts';
-import { type PodDirectories, placesOf } from './places.ts';
+import { type PodDirectories, podPathsOf } from './places.ts';
 import type { PodEngine } from './pod-engine.ts';
 import type { StartProblems } from './problems.ts';
 import type { PodTokens } from './read-sources.ts';
@@ -45,17 +45,17 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const found = await podEngine.observe(uid);
   const pod = findPod(uid) ?? found.lostPod;
   if (pod === null) return null;
-  const places = placesOf(directories, pod);
+  const paths = podPathsOf(directories, pod);
   const declared = allContainersOf(pod);
   const corrected = found.containers.map((run) => parts.exits.complete(pod, run));
   const containers = (await parts.runs.complete(pod, corrected)).map((one) => {
     const container = declared.find(({ name }) => name === one.name);
     if (one.state !== 'exited') return one;
-    const mustRestart = existsSync(places.restartMark(one.name, one.restarts));
-    return { ...one, mustRestart, message: terminationMessage(one, container, places) };
+    const mustRestart = existsSync(paths.restartMark(one.name, one.restarts));
+    return { ...one, mustRestart, message: terminationMessage(one, container, paths) };
   });
   const { sandboxes } = found;
-  const hasFiles = existsSync(places.directory);
+  const hasFiles = existsSync(paths.directory);
   const refused = await parts.admission.decide(pod, hasFiles || sandboxes.length > 0);
   const hooks = startHooks.follow(uid, containers);
   // The probes of a container begin after its `postStart` hook has succeeded.
@@ -65,20 +65,20 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
     sandboxes,
     containers,
     hasFiles,
-    hasVolumes: isPublished(places) || places.volumeDirectories.some((directory) => existsSync(directory)),
+    hasVolumes: isPublished(paths) || paths.volumeDirectories.some((directory) => existsSync(directory)),
     probes: probes.follow(pod, probed, () =>
       addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []),
     ),
     startHooks: hooks,
     problems: problems.of(pod),
-    refreshInMs: refreshInMs(parts, pod),
+    refreshInMilliseconds: refreshInMilliseconds(parts, pod),
     end: parts.podEnds.of(pod) ?? endByShutdown(directories, pod) ?? refused,
-    deadlineInMs: parts.podEnds.inMs(pod),
+    deadlineInMilliseconds: parts.podEnds.inMilliseconds(pod),
   };
 }
 
-function refreshInMs({ sources, tokens, volumes }: PodObserverParts, pod: Pod): number | null {
+function refreshInMilliseconds({ sources, tokens, volumes }: PodObserverParts, pod: Pod): number | null {
   if (!volumes.knows(pod.metadata?.uid ?? '')) return 0;
   if (!(pod.spec?.volumes ?? []).some(showsObjects)) return null;
-  return sources.isStale(pod) ? 0 : tokens.renewInMs(pod.metadata?.uid ?? '');
+  return sources.isStale(pod) ? 0 : tokens.renewInMilliseconds(pod.metadata?.uid ?? '');
 }

@@ -11,7 +11,7 @@ export interface PodDirectories {
   readonly kubelet: string;
 }
 
-export interface PodPlaces {
+export interface PodPaths {
   /** The directory for all files of the pod except its logs. It is removed together with the pod. */
   readonly directory: string;
   readonly logs: string;
@@ -31,7 +31,7 @@ export interface PodPlaces {
   readonly restartMark: (container: string, restarts: number) => string;
 }
 
-export function placesOf({ pods, logs, kubelet }: PodDirectories, { metadata }: Pod): PodPlaces {
+export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }: Pod): PodPaths {
   const { name = '', namespace = '', uid = '' } = metadata ?? {};
   const directory = path.join(pods, uid);
   const volumes = path.join(directory, 'volumes');

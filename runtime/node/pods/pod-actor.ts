@@ -10,7 +10,7 @@ import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } 
 import type { PodAction } from '../plan/plan-pod.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import type { PodActorParts } from './actor-parts.ts';
-import { logPath, type PodPlaces, placesOf } from './places.ts';
+import { logPath, type PodPaths, podPathsOf } from './places.ts';
 import { startContainer } from './start-container.ts';
 import { startSandbox } from './start-sandbox.ts';
 
@@ -23,7 +23,7 @@ type EndContainer = Extract<PodAction, { readonly kind: 'endContainer' }>;
 export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: PodAction): Promise<void> {
   const { engine, api, directories } = parts;
   const { pod } = seen;
-  const places = placesOf(directories, pod);
+  const paths = podPathsOf(directories, pod);
   switch (action.kind) {
     case 'startSandbox':
       return await startSandbox(parts, pod, action.attempt);
@@ -34,19 +34,19 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
     case 'refreshVolumes':
       return refresh(parts, seen);
     case 'stopSandbox':
-      await parts.stopTurns.take(() => engine.stopPodSandbox({ podSandboxId: action.sandboxId }));
+      await parts.stopLimit.take(() => engine.stopPodSandbox({ podSandboxId: action.sandboxId }));
       return;
     case 'removeSandbox':
       await engine.removePodSandbox({ podSandboxId: action.sandboxId });
       removeRuns(
-        places,
+        paths,
         seen.containers.filter(({ sandboxId }) => sandboxId === action.sandboxId),
       );
       return;
     case 'removeContainer':
       await engine.removeContainer({ containerId: action.containerId });
       removeRuns(
-        places,
+        paths,
         seen.containers.filter(({ id }) => id === action.containerId),
       );
       return;
@@ -54,20 +54,20 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
       await engine.removeContainer({ containerId: action.containerId });
       return;
     case 'removeVolumes':
-      await unpublishPod(places, parts.ask);
-      for (const directory of places.volumeDirectories)
+      await unpublishPod(paths, parts.ask);
+      for (const directory of paths.volumeDirectories)
         await parts.ask({ operation: 'remove', path: directory, unmount: true });
       return;
     case 'removeFiles':
-      await unpublishPod(places, parts.ask);
-      await parts.ask({ operation: 'remove', path: places.directory, unmount: true });
+      await unpublishPod(paths, parts.ask);
+      await parts.ask({ operation: 'remove', path: paths.directory, unmount: true });
       await removeGroup(parts, pod);
-      rmSync(places.logs, { recursive: true, force: true });
+      rmSync(paths.logs, { recursive: true, force: true });
       return;
     case 'removeObject': {
       const { uid = '', name = '', namespace = '' } = pod.metadata ?? {};
-      const place = { ...resources.pods, name, namespace };
-      await api.remove(place, { uid, graceSeconds: 0 }).catch(ignoreMissing);
+      const ref = { ...resources.pods, name, namespace };
+      await api.remove(ref, { uid, graceSeconds: 0 }).catch(ignoreMissing);
     }
   }
 }
@@ -99,7 +99,7 @@ async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
 
 /** Removes the logs and the termination messages of runs whose containers were removed. */
 function removeRuns(
-  { logs, terminationMessage, restartMark }: PodPlaces,
+  { logs, terminationMessage, restartMark }: PodPaths,
   runs: readonly ObservedContainer[],
 ): void {
   for (const { name, restarts } of runs) {
@@ -117,7 +117,7 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
   const run = seen.containers.find(({ id }) => id === containerId);
   // The mark is a file, so that a hung Job does not count as complete if the agent restarts meanwhile.
   if (mustRestart && run !== undefined)
-    writeFileSync(placesOf(parts.directories, pod).restartMark(name, run.restarts), '');
+    writeFileSync(podPathsOf(parts.directories, pod).restartMark(name, run.restarts), '');
   const probe = seen.probes.get(containerId)?.started === false ? 'startup' : 'liveness';
   const container = allContainersOf(pod).find((one) => one.name === name) ?? null;
   const messages = {

@@ -36,14 +36,14 @@ export function openPodEngine(client: CriClient, now: () => number): PodEngine {
   /** The final states of ended containers, and the times at which this agent first saw them. */
   const ended = new Map<
     string,
-    { readonly status: CriMessage<'ContainerStatus'>; readonly seenMs: number }
+    { readonly status: CriMessage<'ContainerStatus'>; readonly seenMilliseconds: number }
   >();
   const statusOf = async (id: string): Promise<ObservedContainer | null> => {
     const known = ended.get(id);
-    if (known !== undefined) return containerOf(known.status, now() - known.seenMs);
+    if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds);
     const { status } = await client.containerStatus({ containerId: id }).catch(ifMissing({ status: null }));
     if (status === null) return null;
-    if (status.state === cri.containerState.exited) ended.set(id, { status, seenMs: now() });
+    if (status.state === cri.containerState.exited) ended.set(id, { status, seenMilliseconds: now() });
     return containerOf(status, 0);
   };
   return {
@@ -106,12 +106,12 @@ async function sandboxOf(client: CriClient, podSandboxId: string): Promise<reado
  * Returns the duration of a run. On many small machines, the clock begins in 1970 and is set later. A run
  * would then seem to last for decades, so the result is limited to the machine's uptime.
  */
-function ranMs({ startedAt, finishedAt }: CriMessage<'ContainerStatus'>): number {
+function ranMilliseconds({ startedAt, finishedAt }: CriMessage<'ContainerStatus'>): number {
   if (startedAt === 0) return 0;
   return Math.min((finishedAt - startedAt) / nanosecondsPerMillisecond, os.uptime() * 1000);
 }
 
-function containerOf(status: CriMessage<'ContainerStatus'>, endedForMs: number): ObservedContainer {
+function containerOf(status: CriMessage<'ContainerStatus'>, endedForMilliseconds: number): ObservedContainer {
   const isLost = status.state === cri.containerState.unknown;
   const state = abandonedStart.test(status.message)
     ? 'created'
@@ -127,10 +127,10 @@ function containerOf(status: CriMessage<'ContainerStatus'>, endedForMs: number):
     exitCode: isLost ? unseenExitCode : status.exitCode,
     reason: isLost ? 'ContainerStatusUnknown' : status.reason,
     message: status.message,
-    startedMs: millisecondsOf(Number(status.startedAt)),
-    finishedMs: millisecondsOf(Number(status.finishedAt)),
-    ranMs: ranMs(status),
-    endedForMs,
+    startedMilliseconds: millisecondsOf(Number(status.startedAt)),
+    finishedMilliseconds: millisecondsOf(Number(status.finishedAt)),
+    ranMilliseconds: ranMilliseconds(status),
+    endedForMilliseconds,
     image: status.image?.image ?? '',
     imageId: status.imageRef,
     wantedImage: status.annotations[wantedImageAnnotation] ?? '',

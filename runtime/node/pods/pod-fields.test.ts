@@ -32,8 +32,8 @@ t.test('the agent acts on the fields of pods', { skip: whyNoContainers() }, asyn
     await node.create('target', ['sleep', '600']);
     await node.untilPhase('target', 'Running');
     const debug = { name: 'debug', image, command: ['ps'], targetContainerName: 'main', securityContext };
-    const place = { ...resources.pods, namespace: 'd', name: 'target', subresource: 'ephemeralcontainers' };
-    await node.api.patch(place, { kind: 'merge', body: { spec: { ephemeralContainers: [debug] } } });
+    const ref = { ...resources.pods, namespace: 'd', name: 'target', subresource: 'ephemeralcontainers' };
+    await node.api.patch(ref, { kind: 'merge', body: { spec: { ephemeralContainers: [debug] } } });
     const log = () => readFileSync(path.join(links, linksOf('target_d_debug')[0] ?? ''), 'utf8');
     await until('the log lists the target', async () => log().includes('sleep 600'), 20);
     t.match(linksOf('target_d_main'), [/^target_d_main-[0-9a-f]{64}\.log$/]);

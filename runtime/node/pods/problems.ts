@@ -10,7 +10,7 @@ interface Remembered {
   /** The container's image at the time. A new image is tried at once. */
   readonly image: string | undefined;
   readonly tries: number;
-  readonly againAtMs: number;
+  readonly againAtMilliseconds: number;
 }
 
 /**
@@ -18,7 +18,7 @@ interface Remembered {
  * time, and the check is cheap. The pause doubles with each try.
  */
 const configurationMilliseconds = 1_000;
-const longestConfigurationMilliseconds = 30_000;
+const maxConfigurationMilliseconds = 30_000;
 
 export class StartProblems {
   readonly #byPod = new Map<string, Map<string, Remembered>>();
@@ -36,11 +36,11 @@ export class StartProblems {
     const tries = (ofPod.get(name)?.tries ?? 0) + 1;
     const isConfiguration = reason === 'CreateContainerConfigError' || reason === 'FailedMount';
     const pause = isConfiguration
-      ? Math.min(configurationMilliseconds * 2 ** (tries - 1), longestConfigurationMilliseconds)
+      ? Math.min(configurationMilliseconds * 2 ** (tries - 1), maxConfigurationMilliseconds)
       : backOffOf(tries + 1);
     this.#byPod.set(
       uid,
-      ofPod.set(name, { reason, message, image: imageOf(pod, name), tries, againAtMs: this.#now() + pause }),
+      ofPod.set(name, { reason, message, image: imageOf(pod, name), tries, againAtMilliseconds: this.#now() + pause }),
     );
   }
 
@@ -49,10 +49,10 @@ export class StartProblems {
     for (const [name, { image }] of this.#byPod.get(uid) ?? [])
       if (image !== imageOf(pod, name)) this.forget(uid, name);
     const described = [...(this.#byPod.get(uid) ?? [])].map(([name, one]): [string, StartProblem] => {
-      const againInMs = Math.max(0, one.againAtMs - this.#now());
+      const againInMilliseconds = Math.max(0, one.againAtMilliseconds - this.#now());
       const isPull = one.reason === 'ErrImagePull' && one.tries > 1;
       const text = isPull ? `Back-off pulling image "${one.image}": ${one.message}` : one.message;
-      return [name, { reason: isPull ? 'ImagePullBackOff' : one.reason, message: text, againInMs }];
+      return [name, { reason: isPull ? 'ImagePullBackOff' : one.reason, message: text, againInMilliseconds }];
     });
     return new Map(described);
   }

@@ -12,18 +12,18 @@ t.test('PodTokens renews a token before it expires, and at least once a day', as
   const post = async () => ({ status: { token: `token ${++count}` } });
   const tokens = new PodTokens({ post } as unknown as ApiClient, clock.now);
   const pod: Pod = { metadata: { uid: 'u', name: 'p', namespace: 'd' } };
-  t.equal(tokens.renewInMs('u'), null);
+  t.equal(tokens.renewInMilliseconds('u'), null);
   const short = { path: 'short', expirationSeconds: 1000 };
   t.equal(await tokens.get(pod, short), 'token 1');
-  t.equal(tokens.renewInMs('u'), 800_000);
+  t.equal(tokens.renewInMilliseconds('u'), 800_000);
   await clock.advance(799_000);
   t.equal(await tokens.get(pod, short), 'token 1');
   await clock.advance(1_000);
-  t.equal(tokens.renewInMs('u'), 0);
+  t.equal(tokens.renewInMilliseconds('u'), 0);
   t.equal(await tokens.get(pod, short), 'token 2');
   tokens.forget('u');
   await tokens.get(pod, { path: 'long', expirationSeconds: 10_000_000 });
-  t.equal(tokens.renewInMs('u'), 86_400_000);
+  t.equal(tokens.renewInMilliseconds('u'), 86_400_000);
 });
 
 t.test(
@@ -36,7 +36,7 @@ t.test(
     const pod: Pod = { metadata: { uid: 'u', name: 'p', namespace: 'd' } };
     const projection = { path: 'token', expirationSeconds: 1000 };
     t.equal(await tokens.get(pod, projection), null);
-    t.equal(tokens.renewInMs('u'), 30_000);
+    t.equal(tokens.renewInMilliseconds('u'), 30_000);
     await clock.advance(30_000);
     post = async () => ({ status: { token: 'first' } });
     t.equal(await tokens.get(pod, projection), 'first');
@@ -52,15 +52,15 @@ t.test(
 
 t.test('expireTokens renews a token when its key is dropped, or the clock is set', async (t) => {
   const fake = fakeClock();
-  let [stepMs, keys] = [0, ['old']];
-  const clock = { ...fake, wallNow: () => fake.wallNow() + stepMs };
+  let [stepMilliseconds, keys] = [0, ['old']];
+  const clock = { ...fake, wallNow: () => fake.wallNow() + stepMilliseconds };
   const header = () => Buffer.from(JSON.stringify({ kid: keys[0] })).toString('base64url');
   const post = async () => ({ status: { token: `${header()}.e30.AA` } });
   const tokens = new PodTokens({ post } as unknown as ApiClient, clock.now);
   const changed: string[] = [];
   const { signal } = new AbortController();
   void expireTokens({ tokens, keyIds: () => keys, onChange: (uid) => changed.push(uid), clock, signal });
-  for (const [nextKeys, nextStepMs, isDue] of [
+  for (const [nextKeys, nextStepMilliseconds, isDue] of [
     [['new', 'old'], 0, false],
     [['new'], 0, true],
     [['new'], 1e7, true],
@@ -68,9 +68,9 @@ t.test('expireTokens renews a token when its key is dropped, or the clock is set
     [['new'], 500, false],
   ] as const) {
     await tokens.get({ metadata: { uid: 'u' } }, { path: 'token' });
-    [stepMs, keys] = [nextStepMs, [...nextKeys]];
+    [stepMilliseconds, keys] = [nextStepMilliseconds, [...nextKeys]];
     await clock.advance(30_000);
     t.same(changed.splice(0), isDue ? ['u'] : []);
-    t.equal(tokens.renewInMs('u') === 0, isDue);
+    t.equal(tokens.renewInMilliseconds('u') === 0, isDue);
   }
 });

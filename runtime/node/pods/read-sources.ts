@@ -8,9 +8,9 @@ import { ConfigError } from '../container/config-error.ts';
 import type { FileSources, TokenProjection } from '../volumes/plan-files.ts';
 import { namesInVariables, namesInVolumes } from '../volumes/source-names.ts';
 
-/** A token is renewed after this fraction of its lifetime, but at the latest after `longestMilliseconds`. */
+/** A token is renewed after this fraction of its lifetime, but at the latest after `maxMilliseconds`. */
 const renewShare = 0.8;
-const longestMilliseconds = 24 * 60 * 60 * 1000;
+const maxMilliseconds = 24 * 60 * 60 * 1000;
 /** The default lifetime of a token, the same as in upstream Kubernetes. */
 const defaultSeconds = 3_607;
 /** If the service account is missing, the next request follows after this time. */
@@ -19,7 +19,7 @@ const missingMilliseconds = 30_000;
 interface KnownToken {
   /** Null if no token was issued yet, because the service account is missing. */
   readonly text: string | null;
-  readonly renewAtMs: number;
+  readonly renewAtMilliseconds: number;
 }
 
 interface TokenGrant {
@@ -46,16 +46,16 @@ export class PodTokens {
     const { name = '', namespace = '', uid = '' } = metadata ?? {};
     const key = [uid, audience, path].join('\0');
     const known = this.#known.get(key);
-    if (known !== undefined && this.#now() < known.renewAtMs) return known.text;
+    if (known !== undefined && this.#now() < known.renewAtMilliseconds) return known.text;
     const seconds = Number(expirationSeconds ?? defaultSeconds);
-    const place = {
+    const ref = {
       ...resources.serviceAccounts,
       namespace,
       name: spec?.serviceAccountName ?? 'default',
       subresource: 'token',
     };
     const answer = await this.#client
-      .post(place, {
+      .post(ref, {
         kind: 'TokenRequest',
         apiVersion: 'authentication.k8s.io/v1',
         metadata: {},
@@ -68,31 +68,31 @@ export class PodTokens {
       .catch(ignoreMissing);
     if (answer === null) {
       const last = known?.text ?? null;
-      this.#known.set(key, { text: last, renewAtMs: this.#now() + missingMilliseconds });
+      this.#known.set(key, { text: last, renewAtMilliseconds: this.#now() + missingMilliseconds });
       return last;
     }
     const { token: text } = answer.status as { readonly token: string };
     // The server may return a token with a shorter lifetime than requested.
     const { expirationSeconds: granted = seconds } = (answer.spec ?? {}) as TokenGrant;
-    const lastsMs = Math.min(Number(granted) * 1000 * renewShare, longestMilliseconds);
-    this.#known.set(key, { text, renewAtMs: this.#now() + lastsMs });
+    const lastsMilliseconds = Math.min(Number(granted) * 1000 * renewShare, maxMilliseconds);
+    this.#known.set(key, { text, renewAtMilliseconds: this.#now() + lastsMilliseconds });
     return text;
   }
 
   /** Returns the milliseconds until a token of the pod must be renewed; null if the pod has no tokens. */
-  renewInMs(uid: string): number | null {
+  renewInMilliseconds(uid: string): number | null {
     const own = [...this.#known].filter(([key]) => key.startsWith(`${uid}\0`));
     if (own.length === 0) return null;
-    return Math.max(0, Math.min(...own.map(([, { renewAtMs }]) => renewAtMs)) - this.#now());
+    return Math.max(0, Math.min(...own.map(([, { renewAtMilliseconds }]) => renewAtMilliseconds)) - this.#now());
   }
 
   /** Makes the matching tokens due for renewal. Returns the UIDs of their pods. */
   expire(matches: (token: string) => boolean): readonly string[] {
-    const nowMs = this.#now();
+    const nowMilliseconds = this.#now();
     const found = [...this.#known].filter(
-      ([, { text, renewAtMs }]) => renewAtMs > nowMs && text !== null && matches(text),
+      ([, { text, renewAtMilliseconds }]) => renewAtMilliseconds > nowMilliseconds && text !== null && matches(text),
     );
-    for (const [key, { text }] of found) this.#known.set(key, { text, renewAtMs: nowMs });
+    for (const [key, { text }] of found) this.#known.set(key, { text, renewAtMilliseconds: nowMilliseconds });
     return found.map(([key]) => key.slice(0, key.indexOf('\0')));
   }
 

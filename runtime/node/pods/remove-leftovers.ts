@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { AskHelper } from '../helper.ts';
 import { namesIn } from '../logs/log-files.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
-import { type PodDirectories, placesOf } from './places.ts';
+import { type PodDirectories, podPathsOf } from './places.ts';
 
 /**
  * The form of a UID that the API server makes. Other names are never removed, because the same directory also
@@ -26,9 +26,9 @@ export async function removeLeftovers(
   // The UID can come from the labels of a container that another program has made.
   if (!uidPattern.test(uid)) return;
   const { logs } = directories;
-  const places = placesOf(directories, { metadata: { uid } });
-  await unpublishPod(places, ask);
-  if (existsSync(places.directory)) await ask({ operation: 'remove', path: places.directory, unmount: true });
+  const paths = podPathsOf(directories, { metadata: { uid } });
+  await unpublishPod(paths, ask);
+  if (existsSync(paths.directory)) await ask({ operation: 'remove', path: paths.directory, unmount: true });
   for (const name of namesIn(logs))
     if (name.endsWith(`_${uid}`)) rmSync(path.join(logs, name), { recursive: true, force: true });
 }

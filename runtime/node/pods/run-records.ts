@@ -9,7 +9,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import { RecordFile } from '../../files/record-file.ts';
 import { allContainersOf, lastRun, type ObservedContainer } from '../plan/observed.ts';
 import { isFinal } from '../plan/phase.ts';
-import { type PodDirectories, placesOf } from './places.ts';
+import { type PodDirectories, podPathsOf } from './places.ts';
 
 const schema = z.array(
   z.object({
@@ -20,8 +20,8 @@ const schema = z.array(
     state: z.enum(['created', 'running', 'exited']),
     exitCode: z.number(),
     reason: z.string(),
-    startedMs: z.number(),
-    finishedMs: z.number(),
+    startedMilliseconds: z.number(),
+    finishedMilliseconds: z.number(),
     image: z.string(),
     imageId: z.string(),
     wantedImage: z.string(),
@@ -45,7 +45,7 @@ export class RunRecords {
     const { uid = '', deletionTimestamp } = pod.metadata ?? {};
     const file =
       this.#files.get(uid) ??
-      new RecordFile(path.join(placesOf(this.#directories, pod).directory, 'runs.json'), schema);
+      new RecordFile(path.join(podPathsOf(this.#directories, pod).directory, 'runs.json'), schema);
     this.#files.set(uid, file);
     const recorded = file.value ?? [];
     const known = found.map((run) => withRecordedEnd(run, recorded));
@@ -79,7 +79,7 @@ function lostRuns(found: readonly ObservedContainer[], recorded: Runs): readonly
       ...(run.state === 'running' ? lostEnd : {}),
       message: '',
       shortRuns: 0,
-      ranMs: 0,
-      endedForMs: 0,
+      ranMilliseconds: 0,
+      endedForMilliseconds: 0,
     }));
 }

@@ -6,7 +6,7 @@ import { cgroupOf } from '../container/pod-groups.ts';
 import { namespacesOf, supplementalGroupsOf } from '../container/security.ts';
 import { type CriDraft, cri } from '../engine/cri-messages.ts';
 import { allContainersOf, type ObservedSandbox } from '../plan/observed.ts';
-import { hostnamesOf, longestHostname, wantedHostname } from './hosts-file.ts';
+import { hostnamesOf, maxHostname, wantedHostname } from './hosts-file.ts';
 import { graceAnnotation, labelsOfPod } from './labels.ts';
 import { groupAnnotation } from './shim-groups.ts';
 
@@ -24,7 +24,7 @@ export function sandboxConfig(
   const hostname = wantedHostname(pod);
   return {
     metadata: { name, namespace, uid, attempt },
-    hostname: hostname.length > longestHostname ? hostnamesOf(pod).short : hostname,
+    hostname: hostname.length > maxHostname ? hostnamesOf(pod).short : hostname,
     logDirectory,
     dnsConfig,
     labels: { ...pod.metadata?.labels, ...labelsOfPod(pod) },

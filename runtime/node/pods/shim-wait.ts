@@ -9,7 +9,7 @@ import path from 'node:path';
 import { plainMessages } from '../../encoding/message-table.ts';
 import { readTextIfPresent } from '../../files/durable.ts';
 
-export interface ShimPlaces {
+export interface ShimPaths {
   /** containerd's `state` directory. */
   readonly state: string;
   /** The root directory of the shims, as this process sees it. */
@@ -29,7 +29,7 @@ const requestType = 1;
 
 /** Returns null if the shim does not know the container. Rejects if the shim cannot be reached. */
 export async function waitAtShim(
-  { state, root }: ShimPlaces,
+  { state, root }: ShimPaths,
   id: string,
   signal: AbortSignal,
 ): Promise<number | null> {
@@ -59,7 +59,7 @@ export async function waitAtShim(
 }
 
 /** Returns the exit code that was saved before containerd started (`image/native/source/exits/`), or null. */
-export function savedExitCode({ state }: ShimPlaces, id: string): number | null {
+export function savedExitCode({ state }: ShimPaths, id: string): number | null {
   const file = path.join(state, 'trivet-exits', id);
   return existsSync(file) ? exitCodeIn(readFileSync(file)) : null;
 }

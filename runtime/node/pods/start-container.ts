@@ -21,7 +21,7 @@ import {
 import type { PodActorParts } from './actor-parts.ts';
 import { containerConfig } from './container-config.ts';
 import { hostsFile } from './hosts-file.ts';
-import { placesOf } from './places.ts';
+import { podPathsOf } from './places.ts';
 import { StartError } from './start-error.ts';
 import { sandboxOnThisMachine } from './start-sandbox.ts';
 
@@ -52,7 +52,7 @@ export async function startContainer(
   const context = await gather(parts, start).catch(toStartError);
   const grants = (await parts.grantDevices?.(pod, action.container)) ?? [];
   // Containers go before sandboxes. Otherwise, the first of many pods would wait for all their sandboxes.
-  await parts.turns.takeFirst(async () => {
+  await parts.startLimit.takeFirst(async () => {
     try {
       const config = await configure(parts, start, context, image).catch(toStartError);
       await run(parts, start, withDevices(config, grants));
@@ -74,7 +74,7 @@ async function gather(
   return {
     pod,
     container,
-    places: placesOf(parts.directories, pod),
+    paths: podPathsOf(parts.directories, pod),
     volumes: await parts.volumes.provide(pod, sources, 'container'),
     environment: environmentOf(pod, container, sources, { hostAddresses, podAddresses, allocatable }),
     ask: parts.ask,
@@ -88,10 +88,10 @@ async function configure(
   context: MountContext,
   image: Image,
 ): Promise<CriDraft<'ContainerConfig'>> {
-  const { pod, container, places } = context;
+  const { pod, container, paths } = context;
   const { machine, allocatable } = node();
-  putFile(places.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
-  putFile(places.terminationMessage(container.name, restarts), '', 0o666);
+  putFile(paths.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
+  putFile(paths.terminationMessage(container.name, restarts), '', 0o666);
   return containerConfig({
     ...context,
     restarts,
@@ -117,7 +117,7 @@ async function run(
   const { dnsAddress, hostAddresses } = parts.node();
   // The engine allows a privileged container by this configuration, not by the one that started the sandbox.
   // So a privileged ephemeral container can join any pod.
-  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, placesOf(directories, pod).logs, dnsAddress);
+  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, podPathsOf(directories, pod).logs, dnsAddress);
   const { containerId } = await engine
     .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
     .catch((error: unknown) => {

@@ -10,8 +10,8 @@ import { groupsFor } from '../container/pod-groups.ts';
 import { withProcessLimits } from '../container/process-limits.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { PodActorParts } from './actor-parts.ts';
-import { longestHostname, wantedHostname } from './hosts-file.ts';
-import { placesOf } from './places.ts';
+import { maxHostname, wantedHostname } from './hosts-file.ts';
+import { podPathsOf } from './places.ts';
 import { type SandboxIdentity, sandboxConfig } from './sandbox-config.ts';
 import { StartError } from './start-error.ts';
 
@@ -19,27 +19,27 @@ import { StartError } from './start-error.ts';
 export async function startSandbox(parts: PodActorParts, pod: Pod, attempt: number): Promise<void> {
   const { engine, api, directories, ask } = parts;
   const { machine, allocatable, dnsAddress } = parts.node();
-  const places = placesOf(directories, pod);
-  mkdirSync(places.admittedMark, { recursive: true, mode: 0o750 });
-  mkdirSync(places.logs, { recursive: true });
+  const paths = podPathsOf(directories, pod);
+  mkdirSync(paths.admittedMark, { recursive: true, mode: 0o750 });
+  mkdirSync(paths.logs, { recursive: true });
   // The umask has removed permissions, but log collectors without root rights must be able to read the logs.
-  chmodSync(places.logs, 0o755);
+  chmodSync(paths.logs, 0o755);
   parts.sources.follow(pod);
   await parts.volumes.provide(pod, await parts.startSources.read(pod, parts.services()), 'sandbox');
   const groups = machine.hasUnifiedGroups ? groupsFor(pod, parts.pods(), allocatable) : [];
   const shimGroup = await parts.shims.join(pod);
-  const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, places.logs, dnsAddress);
+  const config = sandboxOnThisMachine(pod, { attempt, shimGroup }, paths.logs, dnsAddress);
   try {
-    if (wantedHostname(pod).length > longestHostname)
+    if (wantedHostname(pod).length > maxHostname)
       parts.earlier.refuse(
         pod,
-        `the FQDN ${wantedHostname(pod)} is too long for setHostnameAsFQDN: shorten it to ${longestHostname} characters`,
+        `the FQDN ${wantedHostname(pod)} is too long for setHostnameAsFQDN: shorten it to ${maxHostname} characters`,
       );
     for (const group of withProcessLimits(groups, machine, parts.earlier.has(pod)))
       await ask({ operation: 'makeCgroup', ...group });
     await parts.ceilings?.limit(pod);
     const runtimeHandler = await handlerOf(api, pod);
-    await parts.turns.take(() => engine.runPodSandbox({ config, runtimeHandler }));
+    await parts.startLimit.take(() => engine.runPodSandbox({ config, runtimeHandler }));
   } catch (error) {
     throw new StartError('FailedCreatePodSandBox', `Failed to create pod sandbox: ${messageOf(error)}`);
   }

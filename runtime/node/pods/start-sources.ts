@@ -30,7 +30,7 @@ export class StartSources {
    * For each pod whose objects were read before: until this time, its starts use the copy without asking the
    * API.
    */
-  readonly #outageUntilMs = new Map<string, number>();
+  readonly #outageUntilMilliseconds = new Map<string, number>();
 
   constructor(options: StartSourcesOptions) {
     this.#options = options;
@@ -41,7 +41,7 @@ export class StartSources {
     const { copy, clock, sources, log } = this.#options;
     const { uid = '', namespace, name } = pod.metadata ?? {};
     try {
-      if (clock.now() >= (this.#outageUntilMs.get(uid) ?? 0)) return await this.renew(pod, services);
+      if (clock.now() >= (this.#outageUntilMilliseconds.get(uid) ?? 0)) return await this.renew(pod, services);
     } catch (error) {
       if (!isOutage(error)) throw error;
     }
@@ -67,18 +67,18 @@ export class StartSources {
     };
     const reading = readSources(copy.recording(api), { get }, pod, services);
     // A new pod gains nothing by giving up early.
-    const hasCopy = this.#outageUntilMs.has(uid) || copy.state === 'inUse';
+    const hasCopy = this.#outageUntilMilliseconds.has(uid) || copy.state === 'inUse';
     try {
       const sources = await (hasCopy ? withApiLimit(clock, reading) : reading);
-      this.#outageUntilMs.set(uid, 0);
+      this.#outageUntilMilliseconds.set(uid, 0);
       return sources;
     } catch (error) {
-      if (hasCopy && isOutage(error)) this.#outageUntilMs.set(uid, clock.now() + outageMilliseconds);
+      if (hasCopy && isOutage(error)) this.#outageUntilMilliseconds.set(uid, clock.now() + outageMilliseconds);
       throw error;
     }
   }
 
   forget(uid: string): void {
-    this.#outageUntilMs.delete(uid);
+    this.#outageUntilMilliseconds.delete(uid);
   }
 }

@@ -13,7 +13,7 @@ import { ContainerEnds } from '../hooks/end-containers.ts';
 import { allContainersOf, type PodEnd } from '../plan/observed.ts';
 import { endRank } from '../plan/plan-end.ts';
 import { podUidLabel } from './labels.ts';
-import { type PodDirectories, placesOf } from './places.ts';
+import { type PodDirectories, podPathsOf } from './places.ts';
 
 export interface StopPodsOptions {
   readonly engine: CriClient;
@@ -35,17 +35,17 @@ const defaultGraceSeconds = 30;
 export async function stopPods(options: StopPodsOptions): Promise<void> {
   const { pods, clock, limitMilliseconds, log } = options;
   const isCritical = ({ spec }: Pod): boolean => (spec?.priority ?? 0) >= criticalPriority;
-  const endMs = clock.now() + limitMilliseconds;
+  const endMilliseconds = clock.now() + limitMilliseconds;
   log.info({ pods: pods.length }, 'the machine is shutting down: stopping its pods');
   await stopSome(
     options,
     pods.filter((pod) => !isCritical(pod)),
     limitMilliseconds * ordinaryShare,
   );
-  await stopSome(options, pods.filter(isCritical), endMs - clock.now());
+  await stopSome(options, pods.filter(isCritical), endMilliseconds - clock.now());
 }
 
-async function stopSome(options: StopPodsOptions, pods: readonly Pod[], limitMs: number): Promise<void> {
+async function stopSome(options: StopPodsOptions, pods: readonly Pod[], waitMilliseconds: number): Promise<void> {
   const { engine, directories, clock, log } = options;
   const ending = new AbortController();
   const state = { state: cri.containerState.running };
@@ -72,17 +72,17 @@ async function stopSome(options: StopPodsOptions, pods: readonly Pod[], limitMs:
       name,
       container: allContainersOf(pod).find((one) => one.name === name) ?? null,
       host: pod.status?.podIP ?? '127.0.0.1',
-      graceSeconds: Math.min(graceSeconds, limitMs / 1000),
+      graceSeconds: Math.min(graceSeconds, waitMilliseconds / 1000),
       isWholePod: true,
       message: '',
     });
   }
-  await Promise.race([allEnded, pause(clock, limitMs, ending.signal)]);
+  await Promise.race([allEnded, pause(clock, waitMilliseconds, ending.signal)]);
   ending.abort();
 }
 
 function markOf(directories: PodDirectories, pod: Pod): string {
-  return path.join(placesOf(directories, pod).directory, 'stopped-by-shutdown');
+  return path.join(podPathsOf(directories, pod).directory, 'stopped-by-shutdown');
 }
 
 /**

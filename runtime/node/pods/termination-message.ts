@@ -8,13 +8,13 @@ import path from 'node:path';
 import type { Container } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { textOfLog } from '../logs/log-line.ts';
 import type { ObservedContainer } from '../plan/observed.ts';
-import { logPath, type PodPlaces } from './places.ts';
+import { logPath, type PodPaths } from './places.ts';
 
-const longestMessage = 4_096;
-const longestLogEnd = 2_048;
-const mostLogLines = 80;
+const maxMessage = 4_096;
+const maxLogEnd = 2_048;
+const maxLogLines = 80;
 /**
- * The number of bytes to read from the log. This is more than `longestLogEnd`, because each line of the log
+ * The number of bytes to read from the log. This is more than `maxLogEnd`, because each line of the log
  * also contains a timestamp.
  */
 const readLogBytes = 16 * 1024;
@@ -23,16 +23,16 @@ const readLogBytes = 16 * 1024;
 export function terminationMessage(
   { exitCode, message, name, restarts }: ObservedContainer,
   container: Container | undefined,
-  places: PodPlaces,
+  paths: PodPaths,
 ): string {
-  const written = readEnd(places.terminationMessage(name, restarts), longestMessage);
+  const written = readEnd(paths.terminationMessage(name, restarts), maxMessage);
   if (written !== '') return written;
   if (message !== '' || exitCode === 0 || container?.terminationMessagePolicy !== 'FallbackToLogsOnError')
     return message;
-  const log = readEnd(path.join(places.logs, logPath(name, restarts)), readLogBytes);
+  const log = readEnd(path.join(paths.logs, logPath(name, restarts)), readLogBytes);
   const lines = textOfLog(log).split('\n');
-  return Buffer.from(lines.slice(-mostLogLines - 1).join('\n'))
-    .subarray(-longestLogEnd)
+  return Buffer.from(lines.slice(-maxLogLines - 1).join('\n'))
+    .subarray(-maxLogEnd)
     .toString();
 }
 

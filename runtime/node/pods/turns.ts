@@ -1,5 +1,5 @@
 /** Limits how many operations run at the same time. The others wait in the order of their arrival. */
-export class Turns {
+export class Semaphore {
   readonly #waiting: (() => void)[] = [];
   readonly #urgent: (() => void)[] = [];
   #free: number;

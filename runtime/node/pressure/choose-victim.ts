@@ -10,9 +10,9 @@ export interface PodUse {
 
 export interface Usefulness {
   /** A pod that uses less is not worth evicting. */
-  readonly leastBytes: number;
+  readonly minBytes: number;
   /** If the larger pods together use less, something else causes the shortage. */
-  readonly leastTotalBytes: number;
+  readonly minTotalBytes: number;
 }
 
 /** Pods with at least this priority (`system-cluster-critical`) are never evicted. The cluster needs them. */
@@ -25,12 +25,12 @@ export const criticalPriority = 2_000_000_000;
  */
 export function chooseVictim(
   pods: readonly PodUse[],
-  { leastBytes, leastTotalBytes }: Usefulness,
+  { minBytes, minTotalBytes }: Usefulness,
 ): PodUse | null {
   const candidates = pods.filter(
-    ({ priority, usedBytes }) => priority < criticalPriority && usedBytes >= leastBytes,
+    ({ priority, usedBytes }) => priority < criticalPriority && usedBytes >= minBytes,
   );
-  if (candidates.reduce((sum, { usedBytes }) => sum + usedBytes, 0) < leastTotalBytes) return null;
+  if (candidates.reduce((sum, { usedBytes }) => sum + usedBytes, 0) < minTotalBytes) return null;
   const excess = ({ usedBytes, requestedBytes }: PodUse): number => usedBytes - requestedBytes;
   const [first = null] = candidates.toSorted(
     (a, b) =>

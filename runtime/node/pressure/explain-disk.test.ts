@@ -20,8 +20,8 @@ function explain(pods: readonly Pod[], images: readonly object[]): Promise<strin
   return explainDisk(options, {
     resource: 'ephemeral-storage',
     message: 'Full.',
-    leastBytes: 1e7,
-    leastTotalBytes: 0,
+    minBytes: 1e7,
+    minTotalBytes: 0,
   });
 }
 

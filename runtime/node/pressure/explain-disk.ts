@@ -8,12 +8,12 @@ const maxNames = 3;
 /** Returns full sentences. */
 export async function explainDisk(
   options: LargeClaimsOptions,
-  { message, leastBytes }: Shortage,
+  { message, minBytes }: Shortage,
 ): Promise<string> {
-  const claims = await reportLargeClaims(options, leastBytes);
+  const claims = await reportLargeClaims(options, minBytes);
   // containerd may fail on a full disk. The claims are still worth naming.
   const others = largestFirst(await diskConsumers(options).catch(() => []))
-    .filter(({ bytes }) => bytes >= leastBytes)
+    .filter(({ bytes }) => bytes >= minBytes)
     .map(({ name, bytes }) => `${name} (${mebibytes(bytes)})`);
   const paths = claims.length > 0 ? [] : writableHostPaths(options);
   const sentences = [

@@ -29,9 +29,9 @@ const maxClaims = 3;
 /** Returns a sentence about each of the largest claims, and gives their pods an event. */
 export async function reportLargeClaims(
   options: LargeClaimsOptions,
-  leastBytes: number,
+  minBytes: number,
 ): Promise<readonly string[]> {
-  const large = (await measureClaims(options, leastBytes)).toSorted((a, b) => b.bytes - a.bytes);
+  const large = (await measureClaims(options, minBytes)).toSorted((a, b) => b.bytes - a.bytes);
   return large.slice(0, maxClaims).map((claim) => report(options, claim));
 }
 
@@ -44,7 +44,7 @@ export interface ClaimUse {
 
 export async function measureClaims(
   { directories, ask, volumeReader, clock }: LargeClaimsOptions,
-  leastBytes = 0,
+  minBytes = 0,
 ): Promise<readonly ClaimUse[]> {
   const directory = claimsDirectory(directories.pods);
   const withClaim = async (name: string, bytes: number): Promise<ClaimUse> => {
@@ -55,7 +55,7 @@ export async function measureClaims(
   const uses: Promise<ClaimUse>[] = [];
   for (const name of await readdir(directory).catch(() => [])) {
     const bytes = await measurePath(ask, path.join(directory, name));
-    if (bytes >= leastBytes) uses.push(withClaim(name, bytes));
+    if (bytes >= minBytes) uses.push(withClaim(name, bytes));
   }
   return await Promise.all(uses);
 }

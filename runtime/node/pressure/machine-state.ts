@@ -9,7 +9,7 @@ export interface MachineState {
    */
   readonly availableMemoryBytes: number;
   /** If `availableMemoryBytes` is lower than this, a pod is evicted. */
-  readonly leastMemoryBytes: number;
+  readonly minMemoryBytes: number;
   /** The fraction of the disk that is in use, from 0 to 1. */
   readonly usedDisk: number;
   /**
@@ -23,12 +23,12 @@ export interface MachineState {
 }
 
 const mebibyte = 1024 ** 2;
-const leastMemoryBytes = 100 * mebibyte;
+const minMemoryBytes = 100 * mebibyte;
 /**
- * In the cgroup of all pods, `leastMemoryBytes` is at most this fraction of the cgroup's memory. On small
+ * In the cgroup of all pods, `minMemoryBytes` is at most this fraction of the cgroup's memory. On small
  * machines, 100 MiB would be too much.
  */
-const leastMemoryShare = 0.05;
+const minMemoryShare = 0.05;
 /**
  * The available memory that pods may take only slowly, because it caches the system's programs. These have
  * mapped about 90 MiB. With 75 MiB, an emulated machine stalls.
@@ -40,11 +40,11 @@ const podsGroup = '/kubepods';
 export function readMachineState(directory: string, read?: ReadText): MachineState {
   const { sizeBytes, freeBytes, freeInodes } = readDiskSpace(directory);
   const pods = readPodsMemory(read);
-  const arePodsShort = pods.availableBytes < pods.leastBytes;
+  const arePodsShort = pods.availableBytes < pods.minBytes;
   const maxProcesses = readGroupNumber(podsGroup, 'pids.max', read);
   return {
     availableMemoryBytes: arePodsShort ? pods.availableBytes : readAvailableMemory(read),
-    leastMemoryBytes: arePodsShort ? pods.leastBytes : leastMemoryBytes,
+    minMemoryBytes: arePodsShort ? pods.minBytes : minMemoryBytes,
     usedDisk: 1 - freeBytes / sizeBytes,
     freeInodes,
     diskBytes: sizeBytes,
@@ -55,13 +55,13 @@ export function readMachineState(directory: string, read?: ReadText): MachineSta
 /** Returns how many bytes the pods may still take before the system or the cgroup of all pods runs out. */
 export function readHeadroom(read?: ReadText): number {
   const pods = readPodsMemory(read);
-  return Math.min(readAvailableMemory(read) - systemCacheBytes, pods.availableBytes - 0.9 * pods.leastBytes);
+  return Math.min(readAvailableMemory(read) - systemCacheBytes, pods.availableBytes - 0.9 * pods.minBytes);
 }
 
-function readPodsMemory(read?: ReadText): { readonly availableBytes: number; readonly leastBytes: number } {
+function readPodsMemory(read?: ReadText): { readonly availableBytes: number; readonly minBytes: number } {
   const { limitBytes = Number.POSITIVE_INFINITY, workingBytes = 0 } = readGroupMemory(podsGroup, read) ?? {};
   return {
     availableBytes: limitBytes - workingBytes,
-    leastBytes: Math.min(leastMemoryBytes, limitBytes * leastMemoryShare),
+    minBytes: Math.min(minMemoryBytes, limitBytes * minMemoryShare),
   };
 }

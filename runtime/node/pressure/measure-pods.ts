@@ -8,7 +8,7 @@ import type { CriMessage } from '../engine/cri-messages.ts';
 import type { AskHelper } from '../helper.ts';
 import { allContainersOf } from '../plan/observed.ts';
 import { podUidLabel } from '../pods/labels.ts';
-import { type PodDirectories, placesOf } from '../pods/places.ts';
+import { type PodDirectories, podPathsOf } from '../pods/places.ts';
 import { diskUse } from './disk-use.ts';
 import { type ReadText, readGroupMemory, readGroupNumber } from './kernel-files.ts';
 import type { PodDiskUse } from './pod-disk-limits.ts';
@@ -63,13 +63,13 @@ export async function diskOfPods(
   const stats = await statsOf(engine);
   const uses = new Map<string, PodDiskUse>();
   for (const pod of pods) {
-    const places = placesOf(directories, pod);
+    const paths = podPathsOf(directories, pod);
     const uid = pod.metadata?.uid ?? '';
     const containers = new Map<string, number>();
     for (const { name } of earlier?.has(pod) ? (pod.spec?.containers ?? []) : allContainersOf(pod)) {
       const own = stats.find((one) => one.uid === uid && one.attributes?.metadata?.name === name);
       const layer = own?.writableLayer?.usedBytes?.value ?? 0;
-      containers.set(name, layer + (await diskUse(`${places.logs}/${name}`)));
+      containers.set(name, layer + (await diskUse(`${paths.logs}/${name}`)));
     }
     uses.set(uid, { containers, volumes: await volumesOf(options, pod) });
   }
@@ -98,11 +98,11 @@ async function volumesOf(
   { directories, ask }: MeasureOptions,
   pod: Pod,
 ): Promise<ReadonlyMap<string, number>> {
-  const places = placesOf(directories, pod);
+  const paths = podPathsOf(directories, pod);
   const volumes = new Map<string, number>();
   for (const { name, emptyDir } of pod.spec?.volumes ?? [])
     if (emptyDir !== undefined && !emptyDir.medium)
-      volumes.set(name, await measurePath(ask, places.volume(name)));
+      volumes.set(name, await measurePath(ask, paths.volume(name)));
   return volumes;
 }
 

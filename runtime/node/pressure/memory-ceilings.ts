@@ -57,17 +57,17 @@ export class MemoryCeilings {
    */
   async run(onShort: () => void): Promise<void> {
     const { read, clock, log, signal } = this.#options;
-    let last = { freeBytes: Number.POSITIVE_INFINITY, atMs: 0 };
+    let last = { freeBytes: Number.POSITIVE_INFINITY, atMilliseconds: 0 };
     while (!signal.aborted) {
       await pause(clock, checkMilliseconds, signal);
       const freeBytes = Math.min(readHeadroom(read), plentifulMemoryBytes);
-      const isDue = clock.now() - last.atMs >= measureMilliseconds;
+      const isDue = clock.now() - last.atMilliseconds >= measureMilliseconds;
       if (signal.aborted || (!isDue && Math.abs(freeBytes - last.freeBytes) < toleranceAt(freeBytes)))
         continue;
       if (freeBytes < 0) onShort();
       try {
         await this.#limitAll(freeBytes);
-        last = { freeBytes, atMs: clock.now() };
+        last = { freeBytes, atMilliseconds: clock.now() };
       } catch (error) {
         log.debug({ error: messageOf(error) }, 'the memory of pods could not be limited');
       }

@@ -5,9 +5,9 @@ import type { PodEnd } from '../plan/observed.ts';
 
 export class PodEnds {
   readonly #clock: Clock;
-  readonly #evicted = new Map<string, { readonly end: PodEnd; readonly atMs: number }>();
+  readonly #evicted = new Map<string, { readonly end: PodEnd; readonly atMilliseconds: number }>();
   /** The start of each pod with a deadline, as a time of `clock.now()`. */
-  readonly #beganMs = new Map<string, number>();
+  readonly #beganMilliseconds = new Map<string, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -15,18 +15,18 @@ export class PodEnds {
 
   evict(uid: string, message: string): void {
     // There is no grace period, because the node needs the memory or the disk space at once.
-    this.#evicted.set(uid, { end: { reason: 'Evicted', message, graceSeconds: 0 }, atMs: this.#clock.now() });
+    this.#evicted.set(uid, { end: { reason: 'Evicted', message, graceSeconds: 0 }, atMilliseconds: this.#clock.now() });
   }
 
   /** Returns Infinity if the pod was not evicted. */
-  sinceEvictionMs({ metadata }: Pod): number {
-    return this.#clock.now() - (this.#evicted.get(metadata?.uid ?? '')?.atMs ?? Number.NEGATIVE_INFINITY);
+  sinceEvictionMilliseconds({ metadata }: Pod): number {
+    return this.#clock.now() - (this.#evicted.get(metadata?.uid ?? '')?.atMilliseconds ?? Number.NEGATIVE_INFINITY);
   }
 
   of(pod: Pod): PodEnd | null {
     const evicted = this.#evicted.get(pod.metadata?.uid ?? '');
     if (evicted !== undefined) return evicted.end;
-    if (this.inMs(pod) === 0) {
+    if (this.inMilliseconds(pod) === 0) {
       const message = 'Pod was active on the node longer than the specified deadline';
       return { reason: 'DeadlineExceeded', message, graceSeconds: null };
     }
@@ -34,28 +34,28 @@ export class PodEnds {
   }
 
   /** Milliseconds until the pod's deadline (`activeDeadlineSeconds`); null if it has none. */
-  inMs(pod: Pod): number | null {
+  inMilliseconds(pod: Pod): number | null {
     const seconds = pod.spec?.activeDeadlineSeconds;
     if (seconds === undefined || pod.status?.startTime === undefined) return null;
     const uid = pod.metadata?.uid ?? '';
-    const nowMs = this.#clock.now();
-    const beganMs = this.#beganMs.get(uid) ?? nowMs - this.#ranMs(pod);
-    this.#beganMs.set(uid, beganMs);
-    return Math.max(0, beganMs + Number(seconds) * 1000 - nowMs);
+    const nowMilliseconds = this.#clock.now();
+    const beganMilliseconds = this.#beganMilliseconds.get(uid) ?? nowMilliseconds - this.#ranMilliseconds(pod);
+    this.#beganMilliseconds.set(uid, beganMilliseconds);
+    return Math.max(0, beganMilliseconds + Number(seconds) * 1000 - nowMilliseconds);
   }
 
   forget(uid: string): void {
     this.#evicted.delete(uid);
-    this.#beganMs.delete(uid);
+    this.#beganMilliseconds.delete(uid);
   }
 
   /**
    * Returns how long the pod has run, by the wall clock. This clock may have been wrong when the pod started,
    * or may be wrong now. So the start time is clamped to the period between the pod's creation and now.
    */
-  #ranMs({ metadata, status }: Pod): number {
+  #ranMilliseconds({ metadata, status }: Pod): number {
     const times = [status?.startTime, metadata?.creationTimestamp].map((time) => Date.parse(time ?? ''));
-    const beganMs = Math.max(...times.filter((time) => !Number.isNaN(time)));
-    return Math.max(0, this.#clock.wallNow() - beganMs);
+    const beganMilliseconds = Math.max(...times.filter((time) => !Number.isNaN(time)));
+    return Math.max(0, this.#clock.wallNow() - beganMilliseconds);
   }
 }

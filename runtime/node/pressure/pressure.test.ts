@@ -22,7 +22,7 @@ t.test('chooseVictim first chooses pods that exceed their requests, and never cr
   ];
   const order: string[] = [];
   for (let left = pods; ; ) {
-    const victim = chooseVictim(left, { leastBytes: 1, leastTotalBytes: 0 });
+    const victim = chooseVictim(left, { minBytes: 1, minTotalBytes: 0 });
     if (victim === null) break;
     order.push(victim.uid);
     left = left.filter((one) => one !== victim);
@@ -58,19 +58,19 @@ t.test('exceededDiskLimit names the volume or container that is too large', asyn
 t.test('when the clock jumps, the deadline of a pod stays the same', async (t) => {
   const clock = fakeClock();
   const created = clock.wallNow();
-  let offsetMs = -created;
-  const ends = new PodEnds({ ...clock, wallNow: () => clock.wallNow() + offsetMs });
-  const pod = (startMs: number): Pod => ({
+  let offsetMilliseconds = -created;
+  const ends = new PodEnds({ ...clock, wallNow: () => clock.wallNow() + offsetMilliseconds });
+  const pod = (startMilliseconds: number): Pod => ({
     metadata: { uid: 'u', creationTimestamp: new Date(created).toISOString() },
     spec: { containers: [], activeDeadlineSeconds: 100 },
-    status: { startTime: new Date(startMs).toISOString() },
+    status: { startTime: new Date(startMilliseconds).toISOString() },
   });
-  t.equal(ends.inMs(pod(0)), 100_000, 'the clock begins in 1970');
+  t.equal(ends.inMilliseconds(pod(0)), 100_000, 'the clock begins in 1970');
   await clock.advance(60_000);
-  offsetMs = 0;
-  t.equal(ends.inMs(pod(0)), 40_000, 'now the clock is right');
+  offsetMilliseconds = 0;
+  t.equal(ends.inMilliseconds(pod(0)), 40_000, 'now the clock is right');
   ends.forget('u');
-  t.equal(ends.inMs(pod(0)), 40_000, 'the agent was restarted');
+  t.equal(ends.inMilliseconds(pod(0)), 40_000, 'the agent was restarted');
   t.equal(ends.of(pod(0)), null);
   await clock.advance(40_000);
   t.match(ends.of(pod(0)), { reason: 'DeadlineExceeded' });

@@ -16,7 +16,7 @@ t.setTimeout(180_000);
 t.test('the agent ends pods with a real containerd', { skip: whyNoContainers() }, async (t) => {
   let state: MachineState = {
     availableMemoryBytes: 1e9,
-    leastMemoryBytes: 1e8,
+    minMemoryBytes: 1e8,
     usedDisk: 0.5,
     freeInodes: 1,
     diskBytes: 1e10,
@@ -73,7 +73,7 @@ t.test('a pod is evicted if its volume is too large', { skip: whyNoContainers() 
     containerStatuses: [{ state: { terminated: { exitCode: 137, reason: 'Error' } } }],
   });
   const pod = (await node.api.get({ ...resources.pods, namespace: 'd', name: 'writer' })) as unknown as Pod;
-  const local = { engine: node.engine.client, directories: node.directories, nowMs: Date.now };
+  const local = { engine: node.engine.client, directories: node.directories, nowMilliseconds: Date.now };
   const request = { query: new URLSearchParams() } as unknown as HttpRequest;
   t.equal((await serveLog(local, pod, request)).code, 200, 'the log stays');
 });
@@ -84,7 +84,7 @@ t.test(
   async (t) => {
     const state = {
       availableMemoryBytes: 1e9,
-      leastMemoryBytes: 1e8,
+      minMemoryBytes: 1e8,
       usedDisk: 0.5,
       freeInodes: 1,
       diskBytes: 1e9,

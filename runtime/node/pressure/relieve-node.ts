@@ -41,7 +41,7 @@ export interface RelieveNodeOptions extends LargeClaimsOptions {
 const usualMilliseconds = 10_000;
 /** Measuring directories keeps the disk busy, so it may take at most this fraction of the time. */
 const measuringShare = 0.02;
-const leastMeasuringMilliseconds = 30_000;
+const minMeasuringMilliseconds = 30_000;
 /** containerd deletes files in the background, so their space is not free at once. */
 const tidyMilliseconds = 3_000;
 /** The time that the files of an evicted pod get to disappear. */
@@ -54,9 +54,9 @@ const inodeBytes = 4096;
 
 /** The earliest times for the next steps against a full disk, and the start of a shortage of memory. */
 interface Schedule {
-  shortSinceMs: number | null;
-  evictAtMs: number;
-  explainAtMs: number;
+  shortSinceMilliseconds: number | null;
+  evictAtMilliseconds: number;
+  explainAtMilliseconds: number;
 }
 
 /**
@@ -68,17 +68,17 @@ export async function relieveNode(
   beginRound = () => options.signal,
 ): Promise<void> {
   const { clock, log, signal } = options;
-  let measureAtMs = clock.now();
-  const schedule = { shortSinceMs: null, evictAtMs: 0, explainAtMs: 0 };
+  let measureAtMilliseconds = clock.now();
+  const schedule = { shortSinceMilliseconds: null, evictAtMilliseconds: 0, explainAtMilliseconds: 0 };
   while (!signal.aborted) {
     const round = beginRound();
     try {
       await relievePressure(options, schedule);
-      if (clock.now() >= measureAtMs) {
-        const beganMs = clock.now();
+      if (clock.now() >= measureAtMilliseconds) {
+        const beganMilliseconds = clock.now();
         await enforceDiskLimits(options);
-        const tookMs = clock.now() - beganMs;
-        measureAtMs = clock.now() + Math.max(leastMeasuringMilliseconds, tookMs / measuringShare);
+        const tookMilliseconds = clock.now() - beganMilliseconds;
+        measureAtMilliseconds = clock.now() + Math.max(minMeasuringMilliseconds, tookMilliseconds / measuringShare);
       }
     } catch (error) {
       log.debug({ error: messageOf(error) }, 'the use of memory and disk could not be measured');
@@ -91,22 +91,22 @@ async function relievePressure(options: RelieveNodeOptions, schedule: Schedule):
   const { readState, pods, podEnds, clock } = options;
   // If a pod is already ending, wait for what it will free. The wait is limited, because the pod's status
   // never changes without a quorum.
-  let isFreeing = pods().some((pod) => podEnds.sinceEvictionMs(pod) < settleMilliseconds);
-  if (memoryShortage(readState()) === null) schedule.shortSinceMs = null;
+  let isFreeing = pods().some((pod) => podEnds.sinceEvictionMilliseconds(pod) < settleMilliseconds);
+  if (memoryShortage(readState()) === null) schedule.shortSinceMilliseconds = null;
   else if (!isFreeing) isFreeing = await relieveMemory(options, schedule);
   if (!isFreeing && processShortage(readState()) !== null)
     isFreeing = endOne(options, processShortage, processesOfPods(options, pods()));
-  if (isFreeing) schedule.evictAtMs = clock.now() + settleMilliseconds;
+  if (isFreeing) schedule.evictAtMilliseconds = clock.now() + settleMilliseconds;
   if (diskShortage(readState()) !== null) return await relieveDisk(options, schedule);
-  schedule.explainAtMs = 0;
+  schedule.explainAtMilliseconds = 0;
   options.onWarnings([]);
 }
 
 /** Returns whether memory is about to become free. */
 async function relieveMemory(options: RelieveNodeOptions, schedule: Schedule): Promise<boolean> {
   const used = await memoryOfPods(options, evictable(options));
-  schedule.shortSinceMs ??= options.clock.now();
-  const isPatient = options.clock.now() - schedule.shortSinceMs < cleanUpMilliseconds;
+  schedule.shortSinceMilliseconds ??= options.clock.now();
+  const isPatient = options.clock.now() - schedule.shortSinceMilliseconds < cleanUpMilliseconds;
   if (isPatient && memoryOfOthers(options, used) > Math.max(0, ...used.values())) return true;
   return endOne(options, memoryShortage, used);
 }
@@ -119,17 +119,17 @@ async function relieveDisk(options: RelieveNodeOptions, schedule: Schedule): Pro
   await pause(clock, tidyMilliseconds, signal);
   const shortage = diskShortage(readState());
   if (shortage === null || signal.aborted) return;
-  if (clock.now() >= schedule.evictAtMs) {
+  if (clock.now() >= schedule.evictAtMilliseconds) {
     // If containerd fails on the full disk, the warning below is needed all the more.
     const used = await freeableDisk(options, pods(), lacksInodes(readState()) ? inodeBytes : 0).catch(
       () => new Map(),
     );
-    if (endOne(options, diskShortage, used)) schedule.evictAtMs = clock.now() + settleMilliseconds;
+    if (endOne(options, diskShortage, used)) schedule.evictAtMilliseconds = clock.now() + settleMilliseconds;
   }
-  if (clock.now() < schedule.explainAtMs) return;
+  if (clock.now() < schedule.explainAtMilliseconds) return;
   // After an eviction, the explanation is soon out of date.
-  const isEvicting = clock.now() < schedule.evictAtMs;
-  schedule.explainAtMs = clock.now() + (isEvicting ? settleMilliseconds : explainMilliseconds);
+  const isEvicting = clock.now() < schedule.evictAtMilliseconds;
+  schedule.explainAtMilliseconds = clock.now() + (isEvicting ? settleMilliseconds : explainMilliseconds);
   const warning = await explainDisk(options, shortage);
   log.warn(warning);
   options.onWarnings([warning]);

@@ -12,43 +12,43 @@ export interface Shortage extends Usefulness {
 
 const mebibyte = 1024 ** 2;
 const usefulBytes = 16 * mebibyte;
-const leastFreeDisk = 0.1;
-const leastFreeProcesses = 0.05;
-const leastFreeInodes = 0.05;
+const minFreeDisk = 0.1;
+const minFreeProcesses = 0.05;
+const minFreeInodes = 0.05;
 
-export function memoryShortage({ availableMemoryBytes, leastMemoryBytes }: MachineState): Shortage | null {
-  if (availableMemoryBytes >= leastMemoryBytes) return null;
-  const message = `The node was low on resource: memory. Threshold quantity: ${mebibytes(leastMemoryBytes)}, available: ${mebibytes(availableMemoryBytes)}.`;
-  return { resource: 'memory', message, leastBytes: usefulBytes, leastTotalBytes: 0 };
+export function memoryShortage({ availableMemoryBytes, minMemoryBytes }: MachineState): Shortage | null {
+  if (availableMemoryBytes >= minMemoryBytes) return null;
+  const message = `The node was low on resource: memory. Threshold quantity: ${mebibytes(minMemoryBytes)}, available: ${mebibytes(availableMemoryBytes)}.`;
+  return { resource: 'memory', message, minBytes: usefulBytes, minTotalBytes: 0 };
 }
 
-/** Here, `leastBytes` counts processes. Several pods can be the cause, each within its own limit. */
+/** Here, `minBytes` counts processes. Several pods can be the cause, each within its own limit. */
 export function processShortage({
   processes: { used, max } = { used: 0, max: 0 },
 }: MachineState): Shortage | null {
-  if (max === 0 || used < max * (1 - leastFreeProcesses)) return null;
+  if (max === 0 || used < max * (1 - minFreeProcesses)) return null;
   const message = `The node was low on resource: pids. Pods have ${used} of ${max} processes and threads.`;
-  return { resource: 'pids', message, leastBytes: max * leastFreeProcesses, leastTotalBytes: 0 };
+  return { resource: 'pids', message, minBytes: max * minFreeProcesses, minTotalBytes: 0 };
 }
 
 export function diskShortage(state: MachineState): Shortage | null {
   const { usedDisk, freeInodes, diskBytes } = state;
-  const missingBytes = Math.min(leastFreeDisk * diskBytes, plentifulDiskBytes) - (1 - usedDisk) * diskBytes;
+  const missingBytes = Math.min(minFreeDisk * diskBytes, plentifulDiskBytes) - (1 - usedDisk) * diskBytes;
   const resource = 'ephemeral-storage';
   const message = `The node was low on resource: ${resource}. ${Math.round((1 - usedDisk) * 100)} % of the disk and ${Math.round(freeInodes * 100)} % of its inodes are free.`;
   // In a volume, many empty files show only in the size of their directories.
-  if (lacksInodes(state)) return { resource, message, leastBytes: mebibyte, leastTotalBytes: 0 };
+  if (lacksInodes(state)) return { resource, message, minBytes: mebibyte, minTotalBytes: 0 };
   if (missingBytes <= 0) return null;
   return {
     resource,
     message,
-    leastBytes: Math.max(usefulBytes, missingBytes / 10),
-    leastTotalBytes: missingBytes,
+    minBytes: Math.max(usefulBytes, missingBytes / 10),
+    minTotalBytes: missingBytes,
   };
 }
 
 export function lacksInodes({ freeInodes }: MachineState): boolean {
-  return freeInodes < leastFreeInodes;
+  return freeInodes < minFreeInodes;
 }
 
 export function mebibytes(bytes: number): string {

@@ -9,7 +9,7 @@ import { relieveNode } from './relieve-node.ts';
 
 const roomy = {
   availableMemoryBytes: 1e9,
-  leastMemoryBytes: 1e8,
+  minMemoryBytes: 1e8,
   usedDisk: 0.5,
   freeInodes: 1,
   diskBytes: 1e9,

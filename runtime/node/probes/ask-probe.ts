@@ -55,7 +55,7 @@ async function askCommand(
   try {
     const { exitCode, stdout, stderr } = await engine.execSync({ containerId, cmd, timeout });
     if (exitCode === 0) return null;
-    return Buffer.concat([stdout, stderr]).toString('utf8', 0, longestText) || `exit code ${exitCode}`;
+    return Buffer.concat([stdout, stderr]).toString('utf8', 0, maxText) || `exit code ${exitCode}`;
   } catch (error) {
     if (error instanceof CriError && error.code === 'deadlineExceeded')
       return `command timed out after ${timeout}s`;
@@ -67,7 +67,7 @@ async function askCommand(
 /** Matches the engine's error if the program is missing in the container, or has no permission to run. */
 const missingProgram = /OCI runtime exec failed.*(not found|no such file|permission denied)/is;
 
-const longestText = 1_024;
+const maxText = 1_024;
 
 async function askHttp(action: HTTPGetAction, probed: Probed, milliseconds: number): Promise<ProbeResult> {
   const answer = await getHttp(action, probed, milliseconds);
@@ -75,7 +75,7 @@ async function askHttp(action: HTTPGetAction, probed: Probed, milliseconds: numb
   const { code, body } = answer;
   if (code < 200 || code >= 400) return { kind: 'failed', why: `HTTP probe failed with statuscode: ${code}` };
   if (code < 300) return { kind: 'passed' };
-  return { kind: 'warning', why: `Probe terminated redirects, Response body: ${body.slice(0, longestText)}` };
+  return { kind: 'warning', why: `Probe terminated redirects, Response body: ${body.slice(0, maxText)}` };
 }
 
 function connects(host: string, port: number, milliseconds: number): Promise<string | null> {

@@ -15,7 +15,7 @@ type Headers = Readonly<Record<string, string | string[]>>;
 
 const maxRedirects = 10;
 /** The connection is closed after this many characters of an answer. */
-const longestBody = 10 * 1024;
+const maxBody = 10 * 1024;
 
 /**
  * Returns the last answer, or the reason why there was no answer. A redirect to another host is not followed,
@@ -37,9 +37,9 @@ export async function getHttp(
     port: portOf(port, probed.container),
     path: requestPath(path),
   };
-  const endMs = performance.now() + milliseconds;
+  const endMilliseconds = performance.now() + milliseconds;
   for (let redirects = 0; redirects < maxRedirects; redirects += 1) {
-    const answer = await ask(target, headers, endMs - performance.now(), signal);
+    const answer = await ask(target, headers, endMilliseconds - performance.now(), signal);
     if (typeof answer === 'string') return answer;
     const next = answer.code >= 300 && answer.code < 400 ? redirected(target, answer.location) : null;
     if (next === null) return answer;
@@ -99,7 +99,7 @@ function ask(
       answer = received;
       message.setEncoding('utf8').on('data', (text: string) => {
         received.body += text;
-        if (received.body.length >= longestBody) settle('');
+        if (received.body.length >= maxBody) settle('');
       });
       message.on('close', () => settle(''));
     };

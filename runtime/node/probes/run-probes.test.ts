@@ -10,10 +10,10 @@ import { Probes } from './run-probes.ts';
  */
 async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: number) {
   const clock = fakeClock();
-  const beganMs = clock.now();
+  const beganMilliseconds = clock.now();
   const asked: string[] = [];
   const execSync = async ({ cmd }: { readonly cmd: readonly string[] }) => {
-    const seconds = (clock.now() - beganMs) / 1000;
+    const seconds = (clock.now() - beganMilliseconds) / 1000;
     asked.push(`${cmd} ${seconds}`);
     return { exitCode: seconds < startSeconds ? 1 : 0, stdout: Buffer.of(), stderr: Buffer.of() };
   };
@@ -21,7 +21,7 @@ async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: 
   t.teardown(() => ending.abort());
   const engine = { execSync } as unknown as CriClient;
   const probes = new Probes({ engine, clock, tell: () => {}, onChange: () => {}, signal: ending.signal });
-  const run = { id: 'c', name: 'c', state: 'running', startedMs: clock.wallNow() } as ObservedContainer;
+  const run = { id: 'c', name: 'c', state: 'running', startedMilliseconds: clock.wallNow() } as ObservedContainer;
   const follow = () =>
     probes.follow({ spec: { containers: [{ name: 'c', ...container }] } }, [run], () => '');
   follow();

@@ -37,7 +37,7 @@ interface ProbeRun {
   readonly kind: Kind;
   readonly probe: Probe;
   /** The start of the container, on the monotonic clock. The initial delay of every probe counts from it. */
-  readonly beganMs: number;
+  readonly beganMilliseconds: number;
   /** The state before the first result. */
   readonly isPassing: boolean;
   readonly onChange: (passes: boolean) => void;
@@ -75,10 +75,10 @@ export class Probes {
     const uid = pod.metadata?.uid ?? '';
     const declared = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     const running = containers.filter(({ state }) => state === 'running');
-    for (const { id, name, startedMs } of running) {
+    for (const { id, name, startedMilliseconds } of running) {
       const container = declared.find((one) => one.name === name);
       if (container !== undefined && hasProbe(container) && !this.#byContainer.has(id))
-        this.#start(pod, id, container, host, startedMs);
+        this.#start(pod, id, container, host, startedMilliseconds);
     }
     for (const [id, { uid: of, ending, restartProbes }] of this.#byContainer) {
       if (of !== uid) continue;
@@ -90,9 +90,9 @@ export class Probes {
     return new Map([...this.#byContainer].map(([id, { results }]) => [id, results]));
   }
 
-  #start(pod: Pod, containerId: string, container: Container, host: () => string, startedMs: number): void {
+  #start(pod: Pod, containerId: string, container: Container, host: () => string, startedMilliseconds: number): void {
     const { clock } = this.#options;
-    const beganMs = clock.now() - Math.max(0, clock.wallNow() - startedMs);
+    const beganMilliseconds = clock.now() - Math.max(0, clock.wallNow() - startedMilliseconds);
     const probed = (): Probed => ({ containerId, container, host: host() });
     const { startupProbe, livenessProbe, readinessProbe } = container;
     // After a restart of this agent, a container keeps its state from the API until a probe changes it.
@@ -126,7 +126,7 @@ export class Probes {
     ) => {
       const { signal } = kind === 'Readiness' ? ending : restartProbes;
       if (probe !== undefined)
-        void this.#repeat({ pod, probed, kind, probe, beganMs, isPassing, onChange, signal });
+        void this.#repeat({ pod, probed, kind, probe, beganMilliseconds, isPassing, onChange, signal });
     };
     const runOthers = (): void => {
       run('Liveness', livenessProbe, true, (alive) => change({ alive }));
@@ -141,19 +141,19 @@ export class Probes {
       });
   }
 
-  async #repeat({ pod, probed, kind, probe, beganMs, isPassing, onChange, signal }: ProbeRun): Promise<void> {
+  async #repeat({ pod, probed, kind, probe, beganMilliseconds, isPassing, onChange, signal }: ProbeRun): Promise<void> {
     const { engine, clock, tell } = this.#options;
     let count: ProbeCount = { isPassing, contrary: 0 };
-    let atMs = beganMs + (probe.initialDelaySeconds ?? 0) * 1000;
+    let atMilliseconds = beganMilliseconds + (probe.initialDelaySeconds ?? 0) * 1000;
     for (;;) {
-      atMs = Math.max(atMs, clock.now());
-      await pause(clock, Math.max(0, atMs - clock.now()), signal);
+      atMilliseconds = Math.max(atMilliseconds, clock.now());
+      await pause(clock, Math.max(0, atMilliseconds - clock.now()), signal);
       if (signal.aborted) return;
       const asked = probed();
       const result = await askProbe(engine, probe, asked);
       if (signal.aborted) return;
-      const isEarly = result.kind === 'failed' && atMs < beganMs + earlyMilliseconds;
-      atMs += isEarly && kind === 'Readiness' ? earlyMilliseconds : (probe.periodSeconds ?? 10) * 1000;
+      const isEarly = result.kind === 'failed' && atMilliseconds < beganMilliseconds + earlyMilliseconds;
+      atMilliseconds += isEarly && kind === 'Readiness' ? earlyMilliseconds : (probe.periodSeconds ?? 10) * 1000;
       if (isEarly || result.kind === 'skipped') continue;
       if ('why' in result)
         tell(pod, {

@@ -12,7 +12,7 @@ import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { registerImages } from '../engine/register-images.ts';
 import { type RootImage, readRootImages } from '../engine/root-images.ts';
-import { Turns } from '../pods/turns.ts';
+import { Semaphore } from '../pods/turns.ts';
 import { type CheckContext, checkEngine, dropLayers, importAwaited, readLayers } from './engine-check.ts';
 import {
   hasRunningContainers,
@@ -53,8 +53,8 @@ export class EngineGuard {
   readonly #options: EngineGuardOptions;
   readonly #catalog: ImageCatalog;
   readonly #rootImages: readonly RootImage[];
-  readonly #catalogTurns = new Turns(1);
-  readonly #readingTurns = new Turns(1);
+  readonly #catalogTurns = new Semaphore(1);
+  readonly #readingTurns = new Semaphore(1);
   readonly #warned = new Set<string>();
   #checkedRun: string | null = null;
   #checking: Promise<void> | null = null;
@@ -176,7 +176,7 @@ export class EngineGuard {
     const step = planRepair({
       kind,
       restarts,
-      failingMs: clock.now() - this.#failingSince.ms,
+      failingMilliseconds: clock.now() - this.#failingSince.ms,
       hasRunningContainers: hasRunningContainers(state),
       isDiskFull: bavail * bsize < minFreeBytes,
       isDiscarded: existsSync(engine.discardedMark),

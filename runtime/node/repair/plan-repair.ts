@@ -7,7 +7,7 @@ export interface EngineFailure {
   readonly kind: 'absent' | 'faulty' | 'lost' | 'shortage';
   /** The number of containerd's starts since it began to fail. */
   readonly restarts: number;
-  readonly failingMs: number;
+  readonly failingMilliseconds: number;
   readonly hasRunningContainers: boolean;
   readonly isDiskFull: boolean;
   /** Whether the data was already discarded, and the engine has not worked since. */
@@ -21,13 +21,13 @@ export type RepairStep = 'wait' | 'restart' | 'discard' | 'tolerate';
 const patienceMilliseconds = 60_000;
 
 export function planRepair(failure: EngineFailure): RepairStep {
-  const { kind, restarts, failingMs, hasRunningContainers, isDiskFull, isDiscarded } = failure;
+  const { kind, restarts, failingMilliseconds, hasRunningContainers, isDiskFull, isDiscarded } = failure;
   if (kind === 'shortage') return 'tolerate';
   if (isDiscarded) return kind === 'absent' ? 'wait' : 'tolerate';
   if (kind === 'lost') return 'discard';
   // Somebody may be restarting an absent engine on purpose, so it gets more tries.
   if (restarts < (kind === 'absent' ? 5 : 1)) return kind === 'absent' ? 'wait' : 'restart';
   if (!hasRunningContainers) return 'discard';
-  if (isDiskFull || failingMs < patienceMilliseconds) return 'wait';
+  if (isDiskFull || failingMilliseconds < patienceMilliseconds) return 'wait';
   return restarts < 2 ? 'restart' : 'discard';
 }

@@ -9,14 +9,14 @@ import { isFinal, reportedPhase } from '../plan/phase.ts';
 import { containerStatus } from './container-status.ts';
 import { podConditions } from './pod-conditions.ts';
 
-export interface StatusSurroundings {
+export interface StatusContext {
   /** The machine's addresses, the preferred one first. */
   readonly hostAddresses: readonly string[];
   /** The current time, in the format of `metav1.Time`. */
   readonly now: string;
 }
 
-export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusSurroundings): PodStatus {
+export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusContext): PodStatus {
   const { pod, end } = seen;
   const spec = pod.spec ?? { containers: [] };
   const before = pod.status ?? {};

@@ -23,7 +23,7 @@ export interface StatusWriterOptions {
 
 const workers = 8;
 /** The longest pause between tries. It is short, so that pods continue soon after an outage. */
-export const longestRetryMilliseconds = 10_000;
+export const maxRetryMilliseconds = 10_000;
 
 export class StatusWriter {
   /** The last observation of each pod whose status is not written yet. */
@@ -34,7 +34,7 @@ export class StatusWriter {
     this.#queue = openWorkQueue({
       clock,
       workers,
-      longestRetryMilliseconds,
+      maxRetryMilliseconds,
       signal,
       work: async (uid) => {
         const pod = findPod(uid);

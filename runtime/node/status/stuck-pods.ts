@@ -3,7 +3,7 @@ import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts
 import type { TellEvent } from '../events.ts';
 
 interface Failure {
-  readonly tellAtMs: number;
+  readonly tellAtMilliseconds: number;
   readonly warning?: string;
 }
 
@@ -25,10 +25,10 @@ export class StuckPods {
   add(pod: Pod, why: string): void {
     const { uid = '', namespace, name } = pod.metadata ?? {};
     const known = this.#failures.get(uid);
-    if (known === undefined) this.#failures.set(uid, { tellAtMs: this.#now() + quietMilliseconds });
-    if (known === undefined || this.#now() < known.tellAtMs) return;
+    if (known === undefined) this.#failures.set(uid, { tellAtMilliseconds: this.#now() + quietMilliseconds });
+    if (known === undefined || this.#now() < known.tellAtMilliseconds) return;
     const warning = `The pod ${namespace}/${name} is stuck, and the node keeps trying: ${JSON.stringify(why)}.`;
-    this.#failures.set(uid, { tellAtMs: this.#now() + repeatMilliseconds, warning });
+    this.#failures.set(uid, { tellAtMilliseconds: this.#now() + repeatMilliseconds, warning });
     this.#tell(pod, { type: 'Warning', reason: 'FailedSync', message: `The node keeps trying: ${why}` });
   }
 

@@ -5,7 +5,7 @@ import { ApiError } from '../../apiserver/status.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { resources } from '../../controllers/client/places.ts';
 import type { ObservedPod } from '../plan/observed.ts';
-import { podStatus, type StatusSurroundings } from './pod-status.ts';
+import { podStatus, type StatusContext } from './pod-status.ts';
 
 /**
  * Derives the status from the observed state, and writes it. Does nothing if the pod was changed or removed
@@ -15,15 +15,15 @@ import { podStatus, type StatusSurroundings } from './pod-status.ts';
 export async function writeStatus(
   api: ApiClient,
   seen: ObservedPod,
-  around: StatusSurroundings,
+  around: StatusContext,
 ): Promise<void> {
   const { metadata = {}, status: before } = seen.pod;
   const next = withoutMissing(podStatus(seen, around));
   if (isDeepStrictEqual(next, withoutMissing(before ?? {}))) return;
   const { name = '', namespace = '', uid, resourceVersion } = metadata;
   const body = { metadata: { uid, resourceVersion }, status: next };
-  const place = { ...resources.pods, namespace, name, subresource: 'status' };
-  await api.patch(place, { kind: 'merge', body }).catch((error: unknown) => {
+  const ref = { ...resources.pods, namespace, name, subresource: 'status' };
+  await api.patch(ref, { kind: 'merge', body }).catch((error: unknown) => {
     if (!(error instanceof ApiError) || !['Conflict', 'NotFound'].includes(error.reason)) throw error;
   });
 }

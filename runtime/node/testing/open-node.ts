@@ -119,9 +119,9 @@ export async function openNode(
   };
   let running = run();
   await api.create(resources.namespaces, namespaceOf('d'));
-  const place = (name: string) => ({ ...resources.pods, namespace: 'd', name });
+  const ref = (name: string) => ({ ...resources.pods, namespace: 'd', name });
   const statusOf = async (name: string) =>
-    ((await api.find(place(name))) as unknown as Pod | null)?.status ?? {};
+    ((await api.find(ref(name))) as unknown as Pod | null)?.status ?? {};
   const createObject = async (resource: ResourceName, object: object): Promise<void> => {
     const { metadata } = object as ApiObject;
     const whole = { apiVersion: 'v1', ...object, metadata: { ...metadata, namespace: 'd' } };
@@ -138,8 +138,8 @@ export async function openNode(
       await createObject(resources.pods, { kind: 'Pod', metadata: { name }, spec: whole });
     },
     remove: (name, graceSeconds) =>
-      api.remove(place(name), graceSeconds === undefined ? {} : { graceSeconds }),
-    isGone: async (name) => (await api.find(place(name))) === null,
+      api.remove(ref(name), graceSeconds === undefined ? {} : { graceSeconds }),
+    isGone: async (name) => (await api.find(ref(name))) === null,
     statusOf,
     untilMain: async (name, values) => {
       await until(
@@ -157,7 +157,7 @@ export async function openNode(
       await until(`${name} is ${phase}`, async () => (await statusOf(name)).phase === phase, limitSeconds);
     },
     logOf: async (name) => {
-      const { metadata } = await api.get(place(name));
+      const { metadata } = await api.get(ref(name));
       return readFileSync(path.join(directories.logs, `d_${name}_${metadata.uid}`, 'main/0.log'), 'utf8');
     },
     output: async (name, script, spec) => {

@@ -29,7 +29,7 @@ export class SimulatedPod {
   exitCodeOnTerm = 143;
   #hasFiles = false;
   #hasVolumes = false;
-  #nowMs = startOfTime;
+  #nowMilliseconds = startOfTime;
   #deletedAt: string | undefined;
   status: PodStatus = { phase: 'Pending' };
   /** The actions that were carried out, for example `start web` or `end web`. */
@@ -43,7 +43,7 @@ export class SimulatedPod {
 
   get seen(): ObservedPod {
     const containers = [...this.#containers.values()].map((one) =>
-      one.state === 'exited' ? { ...one, endedForMs: this.#nowMs - one.finishedMs } : one,
+      one.state === 'exited' ? { ...one, endedForMilliseconds: this.#nowMilliseconds - one.finishedMilliseconds } : one,
     );
     return {
       pod: {
@@ -58,9 +58,9 @@ export class SimulatedPod {
       probes: this.probes,
       startHooks: this.startHooks,
       problems: new Map(),
-      refreshInMs: null,
+      refreshInMilliseconds: null,
       end: this.end,
-      deadlineInMs: null,
+      deadlineInMilliseconds: null,
     };
   }
 
@@ -73,7 +73,7 @@ export class SimulatedPod {
       const before = this.status;
       this.status = podStatus(this.seen, {
         hostAddresses: ['192.0.2.1'],
-        now: new Date(this.#nowMs).toISOString(),
+        now: new Date(this.#nowMilliseconds).toISOString(),
       });
       const [refusal] = checkStates(this.status, before, {
         restartPolicy: 'Always',
@@ -81,15 +81,15 @@ export class SimulatedPod {
         ...this.seen.pod.spec,
       });
       if (refusal !== undefined) throw new Error(`the API refuses the status: ${JSON.stringify(refusal)}`);
-      const { actions, againInMs } = planPod(this.seen);
-      if (actions.length === 0 || this.isGone) return againInMs;
+      const { actions, againInMilliseconds } = planPod(this.seen);
+      if (actions.length === 0 || this.isGone) return againInMilliseconds;
       for (const action of actions) this.#act(action);
     }
     throw new Error(`the pod never settles: ${this.history.slice(-6).join(', ')}`);
   }
 
   wait(milliseconds: number): void {
-    this.#nowMs += milliseconds;
+    this.#nowMilliseconds += milliseconds;
   }
 
   exit(name: string, exitCode: number, mustRestart = false): void {
@@ -102,8 +102,8 @@ export class SimulatedPod {
       state: 'exited',
       exitCode,
       mustRestart,
-      finishedMs: this.#nowMs,
-      ranMs: this.#nowMs - run.startedMs,
+      finishedMilliseconds: this.#nowMilliseconds,
+      ranMilliseconds: this.#nowMilliseconds - run.startedMilliseconds,
     });
   }
 
@@ -117,7 +117,7 @@ export class SimulatedPod {
   }
 
   delete(): void {
-    this.#deletedAt = new Date(this.#nowMs).toISOString();
+    this.#deletedAt = new Date(this.#nowMilliseconds).toISOString();
   }
 
   /** Changes the containers and sandboxes to the state that containerd reports after a power failure. */
@@ -129,7 +129,7 @@ export class SimulatedPod {
           state: 'exited',
           exitCode: 255,
           reason: 'Unknown',
-          finishedMs: this.#nowMs,
+          finishedMilliseconds: this.#nowMilliseconds,
         });
     }
     for (const one of this.#sandboxes.values())
@@ -170,10 +170,10 @@ export class SimulatedPod {
           exitCode: 0,
           reason: '',
           message: '',
-          startedMs: this.#nowMs,
-          finishedMs: 0,
-          ranMs: 0,
-          endedForMs: 0,
+          startedMilliseconds: this.#nowMilliseconds,
+          finishedMilliseconds: 0,
+          ranMilliseconds: 0,
+          endedForMilliseconds: 0,
           image: container.image ?? '',
           imageId: 'sha256:1',
           wantedImage: container.image ?? '',

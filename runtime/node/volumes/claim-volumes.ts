@@ -29,7 +29,7 @@ export function claimsDirectory(podsDirectory: string): string {
 
 /** @throws ApiError, ConfigError, HelperError */
 export async function provideClaim(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
-  const { ask, places, warn } = context;
+  const { ask, paths, warn } = context;
   const { metadata: { name = '', annotations = {} } = {}, spec = {} } = await findVolume(context, volume);
   const wanted = (spec.mountOptions ?? []).flatMap((text) => text.split(','));
   const options = wanted.filter((one) => bindOptions.includes(one));
@@ -49,7 +49,7 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
       `this version of Trivet does not support the kind of the PersistentVolume ${name}: use the StorageClass "local"`,
     );
   if (spec.volumeMode === 'Block' && (await hasType(context, source, 'BlockDevice'))) {
-    await publishVolume(places, { source, below }, ask);
+    await publishVolume(paths, { source, below }, ask);
     return { kind: 'device', path: source, isReadOnly };
   }
   if (spec.hostPath !== undefined) {
@@ -76,8 +76,8 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
   // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
   if (claim.status?.phase !== 'Bound' || !volumeName)
     throw new ConfigError(`the claim "${name}" is not bound to a volume yet`);
-  const place = { ...resources.persistentVolumes, namespace: '', name: volumeName };
-  return (await api.get(place)) as unknown as PersistentVolume;
+  const ref = { ...resources.persistentVolumes, namespace: '', name: volumeName };
+  return (await api.get(ref)) as unknown as PersistentVolume;
 }
 
 /** Refuses a missing path instead of creating it, because its disk may not be mounted yet. */
@@ -111,10 +111,10 @@ interface LocalDirectory {
 }
 
 async function provideDirectory(context: VolumeContext, directory: LocalDirectory): Promise<ProvidedVolume> {
-  const { places, ask, warn } = context;
+  const { paths, ask, warn } = context;
   const { source, below, options, isReadOnly } = directory;
-  const isShared = isUsedByOtherPod(places, below);
-  const published = await publishVolume(places, directory, ask).catch((error: unknown) => {
+  const isShared = isUsedByOtherPod(paths, below);
+  const published = await publishVolume(paths, directory, ask).catch((error: unknown) => {
     if (options.length > 0) throw error;
     warn(`backup tools cannot see it: ${messageOf(error)}`);
     return source;

@@ -11,7 +11,7 @@ import { makeMountPoints } from './mount-points.ts';
 import { failedMount, type ProvidedVolumes } from './pod-volumes.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
 
-export interface MountContext extends Pick<VolumeContext, 'pod' | 'places' | 'ask' | 'refuse'> {
+export interface MountContext extends Pick<VolumeContext, 'pod' | 'paths' | 'ask' | 'refuse'> {
   readonly container: Container;
   readonly volumes: ProvidedVolumes;
   readonly environment: ReadonlyMap<string, string>;
@@ -28,10 +28,10 @@ const forReaders = 0o755;
  * @throws ConfigError, StartError, HelperError
  */
 export async function prepareMounts(context: MountContext): Promise<readonly CriDraft<'Mount'>[]> {
-  const { pod, container, places, volumes, ask } = context;
+  const { pod, container, paths, volumes, ask } = context;
   const sources = new Map<VolumeMount, string>();
   for (const [index, mount] of (container.volumeMounts ?? []).entries())
-    sources.set(mount, await sourceOf(context, mount, places.part(container.name, index)));
+    sources.set(mount, await sourceOf(context, mount, paths.part(container.name, index)));
   makeMountPoints(pod, sources);
   // containerd 1.7 makes only the top mount read-only. So give it a copy of the tree that is read-only
   // already.
@@ -66,9 +66,9 @@ export function blockDevices({ container, volumes, refuse }: MountContext): read
   });
 }
 
-function readOnlyCopies({ container: { name, volumeMounts = [] }, places }: MountContext) {
+function readOnlyCopies({ container: { name, volumeMounts = [] }, paths }: MountContext) {
   return volumeMounts
-    .map((mount, index) => ({ mount, target: `${places.part(name, index)}-read-only` }))
+    .map((mount, index) => ({ mount, target: `${paths.part(name, index)}-read-only` }))
     .filter(({ mount }) => (mount.recursiveReadOnly ?? 'Disabled') !== 'Disabled');
 }
 

@@ -8,7 +8,7 @@ import path from 'node:path';
 import type { Volume } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { AskHelper } from '../helper.ts';
 import { namesIn } from '../logs/log-files.ts';
-import type { PodPlaces } from '../pods/places.ts';
+import type { PodPaths } from '../pods/places.ts';
 
 const mode = 0o750;
 /**
@@ -29,13 +29,13 @@ export function localVolumePath(volumeName: string, isDevice: boolean): string {
 }
 
 /** Creates the pod's directory. Velero's node agent starts only if every running pod has one. */
-export async function publishPod({ published }: PodPlaces, ask: AskHelper): Promise<void> {
+export async function publishPod({ published }: PodPaths, ask: AskHelper): Promise<void> {
   await ask({ operation: 'makeDirectory', path: path.join(published, mark), mode });
 }
 
 /** @returns the path of the new mount */
 export async function publishVolume(
-  { published }: PodPlaces,
+  { published }: PodPaths,
   { source, below, options = [] }: { source: string; below: string; options?: readonly string[] },
   ask: AskHelper,
 ): Promise<string> {
@@ -45,15 +45,15 @@ export async function publishVolume(
   return target;
 }
 
-export function isUsedByOtherPod({ published }: PodPlaces, below: string): boolean {
+export function isUsedByOtherPod({ published }: PodPaths, below: string): boolean {
   const { dir, base } = path.parse(published);
   return namesIn(dir).some((uid) => uid !== base && existsSync(path.join(dir, uid, below)));
 }
 
-export function isPublished({ published }: PodPlaces): boolean {
+export function isPublished({ published }: PodPaths): boolean {
   return existsSync(path.join(published, mark));
 }
 
-export async function unpublishPod(places: PodPlaces, ask: AskHelper): Promise<void> {
-  if (isPublished(places)) await ask({ operation: 'remove', path: places.published, unmount: true });
+export async function unpublishPod(paths: PodPaths, ask: AskHelper): Promise<void> {
+  if (isPublished(paths)) await ask({ operation: 'remove', path: paths.published, unmount: true });
 }

@@ -27,8 +27,8 @@ t.test('the agent provides local volumes', { skip: whyNoContainers() }, async (t
       metadata: { name },
       spec: { accessModes, resources: { requests: capacity }, volumeName: `pv-${name}` },
     });
-    const place = { ...resources.persistentVolumeClaims, namespace: 'd', name, subresource: 'status' };
-    await node.api.patch(place, { kind: 'merge', body: { status: { phase: 'Bound' } } });
+    const ref = { ...resources.persistentVolumeClaims, namespace: 'd', name, subresource: 'status' };
+    await node.api.patch(ref, { kind: 'merge', body: { status: { phase: 'Bound' } } });
   };
   const using = (claimName: string, readOnly = false) => ({
     volumes: [{ name: 'v', persistentVolumeClaim: { claimName, readOnly } }],

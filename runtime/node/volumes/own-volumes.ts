@@ -15,15 +15,15 @@ const forReaders = 0o755;
 const secretBytes = 64 * 1024 * 1024;
 
 export async function provideOwnVolume(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
-  const { places, ask, warn } = context;
-  const path = places.volume(volume.name);
+  const { paths, ask, warn } = context;
+  const path = paths.volume(volume.name);
   const hasFiles = showsObjects(volume);
   if (hasFiles) await ask({ operation: 'makeDirectory', path, mode: forReaders });
   else await provideEmptyDirectory(context, volume, path);
   // Keep secrets in memory, so that they are never written to the disk.
   if (hasSecrets(volume))
     await ask({ operation: 'mountTmpfs', path, sizeBytes: secretBytes, mode: forReaders });
-  await publishVolume(places, { source: path, below: ownVolumePath(volume) }, ask).catch((error: unknown) =>
+  await publishVolume(paths, { source: path, below: ownVolumePath(volume) }, ask).catch((error: unknown) =>
     warn(`backup tools cannot see it: ${messageOf(error)}`),
   );
   // Volumes whose files come from the API are read-only. Otherwise, a container could put a link into such a

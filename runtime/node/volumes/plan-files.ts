@@ -12,7 +12,7 @@ import type {
   VolumeProjection,
 } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { ConfigError } from '../container/config-error.ts';
-import { fieldValue, type PodSurroundings, resourceValue } from '../container/downward-api.ts';
+import { fieldValue, type PodContext, resourceValue } from '../container/downward-api.ts';
 import type { PodSources } from '../container/environment.ts';
 
 export interface PlannedFile {
@@ -47,7 +47,7 @@ export function planFiles(
   pod: Pod,
   { configMap, secret, downwardAPI, projected }: Volume,
   sources: FileSources,
-  around: PodSurroundings,
+  around: PodContext,
 ): PlannedFiles | null {
   if (projected !== undefined) {
     const mode = projected.defaultMode ?? usualMode;
@@ -70,7 +70,7 @@ function filesOf(
   { configMap, secret, downwardAPI, serviceAccountToken }: VolumeProjection,
   mode: number,
   sources: FileSources,
-  around: PodSurroundings,
+  around: PodContext,
 ): PlannedFiles {
   if (configMap !== undefined) {
     const { name = '', items, optional = false } = configMap;
@@ -109,7 +109,7 @@ function tokenAccess({ spec }: Pod, mode: number): Omit<PlannedFile, 'content'> 
 function fieldOf(
   pod: Pod,
   { fieldRef, resourceFieldRef }: DownwardAPIVolumeFile,
-  around: PodSurroundings,
+  around: PodContext,
 ): string {
   if (fieldRef !== undefined) return fieldValue(pod, fieldRef.fieldPath, around);
   const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
@@ -130,7 +130,7 @@ function contentOfSecret({ data = {} }: Secret): Contents {
   return new Map(Object.entries(data).map(([key, text]) => [key, Buffer.from(text, 'base64')] as const));
 }
 
-interface Wish {
+interface Projection {
   readonly what: string;
   /** The keys to write. Without `items`, each key becomes a file. */
   readonly items: readonly KeyToPath[] | undefined;
@@ -138,7 +138,7 @@ interface Wish {
   readonly mode: number;
 }
 
-function pick(contents: Contents | null, { what, items, optional, mode }: Wish): PlannedFiles {
+function pick(contents: Contents | null, { what, items, optional, mode }: Projection): PlannedFiles {
   if (contents === null) {
     if (optional) return new Map();
     throw new ConfigError(`${what} not found`);

@@ -11,7 +11,7 @@ import { ConfigError } from '../container/config-error.ts';
 import type { TellEvent } from '../events.ts';
 import type { AskHelper } from '../helper.ts';
 import { allContainersOf } from '../plan/observed.ts';
-import { type PodDirectories, placesOf } from '../pods/places.ts';
+import { type PodDirectories, podPathsOf } from '../pods/places.ts';
 import { StartError } from '../pods/start-error.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { provideClaim } from './claim-volumes.ts';
@@ -80,7 +80,7 @@ export class PodVolumes {
 
   async #begin(pod: Pod): Promise<Map<string, ProvidedVolume>> {
     const { directories, ask, tell } = this.#options;
-    await publishPod(placesOf(directories, pod), ask).catch((error: unknown) => {
+    await publishPod(podPathsOf(directories, pod), ask).catch((error: unknown) => {
       const message = `Backup tools cannot see this pod: ${messageOf(error)}`;
       tell(pod, { type: 'Warning', reason: 'FailedMount', message });
     });
@@ -93,7 +93,7 @@ export class PodVolumes {
       pod,
       api,
       ask,
-      places: placesOf(directories, pod),
+      paths: podPathsOf(directories, pod),
       podsDirectory: directories.pods,
       allocatable: allocatable(),
       occasion,
@@ -131,11 +131,11 @@ async function setUp(context: VolumeContext, volume: Volume): Promise<ProvidedVo
 }
 
 async function updateFiles(
-  { pod, places, ask, allocatable, warn, occasion, isEarlier }: VolumeContext,
+  { pod, paths, ask, allocatable, warn, occasion, isEarlier }: VolumeContext,
   volume: Volume,
   sources: FileSources,
 ): Promise<void> {
-  const directory = places.volume(volume.name);
+  const directory = paths.volume(volume.name);
   const group = pod.spec?.securityContext?.fsGroup;
   try {
     // The API allows addresses only in variables, not in files.

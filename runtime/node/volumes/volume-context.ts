@@ -2,7 +2,7 @@
 import type { Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
 import type { AskHelper } from '../helper.ts';
-import type { PodPlaces } from '../pods/places.ts';
+import type { PodPaths } from '../pods/places.ts';
 
 /**
  * Before a `sandbox`, all volumes must be complete. Before a `container`, a volume keeps its old files if its
@@ -12,7 +12,7 @@ export type Occasion = 'sandbox' | 'container' | 'refresh';
 
 export interface VolumeContext {
   readonly pod: Pod;
-  readonly places: PodPlaces;
+  readonly paths: PodPaths;
   readonly podsDirectory: string;
   readonly api: ApiClient;
   readonly ask: AskHelper;

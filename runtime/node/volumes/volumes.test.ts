@@ -11,7 +11,7 @@ import type { ApiClient } from '../../controllers/client/api-client.ts';
 import { EarlierWorkloads } from '../admission/earlier-workloads.ts';
 import type { TellEvent } from '../events.ts';
 import type { AskHelper, HelperRequest } from '../helper.ts';
-import { placesOf } from '../pods/places.ts';
+import { podPathsOf } from '../pods/places.ts';
 import { prepareMounts } from './container-mounts.ts';
 import { PodVolumes } from './pod-volumes.ts';
 import { writeFiles } from './write-files.ts';
@@ -43,18 +43,18 @@ function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Containe
   const earlier = new EarlierWorkloads(directories, tell);
   const allocatable = () => ({ memory: '1Gi' });
   const podVolumes = new PodVolumes({ api: {} as ApiClient, ask, tell, directories, earlier, allocatable });
-  const places = placesOf(directories, pod);
+  const paths = podPathsOf(directories, pod);
   const mount = async (volumeMounts = all) =>
     prepareMounts({
       pod,
-      places,
+      paths,
       ask,
       container: { name: 'main', volumeMounts },
       volumes: await podVolumes.provide(pod, sources, 'container'),
       environment: new Map([['UP', '../../other']]),
       refuse: (message) => earlier.refuse(pod, message),
     });
-  return { pod, podVolumes, places, mount, asked, told };
+  return { pod, podVolumes, paths, mount, asked, told };
 }
 
 t.test('every user can read the files of a volume, whatever the umask is', async (t) => {
@@ -86,25 +86,25 @@ t.test('containers cannot write to volumes whose files come from the API', async
 });
 
 t.test('a subPath never leads out of its volume', async (t) => {
-  const { mount, places } = openVolumes(t, [{ name: 'v', configMap: { name: 'kept' } }]);
+  const { mount, paths } = openVolumes(t, [{ name: 'v', configMap: { name: 'kept' } }]);
   const sourceOf = async (subPathExpr: string) =>
     (await mount([{ name: 'v', mountPath: '/v', subPathExpr }]))[0]?.hostPath ?? '';
   t.equal(readFileSync(await sourceOf('mode'), 'utf8'), 'new');
-  symlinkSync('/', path.join(places.volume('v'), 'link'));
-  t.equal(await sourceOf('link/etc'), places.part('main', 0));
+  symlinkSync('/', path.join(paths.volume('v'), 'link'));
+  t.equal(await sourceOf('link/etc'), paths.part('main', 0));
   await t.rejects(sourceOf('$(UP)'), /relative path without/);
   await t.rejects(sourceOf('/etc'), /relative path without/);
   await t.rejects(sourceOf('$(NONE)'), /missing value for NONE/);
 });
 
 t.test('a volume is updated even if the object of another volume is missing', async (t) => {
-  const { pod, podVolumes, places, told } = openVolumes(
+  const { pod, podVolumes, paths, told } = openVolumes(
     t,
     ['lost', 'kept'].map((name) => ({ name, configMap: { name } })),
   );
   await podVolumes.provide(pod, sources, 'refresh');
   t.same(told, ['Volume "lost": configmap "lost" not found']);
-  t.equal(readFileSync(path.join(places.volume('kept'), 'mode'), 'utf8'), 'new');
+  t.equal(readFileSync(path.join(paths.volume('kept'), 'mode'), 'utf8'), 'new');
 });
 
 t.test('a deleted ConfigMap stops a new sandbox, but not the restart of a container', async (t) => {

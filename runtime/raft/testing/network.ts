@@ -7,7 +7,7 @@ import { EMPTY_CONFIGURATION } from '../configuration.ts';
 import type { Raft } from '../raft.ts';
 import type { Configuration, LogIndex, Message, NodeId, SnapshotMeta, Term } from '../types.ts';
 import { SafetyChecker } from './checker.ts';
-import { type CoreSettings, type Disk, type Surroundings, TestNode } from './node.ts';
+import { type CoreSettings, type Disk, type NodeDependencies, TestNode } from './node.ts';
 import { seededRandom } from './seeded-random.ts';
 
 export const ELECTION_TICKS = 10;
@@ -31,7 +31,7 @@ export function blankBase(configuration: Configuration = EMPTY_CONFIGURATION): S
   return { index: 0 as LogIndex, term: 0 as Term, configuration };
 }
 
-export class Network implements Surroundings {
+export class Network implements NodeDependencies {
   readonly checker = new SafetyChecker();
   readonly settings: CoreSettings;
   readonly nodes = new Map<NodeId, TestNode>();

@@ -15,7 +15,7 @@ export interface Disk {
 
 export type CoreSettings = Omit<RaftOptions, 'id' | 'recovered'>;
 
-export interface Surroundings {
+export interface NodeDependencies {
   readonly settings: CoreSettings;
   readonly checker: SafetyChecker;
   send(messages: readonly Message[]): void;
@@ -27,7 +27,7 @@ const decoder = new TextDecoder();
 
 export class TestNode {
   readonly id: NodeId;
-  readonly #around: Surroundings;
+  readonly #around: NodeDependencies;
   #raft: Raft;
   up = true;
   disk: Disk;
@@ -40,7 +40,7 @@ export class TestNode {
   /** All entries of the log by index, including those that are not synced yet. */
   mirror = new Map<number, Entry>();
 
-  constructor(id: NodeId, disk: Disk, around: Surroundings) {
+  constructor(id: NodeId, disk: Disk, around: NodeDependencies) {
     this.id = id;
     this.disk = disk;
     this.#around = around;

@@ -8,17 +8,17 @@ import type { FieldError } from '../../apiserver/status.ts';
 import { required } from '../field-errors.ts';
 import { checkOneOf, inList } from '../meta/field-checks.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
-import { checkNamedRule, fillInRule } from './rules.ts';
+import { checkNamedRule, setRuleDefaults } from './rules.ts';
 
-export function fillInMatch(match: MatchResources): MatchResources {
+export function setMatchDefaults(match: MatchResources): MatchResources {
   const { resourceRules, excludeResourceRules } = match;
   return {
     ...match,
     matchPolicy: match.matchPolicy ?? 'Equivalent',
     namespaceSelector: match.namespaceSelector ?? {},
     objectSelector: match.objectSelector ?? {},
-    ...(resourceRules ? { resourceRules: resourceRules.map(fillInRule) } : {}),
-    ...(excludeResourceRules ? { excludeResourceRules: excludeResourceRules.map(fillInRule) } : {}),
+    ...(resourceRules ? { resourceRules: resourceRules.map(setRuleDefaults) } : {}),
+    ...(excludeResourceRules ? { excludeResourceRules: excludeResourceRules.map(setRuleDefaults) } : {}),
   };
 }
 

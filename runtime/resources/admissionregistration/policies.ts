@@ -29,7 +29,7 @@ import { goText } from '../meta/go-syntax.ts';
 import { keepMetadata } from '../status-metadata.ts';
 import { checkExpression, type ExpressionScope, typeOfExpression } from './expressions.ts';
 import { checkMatchConditions } from './match-conditions.ts';
-import { checkMatch, fillInMatch } from './match-resources.ts';
+import { checkMatch, setMatchDefaults } from './match-resources.ts';
 
 const maxAuditAnnotations = 20;
 const maxValueExpressionBytes = 5 * 1024;
@@ -66,10 +66,10 @@ export const validatingAdmissionPolicies = kindStrategy<ValidatingAdmissionPolic
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   takesPlainFinalizers: true,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) =>
-        withChanged(withDefaults(spec, { failurePolicy: 'Fail' }), { matchConstraints: fillInMatch }),
+        withChanged(withDefaults(spec, { failurePolicy: 'Fail' }), { matchConstraints: setMatchDefaults }),
     }),
   check: ({ metadata, spec }) => checkSpec(spec ?? {}, metadata?.name ?? ''),
   prepareStatusUpdate: keepMetadata,

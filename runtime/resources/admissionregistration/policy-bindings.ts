@@ -25,7 +25,7 @@ import {
 import { withChanged } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
-import { checkMatch, fillInMatch } from './match-resources.ts';
+import { checkMatch, setMatchDefaults } from './match-resources.ts';
 
 const actions = ['Audit', 'Deny', 'Warn'];
 
@@ -35,8 +35,8 @@ export const validatingAdmissionPolicyBindings = kindStrategy<ValidatingAdmissio
   hasStatus: false,
   needsVersion: true,
   takesPlainFinalizers: true,
-  fillIn: (object) =>
-    withChanged(object, { spec: (spec) => withChanged(spec, { matchResources: fillInMatch }) }),
+  setDefaults: (object) =>
+    withChanged(object, { spec: (spec) => withChanged(spec, { matchResources: setMatchDefaults }) }),
   check: ({ spec }) => checkSpec(spec ?? {}),
 });
 

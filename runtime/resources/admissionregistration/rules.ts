@@ -22,7 +22,7 @@ import { goStrings } from '../meta/go-syntax.ts';
 const operations = ['*', 'CONNECT', 'CREATE', 'DELETE', 'UPDATE'];
 const scopes = ['*', 'Cluster', 'Namespaced'];
 
-export function fillInRule<T extends RuleWithOperations>(rule: T): T {
+export function setRuleDefaults<T extends RuleWithOperations>(rule: T): T {
   return { ...rule, scope: rule.scope ?? '*' };
 }
 

@@ -15,7 +15,7 @@ const httpsPort = 443;
 const form = '; desired format: https://host[/path]';
 const urlPattern = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s;
 
-export function fillInClient(client: WebhookClientConfig): WebhookClientConfig {
+export function setClientDefaults(client: WebhookClientConfig): WebhookClientConfig {
   if (!client.service) return client;
   return { ...client, service: { ...client.service, port: client.service.port ?? httpsPort } };
 }

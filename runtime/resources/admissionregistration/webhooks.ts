@@ -10,13 +10,13 @@ import type { FieldError } from '../../apiserver/status.ts';
 import { duplicate, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkQualifiedName } from '../meta/domain-names.ts';
-import { checkName, checkOptionalOneOf, inList, repeatedPlaces, when } from '../meta/field-checks.ts';
+import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
 import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { checkMatchConditions } from './match-conditions.ts';
-import { checkRule, fillInRule } from './rules.ts';
-import { checkClient, fillInClient } from './webhook-client.ts';
+import { checkRule, setRuleDefaults } from './rules.ts';
+import { checkClient, setClientDefaults } from './webhook-client.ts';
 
 /** A mutating webhook has all fields of a validating one, and `reinvocationPolicy`. */
 type Webhook = MutatingWebhook;
@@ -34,20 +34,20 @@ const defaultTimeoutSeconds = 10;
 
 export const validatingWebhookConfigurations = kindStrategy<ValidatingWebhookConfiguration>({
   ...flags,
-  fillIn: (object) => withChanged(object, { webhooks: each(fillIn) }),
+  setDefaults: (object) => withChanged(object, { webhooks: each(setDefaults) }),
   check: ({ webhooks }) => checkWebhooks(webhooks),
 });
 
 export const mutatingWebhookConfigurations = kindStrategy<MutatingWebhookConfiguration>({
   ...flags,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
-      webhooks: each((webhook) => withDefaults(fillIn(webhook), { reinvocationPolicy: 'Never' })),
+      webhooks: each((webhook) => withDefaults(setDefaults(webhook), { reinvocationPolicy: 'Never' })),
     }),
   check: ({ webhooks }) => checkWebhooks(webhooks),
 });
 
-function fillIn<T extends Webhook>(webhook: T): T {
+function setDefaults<T extends Webhook>(webhook: T): T {
   return {
     ...webhook,
     failurePolicy: webhook.failurePolicy ?? 'Fail',
@@ -55,13 +55,13 @@ function fillIn<T extends Webhook>(webhook: T): T {
     namespaceSelector: webhook.namespaceSelector ?? {},
     objectSelector: webhook.objectSelector ?? {},
     timeoutSeconds: webhook.timeoutSeconds ?? defaultTimeoutSeconds,
-    clientConfig: fillInClient(webhook.clientConfig ?? {}),
-    ...(webhook.rules ? { rules: webhook.rules.map(fillInRule) } : {}),
+    clientConfig: setClientDefaults(webhook.clientConfig ?? {}),
+    ...(webhook.rules ? { rules: webhook.rules.map(setRuleDefaults) } : {}),
   };
 }
 
 function checkWebhooks(webhooks: readonly Webhook[] | undefined): FieldError[] {
-  const repeated = repeatedPlaces((webhooks ?? []).map(({ name }) => name ?? ''));
+  const repeated = repeatedIndexes((webhooks ?? []).map(({ name }) => name ?? ''));
   return inList(webhooks, 'webhooks', (webhook, field, index) => [
     ...checkWebhook(webhook, field),
     ...checkReviewVersions(webhook.admissionReviewVersions ?? [], `${field}.admissionReviewVersions`),
@@ -102,7 +102,7 @@ function checkSideEffects(effects: string | undefined | null, field: string): re
 function checkReviewVersions(versions: readonly string[], field: string): FieldError[] {
   const list = reviewVersions.join(', ');
   if (versions.length === 0) return [required(field, `must specify one of ${list}`)];
-  const repeated = repeatedPlaces(versions);
+  const repeated = repeatedIndexes(versions);
   return [
     ...inList(versions, field, (version, at, index) =>
       repeated.has(index)

@@ -1,7 +1,7 @@
 /** Checks the CEL rules in a schema. (…/apis/apiextensions/validation, x-kubernetes-validations) Pure. */
 import { compileOne } from '../../apiserver/custom-resources/rules/compile-rules.ts';
 import { costOfRule } from '../../apiserver/custom-resources/rules/rule-cost.ts';
-import { mostPlaces } from '../../apiserver/custom-resources/rules/schema-extent.ts';
+import { maxOccurrencesInRequest } from '../../apiserver/custom-resources/rules/schema-extent.ts';
 import { typeOfSchema } from '../../apiserver/custom-resources/rules/schema-type.ts';
 import {
   isResource,
@@ -22,7 +22,7 @@ export function checkRules(
   field: string,
   { limitsCost }: { readonly limitsCost: boolean },
 ): readonly FieldError[] {
-  const costs: PlacedCost[] | null = limitsCost ? [] : null;
+  const costs: CostAtPath[] | null = limitsCost ? [] : null;
   const errors = checkPlace(schema, schema, field, {
     isRoot: true,
     uncorrelatable: null,
@@ -32,7 +32,7 @@ export function checkRules(
   return [...errors, ...checkTotal(costs ?? [], field)];
 }
 
-interface PlacedCost {
+interface CostAtPath {
   readonly field: string;
   readonly cost: number;
 }
@@ -46,7 +46,7 @@ const maxNamedRules = 4;
  * If all rules together cost too much, returns an error for each of the most expensive rules, and one error
  * for the whole schema.
  */
-function checkTotal(costs: readonly PlacedCost[], field: string): readonly FieldError[] {
+function checkTotal(costs: readonly CostAtPath[], field: string): readonly FieldError[] {
   const total = costs.reduce((sum, { cost }) => sum + cost, 0);
   if (total <= maxSchemaCost) return [];
   const mostExpensive = costs.toSorted((a, b) => b.cost - a.cost).slice(0, maxNamedRules);
@@ -70,7 +70,7 @@ function costMessage(what: string, cost: number, limit: number): string {
   return `${what} exceeds budget by factor of ${factor} (${hint})`;
 }
 
-interface Place {
+interface Position {
   readonly isRoot: boolean;
   /**
    * The path of an enclosing field in which new values cannot be paired with their old values. Rules below
@@ -80,7 +80,7 @@ interface Place {
   /** How often a value of this schema can occur in one object; null if there is no limit. */
   readonly maxOccurrences: number | null;
   /** The costs of all rules so far; null if the cost is not limited. */
-  readonly costs: PlacedCost[] | null;
+  readonly costs: CostAtPath[] | null;
 }
 
 /**
@@ -92,7 +92,7 @@ function checkPlace(
   ruleSchema: Schema,
   valueSchema: Schema | null,
   field: string,
-  where: Place,
+  where: Position,
 ): readonly FieldError[] {
   if (valueSchema === null) return [];
   const below = (
@@ -140,7 +140,7 @@ function checkRule(
   rule: ValidationRule,
   valueSchema: Schema,
   field: string,
-  where: Place,
+  where: Position,
 ): readonly FieldError[] {
   const text = (rule.rule ?? '').trim();
   const message = (rule.message ?? '').trim();
@@ -173,7 +173,7 @@ function checkExpression(
   rule: ValidationRule,
   valueSchema: Schema,
   field: string,
-  where: Place,
+  where: Position,
 ): readonly FieldError[] {
   const type = typeOfSchema(valueSchema, where.isRoot || isResource(valueSchema));
   if (type === null) {
@@ -196,12 +196,12 @@ function checkCost(
   rule: ValidationRule,
   valueSchema: Schema,
   field: string,
-  where: Place,
+  where: Position,
 ): readonly FieldError[] {
   if (where.costs === null) return [];
   const isRoot = where.isRoot || isResource(valueSchema);
   const cost = costOfRule(rule, valueSchema, isRoot);
-  const times = where.maxOccurrences ?? mostPlaces(valueSchema, isRoot);
+  const times = where.maxOccurrences ?? maxOccurrencesInRequest(valueSchema, isRoot);
   const placed = [
     { field: `${field}.rule`, cost: cost.rule * times, what: 'estimated rule cost' },
     { field: `${field}.messageExpression`, cost: cost.message, what: 'estimated messageExpression cost' },
@@ -215,7 +215,7 @@ function checkCost(
 function checkOldSelf(
   rule: ValidationRule,
   field: string,
-  { uncorrelatable }: Place,
+  { uncorrelatable }: Position,
   usesOldSelf: boolean,
 ): readonly FieldError[] {
   if (!usesOldSelf) {

@@ -47,7 +47,7 @@ const rootFields: ReadonlySet<string> = new Set([
   'x-kubernetes-validations',
 ]);
 
-interface SchemaPlace {
+interface SchemaContext {
   readonly hasStatus: boolean;
   /** Whether the schema was stored before. If so, the cost of its rules is not limited. */
   readonly isKnown: boolean;
@@ -56,7 +56,7 @@ interface SchemaPlace {
 export function checkSchema(
   schema: Schema,
   field: string,
-  { hasStatus, isKnown }: SchemaPlace,
+  { hasStatus, isKnown }: SchemaContext,
 ): readonly FieldError[] {
   const errors = [
     ...(hasStatus ? checkRoot(schema, field) : []),
@@ -86,7 +86,7 @@ function checkRoot(schema: Schema, field: string): readonly FieldError[] {
   return [invalidValue(field, schema, why)];
 }
 
-interface Place {
+interface Position {
   readonly isRoot: boolean;
   /**
    * The end of the error message if defaults are not allowed here, such as `in top-level metadata`. Null if
@@ -96,7 +96,7 @@ interface Place {
   readonly isInMetadata: boolean;
 }
 
-function checkOne(schema: Schema, field: string, place: Place): readonly FieldError[] {
+function checkOne(schema: Schema, field: string, place: Position): readonly FieldError[] {
   const inner = { ...place, isRoot: false };
   const inList = (all: readonly Schema[] | undefined, name: string): readonly FieldError[] =>
     (all ?? []).flatMap((one, index) => checkOne(one, `${field}.${name}[${index}]`, inner));
@@ -117,7 +117,7 @@ function checkOne(schema: Schema, field: string, place: Place): readonly FieldEr
   ];
 }
 
-function placeOf(schema: Schema, place: Place, name: string): Place {
+function placeOf(schema: Schema, place: Position, name: string): Position {
   const isOwn =
     ownProperties.has(name) && (place.isRoot || schema['x-kubernetes-embedded-resource'] === true);
   const inner = { ...place, isRoot: false };
@@ -135,7 +135,7 @@ const unsupported = [
   '$ref',
 ] as const;
 
-function checkSupported(schema: Schema, field: string, place: Place): readonly FieldError[] {
+function checkSupported(schema: Schema, field: string, place: Position): readonly FieldError[] {
   const { type = '', default: value } = schema;
   const hasDefault = value !== undefined && value !== null;
   return [
@@ -174,7 +174,7 @@ function isSet(value: unknown): boolean {
   return typeof value !== 'object' || Object.keys(value).length > 0;
 }
 
-function checkMaps(schema: Schema, field: string, inner: Place): readonly FieldError[] {
+function checkMaps(schema: Schema, field: string, inner: Position): readonly FieldError[] {
   const { additionalProperties: others, properties } = schema;
   if (others === undefined || others === null) return [];
   const isBoth = Object.keys(properties ?? {}).length > 0 && others !== true;

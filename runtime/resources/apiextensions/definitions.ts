@@ -14,7 +14,7 @@ import type {
   CustomResourceDefinitionSpec,
 } from '../../apiserver/schemas/generated/types/apiextensions-v1.ts';
 import type { FieldError } from '../../apiserver/status.ts';
-import { fillInClient } from '../admissionregistration/webhook-client.ts';
+import { setClientDefaults } from '../admissionregistration/webhook-client.ts';
 import { invalidValue } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
 import { checkApproval } from './check-approval.ts';
@@ -27,7 +27,7 @@ export const customResourceDefinitionStrategy: Strategy = {
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   takesPlainFinalizers: true,
-  fillIn: (object) => changed(object, (definition) => ({ ...definition, spec: filledSpec(definition.spec) })),
+  setDefaults: (object) => changed(object, (definition) => ({ ...definition, spec: filledSpec(definition.spec) })),
   prepareCreate: (object) => changed(object, withStoredVersion),
   prepareUpdate: (next) => changed(next, withStoredVersion),
   checkCreate: (object) => check(asDefinition(object), null),
@@ -63,7 +63,7 @@ function withPort(
   const { webhook } = conversion;
   const client = webhook?.clientConfig;
   if (!webhook || !client) return conversion;
-  return { ...conversion, webhook: { ...webhook, clientConfig: fillInClient(client) } };
+  return { ...conversion, webhook: { ...webhook, clientConfig: setClientDefaults(client) } };
 }
 
 /**

@@ -25,7 +25,7 @@ export const apiServices = kindStrategy<APIService>({
   needsVersion: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
   takesPlainFinalizers: true,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) =>
         withChanged(spec, { service: (service) => ({ ...service, port: service.port ?? httpsPort }) }),

@@ -22,7 +22,7 @@ import {
   checkSelectorKept,
   checkSharedDisks,
   checkTemplate,
-  fillInTemplate,
+  setTemplateDefaults,
   labelsError,
   warnOfTemplate,
 } from './templates.ts';
@@ -31,7 +31,7 @@ export const daemonSets = kindStrategy<DaemonSet>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
-  fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   prepareCreate: (object) => withTemplateGeneration(object, Math.max(1, templateGenerationOf(object))),
   prepareUpdate: (next, old) => {
     const isChanged = !isSame(next.spec?.template, old.spec?.template);
@@ -75,15 +75,15 @@ function withTemplateGeneration(object: DaemonSet, generation: number): DaemonSe
   return { ...object, metadata: { ...object.metadata, annotations: { ...own, ...others } } };
 }
 
-function fillInSpec(spec: DaemonSetSpec): DaemonSetSpec {
+function setSpecDefaults(spec: DaemonSetSpec): DaemonSetSpec {
   const filled = withDefaults<DaemonSetSpec>(
-    { ...spec, updateStrategy: fillInStrategy(spec.updateStrategy ?? {}) },
+    { ...spec, updateStrategy: setStrategyDefaults(spec.updateStrategy ?? {}) },
     { revisionHistoryLimit: 10 },
   );
-  return withChanged(filled, { template: fillInTemplate });
+  return withChanged(filled, { template: setTemplateDefaults });
 }
 
-function fillInStrategy(strategy: DaemonSetUpdateStrategy): DaemonSetUpdateStrategy {
+function setStrategyDefaults(strategy: DaemonSetUpdateStrategy): DaemonSetUpdateStrategy {
   const filled = withDefaults(strategy, { type: 'RollingUpdate' });
   if (filled.type !== 'RollingUpdate') return filled;
   const { maxUnavailable, maxSurge, ...others } = filled.rollingUpdate ?? {};

@@ -20,7 +20,7 @@ import {
   checkOwnSelector,
   checkReplicaTemplate,
   checkSelectorKept,
-  fillInTemplate,
+  setTemplateDefaults,
   warnOfName,
   warnOfTemplate,
 } from './templates.ts';
@@ -30,7 +30,7 @@ export const deployments = kindStrategy<Deployment>({
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.labels'] },
-  fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   prepareUpdate: (next, old) => withCountedAnnotations(next, old),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
   checkUpdate: (next, old) => checkSelectorKept(next.spec, old.spec),
@@ -58,15 +58,15 @@ export const deployments = kindStrategy<Deployment>({
   ],
 });
 
-function fillInSpec(spec: DeploymentSpec): DeploymentSpec {
+function setSpecDefaults(spec: DeploymentSpec): DeploymentSpec {
   const filled = withDefaults<DeploymentSpec>(
-    { ...spec, strategy: fillInStrategy(spec.strategy ?? {}) },
+    { ...spec, strategy: setStrategyDefaults(spec.strategy ?? {}) },
     { replicas: 1, revisionHistoryLimit: 10, progressDeadlineSeconds: 600 },
   );
-  return withChanged(filled, { template: fillInTemplate });
+  return withChanged(filled, { template: setTemplateDefaults });
 }
 
-function fillInStrategy(strategy: DeploymentStrategy): DeploymentStrategy {
+function setStrategyDefaults(strategy: DeploymentStrategy): DeploymentStrategy {
   const filled = withDefaults(strategy, { type: 'RollingUpdate' });
   if (filled.type !== 'RollingUpdate') return filled;
   const defaults = { maxUnavailable: '25%', maxSurge: '25%' };

@@ -9,7 +9,7 @@ import {
   checkOwnSelector,
   checkReplicaTemplate,
   checkSelectorKept,
-  fillInTemplate,
+  setTemplateDefaults,
   warnOfName,
   warnOfTemplate,
 } from './templates.ts';
@@ -18,9 +18,9 @@ export const replicaSets = kindStrategy<ReplicaSet>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
-      spec: (spec) => withChanged(withDefaults(spec, { replicas: 1 }), { template: fillInTemplate }),
+      spec: (spec) => withChanged(withDefaults(spec, { replicas: 1 }), { template: setTemplateDefaults }),
     }),
   check: ({ spec }) =>
     spec

@@ -23,7 +23,7 @@ import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-s
 import {
   checkOwnSelector,
   checkRunsForever,
-  fillInTemplate,
+  setTemplateDefaults,
   labelsError,
   warnOfTemplate,
 } from './templates.ts';
@@ -32,7 +32,7 @@ export const statefulSets = kindStrategy<StatefulSet>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
-  fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   addConstants: (object) =>
     withChanged(object, { spec: (spec) => withChanged(spec, { volumeClaimTemplates: each(withKind) }) }),
   prepareCreate: withoutMaxUnavailable,
@@ -72,12 +72,12 @@ export const statefulSets = kindStrategy<StatefulSet>({
 const keepsAllRevisions =
   'spec.revisionHistoryLimit: a negative value retains all historical revisions; a value >= 0 is recommended';
 
-function fillInSpec(spec: StatefulSetSpec): StatefulSetSpec {
+function setSpecDefaults(spec: StatefulSetSpec): StatefulSetSpec {
   const { persistentVolumeClaimRetentionPolicy: retention, updateStrategy } = spec;
   const filled = withDefaults<StatefulSetSpec>(
     {
       ...spec,
-      updateStrategy: fillInStrategy(updateStrategy ?? {}),
+      updateStrategy: setStrategyDefaults(updateStrategy ?? {}),
       persistentVolumeClaimRetentionPolicy: withDefaults(retention ?? {}, {
         whenDeleted: 'Retain',
         whenScaled: 'Retain',
@@ -85,10 +85,10 @@ function fillInSpec(spec: StatefulSetSpec): StatefulSetSpec {
     },
     { podManagementPolicy: 'OrderedReady', replicas: 1, revisionHistoryLimit: 10 },
   );
-  return withChanged(filled, { template: fillInTemplate, volumeClaimTemplates: each(fillInClaim) });
+  return withChanged(filled, { template: setTemplateDefaults, volumeClaimTemplates: each(setClaimDefaults) });
 }
 
-function fillInStrategy(strategy: StatefulSetUpdateStrategy): StatefulSetUpdateStrategy {
+function setStrategyDefaults(strategy: StatefulSetUpdateStrategy): StatefulSetUpdateStrategy {
   const filled =
     (strategy.type ?? '') === '' ? { rollingUpdate: {}, ...strategy, type: 'RollingUpdate' } : strategy;
   if (filled.type !== 'RollingUpdate') return filled;
@@ -99,7 +99,7 @@ function withKind(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', ...claim };
 }
 
-function fillInClaim(claim: PersistentVolumeClaim): PersistentVolumeClaim {
+function setClaimDefaults(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   return {
     ...withChanged(claim, { spec: (spec) => withDefaults(spec, { volumeMode: 'Filesystem' }) }),
     status: withDefaults(claim.status ?? {}, { phase: 'Pending' }),

@@ -8,15 +8,15 @@ import type { PodTemplateSpec } from '../../apiserver/schemas/generated/types/ap
 import type { LabelSelector } from '../../apiserver/schemas/generated/types/meta-v1.ts';
 import type { JsonObject } from '../../apiserver/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../apiserver/status.ts';
-import { checkPodTemplate, fillInPodTemplate, warnOfPodTemplate } from '../core/pod-template.ts';
+import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from '../core/pod-template.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkUnchanged, inList, isSame, when } from '../meta/field-checks.ts';
 import { goSelector, goStringMap } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
 
-export function fillInTemplate(template: PodTemplateSpec): PodTemplateSpec {
-  return fillInPodTemplate(template as unknown as JsonObject) as unknown as PodTemplateSpec;
+export function setTemplateDefaults(template: PodTemplateSpec): PodTemplateSpec {
+  return setPodTemplateDefaults(template as unknown as JsonObject) as unknown as PodTemplateSpec;
 }
 
 export function checkTemplate(template: PodTemplateSpec | undefined, field: string): readonly FieldError[] {

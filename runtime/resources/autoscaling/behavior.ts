@@ -23,15 +23,15 @@ const defaultScaleUp: HPAScalingRules = {
 /** There is no default for the stabilization window: the controller has a setting for it. */
 const defaultScaleDown: HPAScalingRules = { selectPolicy: 'Max', policies: [percent] };
 
-export function fillInBehavior(behavior: HorizontalPodAutoscalerBehavior): HorizontalPodAutoscalerBehavior {
+export function setBehaviorDefaults(behavior: HorizontalPodAutoscalerBehavior): HorizontalPodAutoscalerBehavior {
   return {
     ...behavior,
-    scaleUp: fillInRules(behavior.scaleUp, defaultScaleUp),
-    scaleDown: fillInRules(behavior.scaleDown, defaultScaleDown),
+    scaleUp: setRulesDefaults(behavior.scaleUp, defaultScaleUp),
+    scaleDown: setRulesDefaults(behavior.scaleDown, defaultScaleDown),
   };
 }
 
-function fillInRules(rules: HPAScalingRules | undefined, defaults: HPAScalingRules): HPAScalingRules {
+function setRulesDefaults(rules: HPAScalingRules | undefined, defaults: HPAScalingRules): HPAScalingRules {
   const set = Object.entries(rules ?? {}).filter(([, value]) => value !== undefined && value !== null);
   return { ...defaults, ...Object.fromEntries(set) };
 }

@@ -14,7 +14,7 @@ import { invalidValue } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkFilledName, when } from '../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../meta/fill-in.ts';
-import { checkBehavior, fillInBehavior } from './behavior.ts';
+import { checkBehavior, setBehaviorDefaults } from './behavior.ts';
 import { checkMetrics } from './check-metrics.ts';
 import { autoscalerToV2 } from './convert.ts';
 
@@ -25,9 +25,9 @@ export const horizontalPodAutoscalers = kindStrategy<ApiObject>({
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: true,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object as HorizontalPodAutoscaler, {
-      spec: object.apiVersion === v1 ? fillInReplicas : fillInSpec,
+      spec: object.apiVersion === v1 ? setReplicasDefaults : setSpecDefaults,
     }) as ApiObject,
   check: (object) => {
     const { spec } = asV2(object);
@@ -41,16 +41,16 @@ function asV2(object: ApiObject): HorizontalPodAutoscaler {
   return (object.apiVersion === v1 ? autoscalerToV2(object) : object) as HorizontalPodAutoscaler;
 }
 
-function fillInReplicas(spec: HorizontalPodAutoscalerSpec): HorizontalPodAutoscalerSpec {
+function setReplicasDefaults(spec: HorizontalPodAutoscalerSpec): HorizontalPodAutoscalerSpec {
   return withDefaults(spec, { minReplicas: 1 });
 }
 
-function fillInSpec(spec: HorizontalPodAutoscalerSpec): HorizontalPodAutoscalerSpec {
+function setSpecDefaults(spec: HorizontalPodAutoscalerSpec): HorizontalPodAutoscalerSpec {
   const target = { type: 'Utilization', averageUtilization: defaultCpuPercent };
   const cpu = { type: 'Resource', resource: { name: 'cpu', target } };
   const hasMetrics = (spec.metrics ?? []).length > 0;
-  const filled = { ...fillInReplicas(spec), ...(hasMetrics ? {} : { metrics: [cpu] }) };
-  return withChanged(filled, { behavior: fillInBehavior });
+  const filled = { ...setReplicasDefaults(spec), ...(hasMetrics ? {} : { metrics: [cpu] }) };
+  return withChanged(filled, { behavior: setBehaviorDefaults });
 }
 
 function checkSpec(spec: HorizontalPodAutoscalerSpec): FieldError[] {

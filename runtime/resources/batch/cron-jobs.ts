@@ -9,7 +9,7 @@ import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goSelector } from '../meta/go-syntax.ts';
 import { checkSchedule } from './cron-schedule.ts';
-import { checkJobSpec, fillInJobTemplate } from './job-spec.ts';
+import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { warnOfJobSpec } from './job-warnings.ts';
 import { checkTimeZone } from './time-zone.ts';
 
@@ -23,7 +23,7 @@ export const cronJobs = kindStrategy<CronJob>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
-  fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
   checkCreate: ({ metadata, spec }) => [
     ...checkZones(spec, undefined),
@@ -49,7 +49,7 @@ export const cronJobs = kindStrategy<CronJob>({
   ],
 });
 
-function fillInSpec(spec: CronJobSpec): CronJobSpec {
+function setSpecDefaults(spec: CronJobSpec): CronJobSpec {
   const filled = withDefaults(spec, {
     concurrencyPolicy: 'Allow',
     suspend: false,
@@ -57,7 +57,7 @@ function fillInSpec(spec: CronJobSpec): CronJobSpec {
     failedJobsHistoryLimit: 1,
   });
   return withChanged(filled, {
-    jobTemplate: (template) => withChanged(template, { spec: fillInJobTemplate }),
+    jobTemplate: (template) => withChanged(template, { spec: setJobTemplateDefaults }),
   });
 }
 

@@ -36,7 +36,7 @@ export function withSelector(job: Job, sent: Job): Job {
       ? template?.metadata?.labels
       : { ...ownLabels(job), ...template?.metadata?.labels };
   // If a job has no labels, kube-apiserver gives it the labels of its pod template each time it reads the
-  // job. `fillInJob` has already copied the labels, but that was before `ownLabels` were added to the
+  // job. `setJobDefaults` has already copied the labels, but that was before `ownLabels` were added to the
   // template. So copy them again, unless the client or a webhook has given the job labels of its own.
   const isOpen =
     Object.keys(metadata?.labels ?? {}).length === 0 ||

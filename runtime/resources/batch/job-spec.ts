@@ -5,7 +5,7 @@
 
 import type { JobSpec } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../apiserver/status.ts';
-import { checkTemplate, fillInTemplate } from '../apps/templates.ts';
+import { checkTemplate, setTemplateDefaults } from '../apps/templates.ts';
 import { invalidShown, invalidValue, notSupported, required, tooLong } from '../field-errors.ts';
 import { checkDomainPrefixedPath } from '../meta/domain-names.ts';
 import { checkAllNotNegative, checkOptionalOneOf, when } from '../meta/field-checks.ts';
@@ -25,9 +25,9 @@ const maxWithManyCompletions = 10_000;
 const maxManagerLength = 63;
 
 /** Fills in the defaults that also apply to the template of a cron job. */
-export function fillInJobTemplate(spec: JobSpec): JobSpec {
+export function setJobTemplateDefaults(spec: JobSpec): JobSpec {
   return withChanged(spec, {
-    template: fillInTemplate,
+    template: setTemplateDefaults,
     podFailurePolicy: (policy) =>
       withChanged(policy, {
         rules: each((rule) =>

@@ -12,7 +12,7 @@ import { withDefaults } from '../meta/fill-in.ts';
 import { goSelector } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { checkSelector, withSelector } from './job-selector.ts';
-import { checkJobSpec, fillInJobTemplate } from './job-spec.ts';
+import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { checkJobStatus } from './job-status.ts';
 import { warnOfJobSpec } from './job-warnings.ts';
 
@@ -21,7 +21,7 @@ export const jobs = kindStrategy<Job>({
   countsGenerations: true,
   hasStatus: true,
   orphansDependents: true,
-  fillIn: fillInJob,
+  setDefaults: setJobDefaults,
   prepareCreate: withSelector,
   check: checkJob,
   checkUpdate: (next, old) => (next.spec && old.spec ? checkFixed(next.spec, old.spec, hasStarted(old)) : []),
@@ -36,11 +36,11 @@ export const jobs = kindStrategy<Job>({
 /** The largest int32. It is the default `backoffLimit` of a job that has a limit for each index. */
 const noLimit = 2 ** 31 - 1;
 
-function fillInJob(job: Job): Job {
+function setJobDefaults(job: Job): Job {
   if (!job.spec) return job;
   const { completions, parallelism, backoffLimitPerIndex, podFailurePolicy } = job.spec;
   const isOpen = (completions ?? null) === null && (parallelism ?? null) === null;
-  const spec = withDefaults<JobSpec>(fillInJobTemplate(job.spec), {
+  const spec = withDefaults<JobSpec>(setJobTemplateDefaults(job.spec), {
     ...(isOpen ? { completions: 1 } : {}),
     parallelism: 1,
     backoffLimit: (backoffLimitPerIndex ?? null) === null ? 6 : noLimit,

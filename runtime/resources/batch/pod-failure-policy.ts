@@ -13,7 +13,7 @@ import type {
 } from '../../apiserver/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../apiserver/status.ts';
 import { duplicate, invalidShown, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
-import { checkName, inList, repeatedPlaces, when } from '../meta/field-checks.ts';
+import { checkName, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
 import { goNumbers, invalidAsWhole } from '../meta/go-syntax.ts';
 
 const maxRules = 20;
@@ -74,7 +74,7 @@ function checkExitCodes(
 ): FieldError[] {
   const codes = values ?? [];
   const [at, shown] = [`${field}.values`, goNumbers('int32', values)];
-  const repeated = repeatedPlaces(codes);
+  const repeated = repeatedIndexes(codes);
   const isUnknown = (containerName ?? null) !== null && !containers.has(containerName!);
   const unknown = 'must be one of the container or initContainer names in the pod template';
   return [

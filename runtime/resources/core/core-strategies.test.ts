@@ -46,7 +46,7 @@ t.test('strategyOf returns a strategy for each stored resource, and throws for o
 
 for (const resource of stored) {
   const strategy = strategyOf(resource);
-  t.test(`${resource.resource}: fillIn changes nothing the second time`, async () => {
+  t.test(`${resource.resource}: setDefaults changes nothing the second time`, async () => {
     const property = fc.property(arbitrary(resource), (object) => {
       const once = withDefaults(strategy, object);
       return isSameJson(withDefaults(strategy, once) as JsonObject, once as JsonObject);

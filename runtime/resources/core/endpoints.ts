@@ -32,7 +32,7 @@ export const endpoints: Strategy = {
   countsGenerations: false,
   hasStatus: false,
   createsOnUpdate: true,
-  fillIn: (object) => ({ ...object, ...fillIn(object as unknown as Endpoints) }),
+  setDefaults: (object) => ({ ...object, ...setDefaults(object as unknown as Endpoints) }),
   prepareCreate: prepare,
   prepareUpdate: prepare,
   check,
@@ -63,12 +63,12 @@ function check(object: ApiObject): readonly FieldError[] {
   return inList((object as unknown as Endpoints).subsets, 'subsets', checkSubset);
 }
 
-function fillIn(endpointsObject: Endpoints): Pick<Endpoints, 'subsets'> {
+function setDefaults(endpointsObject: Endpoints): Pick<Endpoints, 'subsets'> {
   const { subsets } = endpointsObject;
-  const fillInPort = (port: EndpointPort) => withDefaults(port, { protocol: 'TCP' });
+  const setPortDefaults = (port: EndpointPort) => withDefaults(port, { protocol: 'TCP' });
   return subsets === undefined
     ? {}
-    : { subsets: subsets.map((subset) => withChanged(subset, { ports: each(fillInPort) })) };
+    : { subsets: subsets.map((subset) => withChanged(subset, { ports: each(setPortDefaults) })) };
 }
 
 function checkSubset(subset: EndpointSubset, field: string): readonly FieldError[] {

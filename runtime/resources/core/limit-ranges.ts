@@ -13,9 +13,9 @@ export const limitRanges: Strategy = {
   countsGenerations: false,
   hasStatus: false,
   createsOnUpdate: true,
-  fillIn: (object) => {
+  setDefaults: (object) => {
     const { spec } = object as unknown as LimitRange;
-    return spec === undefined ? object : { ...object, spec: { ...spec, limits: spec.limits?.map(fillIn) } };
+    return spec === undefined ? object : { ...object, spec: { ...spec, limits: spec.limits?.map(setDefaults) } };
   },
   check: (object) => {
     const limits = (object as unknown as LimitRange).spec?.limits ?? [];
@@ -30,7 +30,7 @@ const lists = ['max', 'min', 'default', 'defaultRequest', 'maxLimitRequestRatio'
  * Rounds all quantities up to whole thousandths. If the item is for containers, also fills in `default` from
  * `max`, and `defaultRequest` from `default` (or from `min` if there is no `default`).
  */
-function fillIn(item: LimitRangeItem): LimitRangeItem {
+function setDefaults(item: LimitRangeItem): LimitRangeItem {
   const rounded = { ...item };
   for (const name of lists) {
     const quantities = item[name];

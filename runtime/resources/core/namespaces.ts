@@ -19,7 +19,7 @@ export const namespaces: Strategy = {
   countsGenerations: false,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec'], finalize: ['status'] },
-  fillIn,
+  setDefaults,
   prepareCreate,
   prepareUpdate: (next, old) => ({ ...next, spec: old.spec }),
   check: checkFinalizers,
@@ -37,7 +37,7 @@ function checkFinalizers(object: ApiObject): readonly FieldError[] {
   return (spec?.finalizers ?? []).flatMap((name) => checkName(finalizerName, name, 'spec.finalizers'));
 }
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { metadata, status } = object as unknown as Namespace;
   const name = metadata?.name ?? '';
   return {

@@ -21,7 +21,7 @@ export const nodes: Strategy = {
   countsGenerations: false,
   hasStatus: true,
   takesFirstStatus: true,
-  fillIn,
+  setDefaults,
   prepareCreate: (object) => withoutOldStatus(withoutConfigSource(object)),
   prepareUpdate: withoutConfigSource,
   prepareStatusUpdate: withoutOldStatus,
@@ -39,7 +39,7 @@ export const nodes: Strategy = {
  * Makes `podCIDR` equal to the first item of `podCIDRs`, even if the client wrote only one of these fields.
  * Also rounds `capacity` and `allocatable`. The default of `allocatable` is `capacity`.
  */
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { spec = {}, status = {} } = object as unknown as Node;
   const { podCIDR = '', podCIDRs = [] } = spec;
   const ranges = podCIDR !== '' && podCIDRs[0] !== podCIDR ? [podCIDR] : podCIDRs;

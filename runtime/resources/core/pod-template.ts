@@ -10,15 +10,15 @@ import { when } from '../meta/field-checks.ts';
 import { withChanged } from '../meta/fill-in.ts';
 import { checkAnnotations, checkLabels } from '../meta/label-selector.ts';
 import { checkPodSpec } from './pods/check-pod-spec.ts';
-import { fillInPodSpec } from './pods/pod-spec-defaults.ts';
+import { setPodSpecDefaults } from './pods/pod-spec-defaults.ts';
 import { warnOfPodSpec } from './pods/pod-warnings.ts';
 import { checkPodAnnotations, checkProfilesMatch } from './pods/profile-annotations.ts';
 
 /** Fills in the API's defaults, and removes fields of features that are off. */
-export function fillInPodTemplate(template: JsonObject): JsonObject {
+export function setPodTemplateDefaults(template: JsonObject): JsonObject {
   const { spec } = template as PodTemplateSpec;
   return withChanged({ ...template, spec: spec ?? { containers: [] } } as PodTemplateSpec, {
-    spec: fillInPodSpec,
+    spec: setPodSpecDefaults,
   }) as JsonObject;
 }
 

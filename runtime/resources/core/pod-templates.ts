@@ -2,13 +2,13 @@
 import type { Strategy } from '../../apiserver/handlers/served-kind.ts';
 import { dnsSubdomain } from '../../apiserver/objects/name-rules.ts';
 import type { JsonObject } from '../../apiserver/schemas/protobuf/json-value.ts';
-import { checkPodTemplate, fillInPodTemplate, warnOfPodTemplate } from './pod-template.ts';
+import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from './pod-template.ts';
 
 export const podTemplates: Strategy = {
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: false,
-  fillIn: (object) => ({ ...object, template: fillInPodTemplate((object.template ?? {}) as JsonObject) }),
+  setDefaults: (object) => ({ ...object, template: setPodTemplateDefaults((object.template ?? {}) as JsonObject) }),
   check: (object) => checkPodTemplate((object.template ?? {}) as JsonObject, 'template'),
   warn: (object, old) =>
     old !== null && old.metadata.generation === object.metadata.generation

@@ -11,14 +11,14 @@ import type { FieldError } from '../../apiserver/status.ts';
 import { forbiddenField, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkNotNegative, when } from '../meta/field-checks.ts';
 import { goStringMap } from '../meta/go-syntax.ts';
-import { checkPodTemplate, fillInPodTemplate, warnOfPodTemplate } from './pod-template.ts';
+import { checkPodTemplate, setPodTemplateDefaults, warnOfPodTemplate } from './pod-template.ts';
 
 export const replicationControllers: Strategy = {
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: true,
   orphansDependents: true,
-  fillIn,
+  setDefaults,
   check: (object) => checkSpec((object as unknown as ReplicationController).spec ?? {}),
   checkStatusUpdate: (next) => checkStatus(next as unknown as ReplicationController),
   warn,
@@ -38,7 +38,7 @@ function warn(object: ApiObject, old: ApiObject | null): readonly string[] {
 
 type Labels = Readonly<Record<string, string>>;
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { metadata, spec = {} } = object as unknown as ReplicationController;
   const labels = spec.template?.metadata?.labels;
   const orLabels = (given: Labels | undefined) =>
@@ -51,7 +51,7 @@ function fillIn(object: ApiObject): ApiObject {
       ...spec,
       replicas: spec.replicas ?? 1,
       ...(selector === undefined ? {} : { selector }),
-      ...(spec.template === undefined ? {} : { template: fillInPodTemplate(spec.template as JsonObject) }),
+      ...(spec.template === undefined ? {} : { template: setPodTemplateDefaults(spec.template as JsonObject) }),
     },
   };
 }

@@ -20,7 +20,7 @@ export const resourceQuotas: Strategy = {
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: true,
-  fillIn,
+  setDefaults,
   check: (object) => checkSpec((object as unknown as ResourceQuota).spec ?? {}),
   checkUpdate: checkScopesKept,
   checkStatusUpdate: (next) => checkStatus(next as unknown as ResourceQuota),
@@ -48,7 +48,7 @@ const ofPods = new Set([
   'pods',
 ]);
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { spec, status } = object as unknown as ResourceQuota;
   const rounded = <T extends { hard?: Readonly<Record<string, string>> | undefined }>(part: T | undefined) =>
     part?.hard === undefined ? part : { ...part, hard: roundUpToMilli(part.hard) };

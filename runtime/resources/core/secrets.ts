@@ -19,7 +19,7 @@ export const secrets: Strategy = {
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: false,
-  fillIn,
+  setDefaults,
   check,
   checkUpdate: (next, old) => [
     ...when(next.type !== old.type, invalidValue('type', next.type ?? '', 'field is immutable')),
@@ -32,7 +32,7 @@ export const secrets: Strategy = {
  * Moves `stringData` into `data`, where it overrides existing keys. `stringData` can only be written, not
  * read.
  */
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { stringData, ...secret } = object as unknown as Secret;
   const written = Object.entries(stringData ?? {}).map(([key, text]) => [
     key,

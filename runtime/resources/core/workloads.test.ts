@@ -4,7 +4,7 @@ import type { JsonObject } from '../../apiserver/schemas/protobuf/json-value.ts'
 import { created, describeErrors, errorsOfNew, withDefaults } from '../testing/strategy-steps.ts';
 import { endpoints } from './endpoints.ts';
 import { events } from './events.ts';
-import { checkPodTemplate, fillInPodTemplate } from './pod-template.ts';
+import { checkPodTemplate, setPodTemplateDefaults } from './pod-template.ts';
 import { podTemplates } from './pod-templates.ts';
 import { replicationControllers } from './replication-controllers.ts';
 
@@ -159,8 +159,8 @@ t.test('contradictory counts in the status of a replication controller are refus
   ]);
 });
 
-t.test('fillInPodTemplate omits the defaults that only pods get', async (t) => {
-  t.same(fillInPodTemplate(template as JsonObject), {
+t.test('setPodTemplateDefaults omits the defaults that only pods get', async (t) => {
+  t.same(setPodTemplateDefaults(template as JsonObject), {
     metadata: { labels: { app: 'a' } },
     spec: {
       containers: [
@@ -182,7 +182,7 @@ t.test('fillInPodTemplate omits the defaults that only pods get', async (t) => {
 });
 
 t.test('the errors of checkPodTemplate begin with the path of the template', async (t) => {
-  const filled = fillInPodTemplate({
+  const filled = setPodTemplateDefaults({
     metadata: { labels: { app: 'b ad' }, annotations: { 'a/b/c': '' } },
     spec: { containers: [], ephemeralContainers: [{ name: 'e', image: 'i' }] },
   });

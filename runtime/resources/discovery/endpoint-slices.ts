@@ -19,7 +19,7 @@ import {
   checkUnchanged,
   inList,
   isSame,
-  repeatedPlaces,
+  repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
 import { each, withChanged } from '../meta/fill-in.ts';
@@ -32,7 +32,7 @@ export const endpointSlices = kindStrategy<EndpointSlice>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: false,
-  fillIn: (object) => withChanged(object, { ports: each(fillInPort) }),
+  setDefaults: (object) => withChanged(object, { ports: each(setPortDefaults) }),
   prepareCreate: (object) => withChanged(object, { endpoints: each(withoutTopology) }),
   prepareUpdate: (next, old) => withCountedLabels(withKnownTopology(next, old), old),
   check: (object) => [
@@ -43,7 +43,7 @@ export const endpointSlices = kindStrategy<EndpointSlice>({
   checkUpdate: (next, old) => checkUnchanged(next.addressType, old.addressType, 'addressType'),
 });
 
-function fillInPort(port: EndpointPort): EndpointPort {
+function setPortDefaults(port: EndpointPort): EndpointPort {
   return { ...port, name: port.name ?? '', protocol: port.protocol ?? 'TCP' };
 }
 
@@ -121,7 +121,7 @@ function checkPlace(endpoint: Endpoint, field: string): FieldError[] {
 
 function checkZones(zones: readonly string[], field: string): FieldError[] {
   if (zones.length > limits.zones) return [tooMany(field, zones.length, limits.zones)];
-  const repeated = repeatedPlaces(zones);
+  const repeated = repeatedIndexes(zones);
   return inList(zones, field, (zone, at, index) => [
     ...when(repeated.has(index), duplicate(`${at}.name`, zone)),
     ...checkName(labelValueOf, zone, `${at}.name`),
@@ -131,7 +131,7 @@ function checkZones(zones: readonly string[], field: string): FieldError[] {
 function checkPorts(ports: readonly EndpointPort[]): FieldError[] {
   if (ports.length > limits.ports) return [tooMany('ports', ports.length, limits.ports)];
   const names = ports.map(({ name }) => name ?? '');
-  const repeated = repeatedPlaces(names);
+  const repeated = repeatedIndexes(names);
   return inList(ports, 'ports', ({ protocol, appProtocol }, field, index) => {
     const name = names[index]!;
     return [

@@ -24,7 +24,7 @@ export const flowSchemas = kindStrategy<FlowSchema>({
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) => ({ ...spec, matchingPrecedence: spec.matchingPrecedence || defaultPrecedence }),
     }),

@@ -28,11 +28,11 @@ export const priorityLevels = kindStrategy<PriorityLevelConfiguration>({
   countsGenerations: true,
   hasStatus: true,
   resets: { '': ['status'], status: ['metadata', 'spec'] },
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) =>
         withChanged(spec, {
-          limited: (limited) => ({ ...withShares(limited, defaultShares), ...fillInResponse(limited) }),
+          limited: (limited) => ({ ...withShares(limited, defaultShares), ...setResponseDefaults(limited) }),
           exempt: (exempt) => withShares(exempt, 0),
         }),
     }),
@@ -54,7 +54,7 @@ function withShares<T extends ExemptPriorityLevelConfiguration>(level: T, defaul
   };
 }
 
-function fillInResponse({
+function setResponseDefaults({
   limitResponse,
 }: LimitedPriorityLevelConfiguration): LimitedPriorityLevelConfiguration {
   if (!limitResponse) return {};

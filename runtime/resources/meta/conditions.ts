@@ -4,7 +4,7 @@ import { labelKey } from '../../apiserver/objects/name-rules.ts';
 import type { Condition } from '../../apiserver/schemas/generated/types/meta-v1.ts';
 import type { FieldError } from '../../apiserver/status.ts';
 import { duplicate, invalidValue, required, tooLong } from '../field-errors.ts';
-import { checkName, checkOptionalOneOf, inList, repeatedPlaces, when } from './field-checks.ts';
+import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from './field-checks.ts';
 
 const maxReasonLength = 1024;
 const maxMessageBytes = 32 * 1024;
@@ -16,7 +16,7 @@ export function checkConditions(
   conditions: readonly Condition[] | null | undefined,
   field: string,
 ): FieldError[] {
-  const repeated = repeatedPlaces((conditions ?? []).map(({ type }) => type ?? ''));
+  const repeated = repeatedIndexes((conditions ?? []).map(({ type }) => type ?? ''));
   return inList(conditions, field, (condition, at, index) => [
     ...when(repeated.has(index), duplicate(`${at}.type`, condition.type)),
     ...checkCondition(condition, at),

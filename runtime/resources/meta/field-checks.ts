@@ -144,7 +144,7 @@ export function isSame(next: unknown, old: unknown): boolean {
 }
 
 /** Returns the index of each item that equals an earlier item of the list. */
-export function repeatedPlaces<T>(items: readonly T[]): ReadonlySet<number> {
+export function repeatedIndexes<T>(items: readonly T[]): ReadonlySet<number> {
   const seen = new Set<T>();
   const repeated = new Set<number>();
   for (const [index, item] of items.entries()) {

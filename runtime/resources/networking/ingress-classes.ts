@@ -19,7 +19,7 @@ export const ingressClasses = kindStrategy<IngressClass>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: false,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, {
       spec: (spec) =>
         withChanged(spec, { parameters: (found) => ({ ...found, scope: found.scope ?? 'Cluster' }) }),

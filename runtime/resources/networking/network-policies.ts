@@ -25,11 +25,11 @@ export const networkPolicies = kindStrategy<NetworkPolicy>({
   name: dnsSubdomain,
   countsGenerations: true,
   hasStatus: false,
-  fillIn: (object) => withChanged(object, { spec: fillInSpec }),
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
 });
 
-function fillInSpec(spec: NetworkPolicySpec): NetworkPolicySpec {
+function setSpecDefaults(spec: NetworkPolicySpec): NetworkPolicySpec {
   const ports = each<NetworkPolicyPort>((port) => ({ ...port, protocol: port.protocol ?? 'TCP' }));
   const filled = withChanged<NetworkPolicySpec>(spec, {
     ingress: each((rule) => withChanged(rule, { ports })),

@@ -9,7 +9,7 @@ import { checkRequirements } from '../core/resource-requirements.ts';
 import { checkTolerations } from '../core/taints.ts';
 import { duplicate } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkName, checkUnchanged, inList, repeatedPlaces, when } from '../meta/field-checks.ts';
+import { checkName, checkUnchanged, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
 import { withChanged } from '../meta/fill-in.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { roundUpToMilli } from '../meta/quantities.ts';
@@ -20,7 +20,7 @@ export const runtimeClasses = kindStrategy<RuntimeClass>({
   hasStatus: false,
   createsOnUpdate: true,
   needsVersion: true,
-  fillIn: (object) =>
+  setDefaults: (object) =>
     withChanged(object, { overhead: (overhead) => withChanged(overhead, { podFixed: roundUpToMilli }) }),
   check: ({ handler, overhead, scheduling }) => [
     ...checkName(dnsLabel, handler ?? '', 'handler'),
@@ -49,7 +49,7 @@ function checkTolerationsUnique(tolerations: readonly Toleration[]): FieldError[
   const keys = tolerations.map(({ key = '', operator = '', value = '', effect = '' }) =>
     JSON.stringify([key, operator, value, effect]),
   );
-  const repeated = repeatedPlaces(keys);
+  const repeated = repeatedIndexes(keys);
   return inList(tolerations, 'scheduling.tolerations', (toleration, field, index) =>
     when(repeated.has(index), duplicate(field, toleration)),
   );

@@ -13,11 +13,11 @@ import { isHugePages, isNative } from '../core/resource-names.ts';
 import type { Quantities } from '../meta/quantities.ts';
 import { addQuantities, maxQuantities } from './amounts.ts';
 
-/** @param nowMs milliseconds since 1970 */
-export function podUsage(pod: Pod, nowMs: number): Quantities {
+/** @param nowMilliseconds milliseconds since 1970 */
+export function podUsage(pod: Pod, nowMilliseconds: number): Quantities {
   // Every stored pod counts as an object, even if it has ended.
   const stored = { 'count/pods': '1' };
-  if (isOver(pod, nowMs)) return stored;
+  if (isOver(pod, nowMilliseconds)) return stored;
   const requests = podTotal(pod.spec ?? noSpec, 'requests');
   const limits = podTotal(pod.spec ?? noSpec, 'limits');
   return { ...stored, pods: '1', ...namedByQuotas(requests, limits) };
@@ -32,12 +32,12 @@ export function containerUsage({ resources }: Container): Quantities {
  * Returns whether the pod has ended, or its grace period for deletion is over. Its resources are then free
  * for other pods.
  */
-function isOver({ metadata, status }: Pod, nowMs: number): boolean {
+function isOver({ metadata, status }: Pod, nowMilliseconds: number): boolean {
   if (status?.phase === 'Failed' || status?.phase === 'Succeeded') return true;
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata ?? {};
   if (!deletionTimestamp || deletionGracePeriodSeconds === undefined || deletionGracePeriodSeconds === null)
     return false;
-  return nowMs > millisecondsOf(deletionTimestamp) + Number(deletionGracePeriodSeconds) * 1000;
+  return nowMilliseconds > millisecondsOf(deletionTimestamp) + Number(deletionGracePeriodSeconds) * 1000;
 }
 
 /** @param time a time in the server's form, such as `2026-01-01T00:00:00Z` */
@@ -72,14 +72,14 @@ function podTotal(
 ): Quantities {
   const of = ({ resources }: Container): Quantities => resources?.[list] ?? {};
   let sidecars: Quantities = {};
-  let largestStart: Quantities = {};
+  let maxStart: Quantities = {};
   for (const container of initContainers) {
     const atOnce = addQuantities(of(container), sidecars);
     if (container.restartPolicy === 'Always') sidecars = atOnce;
-    largestStart = maxQuantities(largestStart, atOnce);
+    maxStart = maxQuantities(maxStart, atOnce);
   }
   const running = containers.map(of).reduce(addQuantities, sidecars);
-  const total = maxQuantities(running, largestStart);
+  const total = maxQuantities(running, maxStart);
   // Add no overhead to a limit that is not set, because the pod then has no limit.
   const extra = Object.entries(overhead).filter(([name]) => list === 'requests' || total[name] !== undefined);
   return addQuantities(total, Object.fromEntries(extra));

@@ -7,7 +7,7 @@ import { addQuantities } from './amounts.ts';
 import { podIsInScope, podUsage } from './pod-usage.ts';
 import { countsFor, resourcesOfQuota, usageOf } from './usage.ts';
 
-const nowMs = Date.parse('2026-01-01T00:01:00Z');
+const nowMilliseconds = Date.parse('2026-01-01T00:01:00Z');
 
 function container(cpu: string, memory: string, more: object = {}) {
   return { name: 'c', resources: { requests: { cpu, memory }, limits: { cpu } }, ...more };
@@ -42,7 +42,7 @@ t.test('addQuantities uses a binary unit only if the first nonzero quantity has 
 
 t.test('podUsage returns the largest amounts that a pod needs, by the names that quotas use', async (t) => {
   const containers = [container('100m', '1Gi'), container('200m', '1Gi')];
-  t.same(podUsage(podOf({ containers }), nowMs), {
+  t.same(podUsage(podOf({ containers }), nowMilliseconds), {
     'count/pods': '1',
     pods: '1',
     cpu: '300m',
@@ -52,18 +52,18 @@ t.test('podUsage returns the largest amounts that a pod needs, by the names that
     'requests.memory': '2Gi',
   });
   const before = container('1', '10Mi');
-  t.match(podUsage(podOf({ containers, initContainers: [before] }), nowMs), { cpu: '1', memory: '2Gi' });
+  t.match(podUsage(podOf({ containers, initContainers: [before] }), nowMilliseconds), { cpu: '1', memory: '2Gi' });
   const stays = container('1', '10Mi', { restartPolicy: 'Always' });
-  t.match(podUsage(podOf({ containers, initContainers: [stays, before] }), nowMs), {
+  t.match(podUsage(podOf({ containers, initContainers: [stays, before] }), nowMilliseconds), {
     cpu: '2',
     memory: '2058Mi',
   });
   const overhead = { cpu: '1', memory: '1Gi' };
-  const withOverhead = podUsage(podOf({ containers, overhead }), nowMs);
+  const withOverhead = podUsage(podOf({ containers, overhead }), nowMilliseconds);
   t.match(withOverhead, { cpu: '1300m', 'limits.cpu': '1300m', memory: '3Gi' });
   t.notOk(withOverhead['limits.memory']);
   const special = { name: 'c', resources: { requests: { 'hugepages-2Mi': '4Mi', 'example.com/gpu': '1' } } };
-  t.same(podUsage(podOf({ containers: [special] }), nowMs), {
+  t.same(podUsage(podOf({ containers: [special] }), nowMilliseconds), {
     'count/pods': '1',
     pods: '1',
     'hugepages-2Mi': '4Mi',
@@ -78,9 +78,9 @@ t.test(
     const spec = { containers: [container('1', '1Gi')] };
     const deleted = (deletionTimestamp: string) =>
       podOf(spec, { metadata: { name: 'p', deletionTimestamp, deletionGracePeriodSeconds: 30 } });
-    t.same(podUsage(podOf(spec, { status: { phase: 'Failed' } }), nowMs), { 'count/pods': '1' });
-    t.same(podUsage(deleted('2026-01-01T00:00:29Z'), nowMs), { 'count/pods': '1' });
-    t.match(podUsage(deleted('2026-01-01T00:00:31Z'), nowMs), { pods: '1' });
+    t.same(podUsage(podOf(spec, { status: { phase: 'Failed' } }), nowMilliseconds), { 'count/pods': '1' });
+    t.same(podUsage(deleted('2026-01-01T00:00:29Z'), nowMilliseconds), { 'count/pods': '1' });
+    t.match(podUsage(deleted('2026-01-01T00:00:31Z'), nowMilliseconds), { pods: '1' });
   },
 );
 
@@ -117,7 +117,7 @@ t.test('podIsInScope returns whether the scope of a quota includes a pod', async
 
 t.test('usageOf counts every object, the node ports of services, and the storage of claims', async (t) => {
   const usage = (resource: string, object: object, group = '') =>
-    usageOf({ group, resource }, object as ApiObject, nowMs);
+    usageOf({ group, resource }, object as ApiObject, nowMilliseconds);
   t.same(usage('deployments', {}, 'apps'), { 'count/deployments.apps': '1' });
   t.same(usage('secrets', {}), { 'count/secrets': '1', secrets: '1' });
   const ports = [{ port: 80, nodePort: 30_000 }, { port: 81 }];

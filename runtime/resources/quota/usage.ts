@@ -16,12 +16,12 @@ import type { Quantities } from '../meta/quantities.ts';
 import { maxQuantities, wholeQuantity } from './amounts.ts';
 import { podIsInScope, podUsage } from './pod-usage.ts';
 
-/** @param nowMs milliseconds since 1970 */
-export function usageOf(of: GroupResource, object: ApiObject, nowMs: number): Quantities {
+/** @param nowMilliseconds milliseconds since 1970 */
+export function usageOf(of: GroupResource, object: ApiObject, nowMilliseconds: number): Quantities {
   if (of.group !== '') return countOf(of);
   switch (of.resource) {
     case 'pods':
-      return podUsage(object as unknown as Pod, nowMs);
+      return podUsage(object as unknown as Pod, nowMilliseconds);
     case 'services':
       return { ...countOf(of), ...serviceUsage(object as unknown as Service) };
     case 'persistentvolumeclaims':

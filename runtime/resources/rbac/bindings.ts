@@ -20,7 +20,7 @@ const rbacGroup = 'rbac.authorization.k8s.io';
 /** RoleBinding and ClusterRoleBinding have the same fields. */
 type Binding = Pick<ClusterRoleBinding, 'roleRef' | 'subjects'>;
 
-export function fillInBinding<T extends Binding>(binding: T): T {
+export function setBindingDefaults<T extends Binding>(binding: T): T {
   const changes = {
     roleRef: (ref: RoleRef) => withDefaults(ref, { apiGroup: rbacGroup }),
     subjects: each<Subject>((subject) =>

@@ -13,7 +13,7 @@ import { required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { inList, when } from '../meta/field-checks.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
-import { checkBinding, checkRoleKept, fillInBinding } from './bindings.ts';
+import { checkBinding, checkRoleKept, setBindingDefaults } from './bindings.ts';
 import { checkRules } from './rules.ts';
 
 const flags = {
@@ -35,14 +35,14 @@ export const clusterRoles = kindStrategy<ClusterRole>({
 
 export const roleBindings = kindStrategy<RoleBinding>({
   ...flags,
-  fillIn: fillInBinding,
+  setDefaults: setBindingDefaults,
   check: (binding) => checkBinding(binding, { kinds: ['Role', 'ClusterRole'], isNamespaced: true }),
   checkUpdate: checkRoleKept,
 });
 
 export const clusterRoleBindings = kindStrategy<ClusterRoleBinding>({
   ...flags,
-  fillIn: fillInBinding,
+  setDefaults: setBindingDefaults,
   check: (binding) => checkBinding(binding, { kinds: ['ClusterRole'], isNamespaced: false }),
   checkUpdate: checkRoleKept,
 });

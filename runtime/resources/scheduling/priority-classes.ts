@@ -16,7 +16,7 @@ export const priorityClasses = kindStrategy<PriorityClass>({
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: false,
-  fillIn: (object) => withDefaults(object, { preemptionPolicy: 'PreemptLowerPriority' }),
+  setDefaults: (object) => withDefaults(object, { preemptionPolicy: 'PreemptLowerPriority' }),
   // The generation is always 1.
   prepareCreate: (object) => ({ ...object, metadata: { ...object.metadata, generation: 1 } }),
   check: (object) => [

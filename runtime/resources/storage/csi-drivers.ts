@@ -15,7 +15,7 @@ import {
   checkUnchanged,
   inList,
   isSame,
-  repeatedPlaces,
+  repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
 import { goStrings } from '../meta/go-syntax.ts';
@@ -30,7 +30,7 @@ export const csiDrivers = kindStrategy<CSIDriver>({
   countsGenerations: false,
   hasStatus: false,
   needsVersion: true,
-  fillIn: (object) => ({ ...object, spec: fillInSpec(object.spec ?? {}) }),
+  setDefaults: (object) => ({ ...object, spec: setSpecDefaults(object.spec ?? {}) }),
   prepareUpdate: withGeneration,
   check: ({ spec }) => checkSpec(spec ?? {}),
   checkUpdate: (next, old) => {
@@ -43,7 +43,7 @@ export const csiDrivers = kindStrategy<CSIDriver>({
   },
 });
 
-function fillInSpec(spec: CSIDriverSpec): CSIDriverSpec {
+function setSpecDefaults(spec: CSIDriverSpec): CSIDriverSpec {
   const modes = spec.volumeLifecycleModes ?? [];
   return {
     ...spec,
@@ -81,7 +81,7 @@ function checkSpec(spec: CSIDriverSpec): FieldError[] {
 }
 
 function checkTokens(requests: readonly TokenRequest[], field: string): FieldError[] {
-  const repeated = repeatedPlaces(requests.map(({ audience }) => audience ?? ''));
+  const repeated = repeatedIndexes(requests.map(({ audience }) => audience ?? ''));
   return inList(requests, field, ({ audience, expirationSeconds }, at, index) => {
     if (repeated.has(index)) return [duplicate(`${at}.audience`, audience)];
     const seconds = expirationSeconds ?? minTokenSeconds;

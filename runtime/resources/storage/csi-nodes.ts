@@ -11,7 +11,7 @@ import {
   checkUnique,
   inList,
   isSame,
-  repeatedPlaces,
+  repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
 import { goText } from '../meta/go-syntax.ts';
@@ -56,7 +56,7 @@ function checkDriver(
 
 /** As in kube-apiserver, the errors name the driver instead of the list `topologyKeys`. */
 function checkTopologyKeys(keys: readonly string[], field: string): FieldError[] {
-  const repeated = repeatedPlaces(keys);
+  const repeated = repeatedIndexes(keys);
   return keys.flatMap((key, index) => [
     ...when(key === '', required(field)),
     ...when(repeated.has(index), duplicate(field, key)),

@@ -14,7 +14,7 @@ import {
   checkUnique,
   inList,
   isSame,
-  repeatedPlaces,
+  repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
 
@@ -27,7 +27,7 @@ export const storageClasses = kindStrategy<StorageClass>({
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: false,
-  fillIn: (object) => ({
+  setDefaults: (object) => ({
     ...object,
     reclaimPolicy: object.reclaimPolicy ?? 'Delete',
     volumeBindingMode: object.volumeBindingMode ?? 'Immediate',
@@ -78,7 +78,7 @@ function checkParameters(parameters: Readonly<Record<string, string>>): readonly
 
 function checkTopologies(terms: readonly TopologySelectorTerm[]): FieldError[] {
   const field = 'allowedTopologies';
-  const repeated = repeatedPlaces(terms.map(meaningOf));
+  const repeated = repeatedIndexes(terms.map(meaningOf));
   return inList(terms, field, (term, at, index) => [
     ...checkTerm(term, `${at}.matchLabelExpressions`),
     ...when(repeated.has(index), duplicate(`${at}.matchLabelExpressions`, '')),

@@ -59,7 +59,7 @@ export function storedObject({ resource, strategy }: Kind, object: object): ApiO
   const metadata = { uid: 'u', creationTimestamp: '2026-01-01T00:00:00Z', ...place, ...given };
   const keepsStatus = status !== undefined && (!strategy.hasStatus || strategy.takesFirstStatus === true);
   const sent = normalize({ ...others, metadata, ...(keepsStatus ? { status } : {}) });
-  const filled = strategy.fillIn === undefined ? sent : normalize(strategy.fillIn(sent));
+  const filled = strategy.setDefaults === undefined ? sent : normalize(strategy.setDefaults(sent));
   return strategy.prepareCreate === undefined
     ? filled
     : normalize(strategy.prepareCreate(filled, normalize(object)));
@@ -83,10 +83,10 @@ export function reasonsOfNew(kind: Kind, object: ApiObject): readonly string[] {
 }
 
 export function reasonsOfUpdate(kind: Kind, object: object, patch: object): readonly string[] {
-  const { fillIn, prepareUpdate, check, checkUpdate } = kind.strategy;
+  const { setDefaults, prepareUpdate, check, checkUpdate } = kind.strategy;
   const old = withStatusOf(kind, object);
   const sent = normalize(patched(old, patch));
-  const filled = fillIn === undefined ? sent : normalize(fillIn(sent));
+  const filled = setDefaults === undefined ? sent : normalize(setDefaults(sent));
   const next = prepareUpdate === undefined ? filled : normalize(prepareUpdate(filled, old));
   return reasonsOf(kind, next, [
     ...checkMetadataUpdate(next.metadata, old.metadata),
@@ -96,10 +96,10 @@ export function reasonsOfUpdate(kind: Kind, object: object, patch: object): read
 }
 
 export function reasonsOfStatus(kind: Kind, object: object, status: object): readonly string[] {
-  const { fillIn, prepareStatusUpdate, checkStatusUpdate } = kind.strategy;
+  const { setDefaults, prepareStatusUpdate, checkStatusUpdate } = kind.strategy;
   const old = withStatusOf(kind, object);
   const sent = normalize({ ...old, status });
-  const filled = fillIn === undefined ? sent : normalize(fillIn(sent));
+  const filled = setDefaults === undefined ? sent : normalize(setDefaults(sent));
   const next = prepareStatusUpdate === undefined ? filled : normalize(prepareStatusUpdate(filled, old));
   return reasonsOf(kind, next, checkStatusUpdate?.(next, old) ?? []);
 }

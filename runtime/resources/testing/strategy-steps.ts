@@ -26,9 +26,9 @@ export function patched(object: object, patch: object): ApiObject {
   return applyMergePatch(object as JsonObject, patch as JsonValue) as unknown as ApiObject;
 }
 
-export function withDefaults({ fillIn }: Strategy, object: object): ApiObject {
+export function withDefaults({ setDefaults }: Strategy, object: object): ApiObject {
   const sent = normalize(object);
-  return fillIn === undefined ? sent : normalize(fillIn(sent));
+  return setDefaults === undefined ? sent : normalize(setDefaults(sent));
 }
 
 /** Returns a new object as it would be stored, whether it is valid or not. */

@@ -39,14 +39,14 @@ export function podRequests(spec: PodSpec, missing: Amounts): Amounts {
     return missing.size === 0 ? requested : new Map([...missing, ...requested]);
   };
   let sidecars: Amounts = new Map();
-  let largestStart: Amounts = new Map();
+  let maxStart: Amounts = new Map();
   for (const container of initContainers) {
     const atOnce = combine(sidecars, of(container), add);
     if (container.restartPolicy === 'Always') sidecars = atOnce;
-    largestStart = combine(largestStart, atOnce, Math.max);
+    maxStart = combine(maxStart, atOnce, Math.max);
   }
   const running = containers.map(of).reduce((sum, one) => combine(sum, one, add), sidecars);
-  return combine(combine(running, largestStart, Math.max), amountsOf(overhead), add);
+  return combine(combine(running, maxStart, Math.max), amountsOf(overhead), add);
 }
 
 function combine(a: Amounts, b: Amounts, both: (first: number, second: number) => number): Amounts {

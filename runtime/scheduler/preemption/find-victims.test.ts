@@ -12,7 +12,7 @@ interface Running {
   readonly cpu: string;
   readonly priority: number;
   readonly app?: string;
-  readonly startedMs?: number;
+  readonly startedMilliseconds?: number;
 }
 
 /**
@@ -35,11 +35,11 @@ function find(
   const started = new Map<string, number>();
   for (const [node, pods] of Object.entries(nodes)) {
     state.putNode(testNode(node));
-    for (const { name, cpu, priority, app = 'web', startedMs = 0 } of pods) {
+    for (const { name, cpu, priority, app = 'web', startedMilliseconds = 0 } of pods) {
       const metadata = { uid: name };
       const pod = testPod(name, { requests: { cpu }, labels: { app }, metadata, spec: { priority } });
       state.putPod(podFacts(pod), node);
-      started.set(name, startedMs);
+      started.set(name, startedMilliseconds);
     }
   }
   const sums = (): string =>
@@ -50,7 +50,7 @@ function find(
     state,
     profile: readProfile({}),
     budgetsIn: () => budgets,
-    startedMs: ({ name }) => started.get(name) ?? 0,
+    startedMilliseconds: ({ name }) => started.get(name) ?? 0,
   });
   t.equal(sums(), before, 'findVictims does not change the state');
   return found === null ? 'none' : `${found.nodeName}: ${found.pods.map(({ name }) => name).join(' ')}`;
@@ -88,7 +88,7 @@ t.test('findVictims chooses as few pods as possible, and prefers pods with a low
     'b: b',
     'the node whose victims have the lower priority is chosen',
   );
-  const four = (name: string, startedMs: number): Running => ({ name, cpu: '4', priority: 0, startedMs });
+  const four = (name: string, startedMilliseconds: number): Running => ({ name, cpu: '4', priority: 0, startedMilliseconds });
   t.equal(find({ a: [four('a', 1)], b: [four('b', 2)] }), 'b: b', 'the pod that started last is the victim');
 });
 

@@ -24,7 +24,7 @@ export interface VictimsOptions {
   /** The disruption budgets in a namespace. */
   readonly budgetsIn: (namespace: string) => readonly ApiObject[];
   /** When the pod started, in milliseconds since 1970. */
-  readonly startedMs: (pod: PodFacts) => number;
+  readonly startedMilliseconds: (pod: PodFacts) => number;
 }
 
 /**
@@ -61,9 +61,9 @@ function victimsOn(
   lower: readonly PodFacts[],
   options: VictimsOptions,
 ): Candidate | null {
-  const { state, profile, startedMs } = options;
+  const { state, profile, startedMilliseconds } = options;
   const byImportance = lower.toSorted(
-    (a, b) => b.priority - a.priority || startedMs(a) - startedMs(b) || (a.uid < b.uid ? -1 : 1),
+    (a, b) => b.priority - a.priority || startedMilliseconds(a) - startedMilliseconds(b) || (a.uid < b.uid ? -1 : 1),
   );
   try {
     for (const { uid } of byImportance) state.removePod(uid);
@@ -79,7 +79,7 @@ function victimsOn(
       state.removePod(one.uid);
       return true;
     });
-    return { nodeName, pods: victims, rank: rankOf(victims, protectedPods, startedMs) };
+    return { nodeName, pods: victims, rank: rankOf(victims, protectedPods, startedMilliseconds) };
   } finally {
     for (const one of byImportance) state.putPod(one, nodeName);
   }
@@ -109,7 +109,7 @@ function beyondBudgets(pods: readonly PodFacts[], { budgetsIn }: VictimsOptions)
 function rankOf(
   victims: readonly PodFacts[],
   protectedPods: ReadonlySet<PodFacts>,
-  startedMs: (pod: PodFacts) => number,
+  startedMilliseconds: (pod: PodFacts) => number,
 ): readonly number[] {
   const highest = Math.max(...victims.map(({ priority }) => priority));
   const important = victims.filter(({ priority }) => priority === highest);
@@ -121,7 +121,7 @@ function rankOf(
     victims.reduce((sum, { priority }) => sum + priority + 2 ** 31, 0),
     victims.length,
     // Prefer to remove pods that have started recently.
-    -Math.min(...important.map(startedMs)),
+    -Math.min(...important.map(startedMilliseconds)),
   ];
 }
 

@@ -5,7 +5,7 @@
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../apiserver/objects/read-path.ts';
 import type { ApiClient } from '../../controllers/client/api-client.ts';
-import { placeIn, resources } from '../../controllers/client/places.ts';
+import { refIn, resources } from '../../controllers/client/places.ts';
 import { perform, removalOf } from '../../controllers/client/writes.ts';
 import { type Clock, timeOf } from '../../controllers/machinery/clock.ts';
 import type { Lister } from '../../controllers/machinery/object-index.ts';
@@ -58,7 +58,7 @@ export function preempt(
       state,
       profile,
       budgetsIn: (namespace) => budgets.inNamespace(namespace),
-      startedMs: ({ namespace, name }) => startOf(pods.get(namespace, name)),
+      startedMilliseconds: ({ namespace, name }) => startOf(pods.get(namespace, name)),
     }),
   );
   if (victims === null) {
@@ -81,7 +81,7 @@ async function removeVictims(
   { client, tell, clock, pods: lister }: PreemptionOptions,
 ): Promise<void> {
   const nominate = async (one: ApiObject, name: string | null): Promise<void> => {
-    const place = { ...placeIn(resources.pods, one.metadata), subresource: 'status' };
+    const place = { ...refIn(resources.pods, one.metadata), subresource: 'status' };
     const body = { metadata: { uid: one.metadata.uid }, status: { nominatedNodeName: name } };
     await perform(client, { kind: 'patch', place, patch: { kind: 'strategic', body } });
   };

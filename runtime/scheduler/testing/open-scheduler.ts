@@ -40,10 +40,10 @@ export async function openScheduler(t: Test, serverOf: (server: Server) => Serve
   const log = createLog((line) => void (line.includes('debug:') || warnings.push(line)), 'info');
   const stopping = new AbortController();
   t.teardown(() => stopping.abort());
-  const surroundings = { clock: realClock, random: Math.random, log, signal: stopping.signal };
-  const informers = openInformers({ client, ...surroundings });
+  const dependencies = { clock: realClock, random: Math.random, log, signal: stopping.signal };
+  const informers = openInformers({ client, ...dependencies });
   let settings = defaultSettings;
-  const context = { ...surroundings, manager: client, informers, clientOf: () => client };
+  const context = { ...dependencies, manager: client, informers, clientOf: () => client };
   runScheduler(context, serverOf(server), () => settings);
   const setProfiles = (profiles: SchedulerSettings['profiles']): void => {
     settings = { ...settings, profiles };

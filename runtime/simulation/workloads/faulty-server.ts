@@ -22,7 +22,7 @@ export interface Link {
 }
 
 const noAnswerMilliseconds = 5_000;
-const longestWatchMilliseconds = 120_000;
+const maxWatchMilliseconds = 120_000;
 /** Interval between bookmarks in virtual time. The API server's own bookmarks follow the real clock. */
 const bookmarkMilliseconds = 20_000;
 const settledMilliseconds = 1_000;
@@ -63,7 +63,7 @@ export function faultyServer({ time, random, server, revision }: World, label: s
     const broken = new AbortController();
     const end = (): void => broken.abort();
     signal.addEventListener('abort', end, { once: true });
-    time.after(random() * longestWatchMilliseconds, label, end);
+    time.after(random() * maxWatchMilliseconds, label, end);
     let last: Promise<void> = Promise.resolve();
     const send = (bytes: Uint8Array): void => {
       last = last.then(async () => {

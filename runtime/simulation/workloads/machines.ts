@@ -4,7 +4,7 @@
  */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../../apiserver/objects/read-path.ts';
-import { keyOf, placeIn, resources } from '../../controllers/client/places.ts';
+import { keyOf, refIn, resources } from '../../controllers/client/places.ts';
 import { timeOf } from '../../controllers/machinery/clock.ts';
 import type { Informer } from '../../controllers/machinery/informer.ts';
 import { openInformers } from '../../controllers/machinery/informers.ts';
@@ -174,9 +174,9 @@ export class Machines {
       (one) => (one as { type?: string }).type === 'Ready',
     ) as { status?: string } | undefined;
     if (ready?.status === 'True') return;
-    const place = { ...placeIn(resources.nodes, node.metadata), subresource: 'status' };
+    const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
     const body = { status: { conditions: this.#readyConditions() } };
-    await this.#world.client.patch(place, { kind: 'merge', body });
+    await this.#world.client.patch(ref, { kind: 'merge', body });
   }
 
   #readyConditions(): readonly object[] {
@@ -245,8 +245,8 @@ export class Machines {
       machine.running.delete(uid);
       const pod = this.pods.lister.all().find(({ metadata }) => metadata.uid === uid);
       if (!isConfirmed || pod === undefined) return;
-      const place = placeIn(resources.pods, pod.metadata);
-      await this.#world.client.remove(place, { uid, graceSeconds: 0 });
+      const ref = refIn(resources.pods, pod.metadata);
+      await this.#world.client.remove(ref, { uid, graceSeconds: 0 });
     });
   }
 
@@ -295,8 +295,8 @@ export class Machines {
   }
 
   async #writeStatus(pod: ApiObject, status: object): Promise<void> {
-    const place = { ...placeIn(resources.pods, pod.metadata), subresource: 'status' };
+    const ref = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
     const metadata = { uid: pod.metadata.uid };
-    await this.#world.client.patch(place, { kind: 'strategic', body: { metadata, status } });
+    await this.#world.client.patch(ref, { kind: 'strategic', body: { metadata, status } });
   }
 }

@@ -74,10 +74,10 @@ async function makeBase(): Promise<Buffer> {
 }
 
 async function pass({ time }: World, milliseconds: number, until = () => false): Promise<void> {
-  const endMs = time.now + milliseconds;
+  const endMilliseconds = time.now + milliseconds;
   // Virtual time advances only with events, so schedule one at the end of the period.
   time.after(milliseconds, 'pass', () => {});
-  while (time.now < endMs && !until()) await time.step();
+  while (time.now < endMilliseconds && !until()) await time.step();
 }
 
 class Run {
@@ -209,11 +209,11 @@ class Run {
 
   async #recover(): Promise<void> {
     let problem: string | null = 'no check yet';
-    const endMs = this.#world.time.now + recoveryMilliseconds;
+    const endMilliseconds = this.#world.time.now + recoveryMilliseconds;
     while (problem !== null && this.#failure === null) {
       await this.#pass(checkMilliseconds);
       problem = await this.#findProblem();
-      if (problem !== null && this.#world.time.now > endMs)
+      if (problem !== null && this.#world.time.now > endMilliseconds)
         this.#fail('the wanted state is reached', problem);
     }
   }

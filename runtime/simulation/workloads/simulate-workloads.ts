@@ -19,9 +19,9 @@ export async function simulateWorkloads({ seeds, seed, jobs, json }: WorkloadsSe
   const faults: Record<string, number> = {};
   const failures: RunResult[] = [];
   let traceHash = '00000000';
-  const beganMs = performance.now();
-  const seconds = (): number => (performance.now() - beganMs) / 1000;
-  let toldMs = beganMs;
+  const beganMilliseconds = performance.now();
+  const seconds = (): number => (performance.now() - beganMilliseconds) / 1000;
+  let toldMilliseconds = beganMilliseconds;
   const onResult = (result: WorkloadsResult | RunResult): boolean => {
     sums.seeds += 1;
     sums.steps += result.steps;
@@ -37,8 +37,8 @@ export async function simulateWorkloads({ seeds, seed, jobs, json }: WorkloadsSe
       failures.push(result);
       if (!json) console.log(`${describeFailure(result, '--workloads')}\n`);
     }
-    if (!json && performance.now() - toldMs > reportMilliseconds) {
-      toldMs = performance.now();
+    if (!json && performance.now() - toldMilliseconds > reportMilliseconds) {
+      toldMilliseconds = performance.now();
       console.log(`${sums.seeds} of ${seeds} seeds, ${seconds().toFixed(0)} s`);
     }
     return true;

@@ -1,7 +1,7 @@
 /** The users of a cluster: they create, change and delete applications, and evict pods. */
 import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
 import { isSet, listAt, numberAt, stringAt } from '../../apiserver/objects/read-path.ts';
-import { placeIn, type ResourceName, resources } from '../../controllers/client/places.ts';
+import { refIn, type ResourceName, resources } from '../../controllers/client/places.ts';
 import { isReady } from '../../controllers/machinery/pod-state.ts';
 import { pick } from '../../raft/testing/seeded-random.ts';
 import type { Machines } from './machines.ts';
@@ -189,14 +189,14 @@ export class Users {
       if ((pod.spec as { nodeName?: string }).nodeName !== name) continue;
       const { metadata } = pod;
       this.#evicted.add(metadata.uid ?? '');
-      const place = { ...placeIn(resources.pods, metadata), subresource: 'eviction' };
+      const ref = { ...refIn(resources.pods, metadata), subresource: 'eviction' };
       const eviction = {
         kind: 'Eviction',
         apiVersion: 'policy/v1',
         metadata: { name: metadata.name, namespace },
       };
       const wasReady = isReady(pod);
-      const isEvicted = await client.post(place, eviction as ApiObject).then(
+      const isEvicted = await client.post(ref, eviction as ApiObject).then(
         () => true,
         () => false,
       );
@@ -216,7 +216,7 @@ export class Users {
       (pod) => pod.metadata.labels?.app === app && isReady(pod) && !isSet(pod.metadata, 'deletionTimestamp'),
     ).length;
     const excused = (this.#disruptions.get(app) ?? []).filter(
-      (atMs) => time.now - atMs < excusedMilliseconds,
+      (atMilliseconds) => time.now - atMilliseconds < excusedMilliseconds,
     ).length;
     if (ready + excused < least)
       fail('budgets are respected', `an eviction left ${ready} ready pods of ${app}, but ${least} must stay`);

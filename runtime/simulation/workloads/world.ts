@@ -36,7 +36,7 @@ export interface World {
 }
 
 /** The virtual clocks begin at this time. */
-const startedMs = Date.UTC(2026, 0, 1);
+const startedMilliseconds = Date.UTC(2026, 0, 1);
 const suffixLength = 5;
 const suffixAlphabet = 'bcdfghjklmnpqrstvwxz2456789';
 const allowAll: Authorizer = () => ({ isAllowed: true, reason: '' });
@@ -61,9 +61,9 @@ export function openWorld(state: Buffer | null, random: Random, fail: World['fai
     store,
     kinds,
     random,
-    surroundings: {
+    dependencies: {
       random,
-      now: () => timeOf(startedMs + time.now),
+      now: () => timeOf(startedMilliseconds + time.now),
       makeUid: () => makeUid(random),
       makeSuffix: () =>
         Array.from({ length: suffixLength }, () =>
@@ -104,7 +104,7 @@ export function openWorld(state: Buffer | null, random: Random, fail: World['fai
 export function clockOf({ time }: Pick<World, 'time'>, label: string, runs: () => boolean): Clock {
   return {
     now: () => time.now,
-    wallNow: () => startedMs + time.now,
+    wallNow: () => startedMilliseconds + time.now,
     after: (milliseconds, run) => time.after(milliseconds, label, () => runs() && run()),
   };
 }

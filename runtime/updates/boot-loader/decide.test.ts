@@ -1,5 +1,5 @@
 import t from 'tap';
-import { findObstacle, judgeCopy, type Loader, type Surroundings } from './decide.ts';
+import { findObstacle, decideCopy, type Loader, type BootContext } from './decide.ts';
 
 const programOf = (version: string, signer = 'our key'): Buffer =>
   Buffer.from(`MZ #### LoaderInfo: systemd-boot ${version} #### ${signer}`);
@@ -13,11 +13,11 @@ const loader: Loader = {
   digest: '00',
   encryptsData: false,
 };
-const fine: Surroundings = { secureBoot: 'accepted', damage: [], freeBytes: 2 ** 20 };
-const obstacleIn = (change: Partial<Surroundings>): string | null =>
+const fine: BootContext = { secureBoot: 'accepted', damage: [], freeBytes: 2 ** 20 };
+const obstacleIn = (change: Partial<BootContext>): string | null =>
   findObstacle(loader, [copyOf(programOf('256'))], { ...fine, ...change });
 
-t.test('judgeCopy replaces only an older or damaged systemd-boot', async (t) => {
+t.test('decideCopy replaces only an older or damaged systemd-boot', async (t) => {
   const cases = [
     [loader.program, 'current'],
     [programOf('257.9-1~deb13u1'), 'outdated'],
@@ -29,7 +29,7 @@ t.test('judgeCopy replaces only an older or damaged systemd-boot', async (t) => 
     [Buffer.from('MZ shim'), 'foreign'],
     [null, 'missing'],
   ] as const;
-  for (const [content, state] of cases) t.equal(judgeCopy(copyOf(content), loader), state);
+  for (const [content, state] of cases) t.equal(decideCopy(copyOf(content), loader), state);
 });
 
 t.test('findObstacle refuses a boot loader that the firmware would not start', async (t) => {

@@ -21,7 +21,7 @@ export interface Copy {
 /** An `outdated` copy is replaced. A `current` copy is up to date. All other copies are left as they are. */
 export type CopyState = 'current' | 'outdated' | 'newer' | 'foreign' | 'missing';
 
-export interface Surroundings {
+export interface BootContext {
   readonly secureBoot: SecureBootVerdict;
   /** Null if the boot partition is not FAT32. */
   readonly damage: readonly FatDamage[] | null;
@@ -40,7 +40,7 @@ export function loaderVersionOf(program: Buffer): string | null {
 /**
  * A copy with the same version but different bytes is outdated: it is damaged, or has a different signature.
  */
-export function judgeCopy({ content }: Copy, loader: Loader): CopyState {
+export function decideCopy({ content }: Copy, loader: Loader): CopyState {
   if (content === null) return 'missing';
   if (content.equals(loader.program)) return 'current';
   const version = loaderVersionOf(content);
@@ -52,7 +52,7 @@ export function judgeCopy({ content }: Copy, loader: Loader): CopyState {
  * Returns sentences that say why the copies must not be replaced now, and what to do. Null if replacing them
  * is safe.
  */
-export function findObstacle(loader: Loader, outdated: readonly Copy[], around: Surroundings): string | null {
+export function findObstacle(loader: Loader, outdated: readonly Copy[], around: BootContext): string | null {
   return (
     secureBootObstacle(loader, outdated, around.secureBoot) ??
     damageObstacle(around.damage) ??

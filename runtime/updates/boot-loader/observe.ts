@@ -8,7 +8,7 @@ import { type FatDamage, findDamage } from '../../../image/formats/fat/damage.ts
 import { sizeOfFiles } from '../boot-partition.ts';
 import { type Device, partitionFile } from '../device.ts';
 import { UpdateError } from '../update-error.ts';
-import { type Copy, type Loader, loaderVersionOf, type Surroundings } from './decide.ts';
+import { type Copy, type Loader, loaderVersionOf, type BootContext } from './decide.ts';
 import { descriptionName, descriptionSchema, programName } from './description.ts';
 import { temporaryFileOf } from './replace-file.ts';
 import { askSecureBoot } from './secure-boot.ts';
@@ -28,7 +28,7 @@ export function readCopies({ paths }: Device, loader: Loader): readonly Copy[] {
   });
 }
 
-export function readSurroundings(device: Device, loader: Loader): Surroundings {
+export function readBootContext(device: Device, loader: Loader): BootContext {
   const { bootPartition, efiVariables } = device.paths;
   const { bavail, bsize } = statfsSync(bootPartition);
   const temporaryFiles = loader.copies.map((name) => temporaryFileOf(path.join(bootPartition, name)));

@@ -62,13 +62,13 @@ export function askSecureBoot(directory: string, program: SignedProgram): Secure
     // Every firmware has some variables. So an empty directory means that efivarfs is not mounted.
     if (readdirSync(directory).length === 0) return 'unknown';
     if (read(variableNames.state)[0] !== 1) return 'off';
-    return judge(program, decodeLists(read(variableNames.db)), decodeLists(read(variableNames.dbx)));
+    return decide(program, decodeLists(read(variableNames.db)), decodeLists(read(variableNames.dbx)));
   } catch {
     return 'unknown';
   }
 }
 
-function judge(
+function decide(
   program: SignedProgram,
   db: readonly Signature[],
   dbx: readonly Signature[],

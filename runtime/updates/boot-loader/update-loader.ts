@@ -7,8 +7,8 @@ import path from 'node:path';
 import { readBootState } from '../boot-state.ts';
 import type { Device } from '../device.ts';
 import { type LastOutcome, noteBootLoaderOutcome } from '../notes.ts';
-import { type Copy, findObstacle, judgeCopy, type Loader, loaderVersionOf } from './decide.ts';
-import { readCopies, readLoader, readSurroundings } from './observe.ts';
+import { type Copy, findObstacle, decideCopy, type Loader, loaderVersionOf } from './decide.ts';
+import { readCopies, readLoader, readBootContext } from './observe.ts';
 import { removeTemporaryFile, replaceFile } from './replace-file.ts';
 
 /**
@@ -29,10 +29,10 @@ async function update(device: Device): Promise<LastOutcome | null> {
   if (readBootState(device).running.state !== 'good') return null;
   const loader = readLoader(device);
   const copies = readCopies(device, loader);
-  const outdated = copies.filter((copy) => judgeCopy(copy, loader) === 'outdated');
+  const outdated = copies.filter((copy) => decideCopy(copy, loader) === 'outdated');
   const remarks = copies.flatMap((copy) => remarkOn(copy, loader) ?? []);
   if (outdated.length === 0) return remarks.length === 0 ? null : { ok: true, message: remarks.join(' ') };
-  const obstacle = findObstacle(loader, outdated, readSurroundings(device, loader));
+  const obstacle = findObstacle(loader, outdated, readBootContext(device, loader));
   if (obstacle !== null) {
     return { ok: false, message: `The boot loader ${loader.version} was not installed. ${obstacle}` };
   }
@@ -46,7 +46,7 @@ async function update(device: Device): Promise<LastOutcome | null> {
 
 /** Says why a copy is left as it is. Null if it is current or gets replaced. */
 function remarkOn(copy: Copy, loader: Loader): string | null {
-  switch (judgeCopy(copy, loader)) {
+  switch (decideCopy(copy, loader)) {
     case 'current':
     case 'outdated':
       return null;

@@ -110,7 +110,7 @@ await t.test(
     });
     const store = new EtcdStore({
       endpoints: [`unix:${node.etcdSocket}`],
-      surroundings: { clock: realClock, random: Math.random },
+      dependencies: { clock: realClock, random: Math.random },
     });
     t.teardown(() => store.close());
     await store.compact(Number(made.object.metadata.resourceVersion));

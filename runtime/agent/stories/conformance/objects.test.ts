@@ -151,16 +151,16 @@ await t.test("the pod's setting, else the account's, decides whether a pod gets 
       automountServiceAccountToken,
     };
     if (name !== 'default') await ask('POST', accounts, { body });
-    for (const wish of [undefined, true, false]) {
-      const spec = { serviceAccountName: name, automountServiceAccountToken: wish };
+    for (const wanted of [undefined, true, false]) {
+      const spec = { serviceAccountName: name, automountServiceAccountToken: wanted };
       const made = await ask('POST', `${core}/namespaces/${namespace}/pods`, {
-        body: pod(`${name}-${wish}`, {}, spec),
+        body: pod(`${name}-${wanted}`, {}, spec),
       });
       const mounts = made.object.spec.containers[0].volumeMounts ?? [];
       const isMounted = mounts.some(
         ({ mountPath }: Json) => mountPath === '/var/run/secrets/kubernetes.io/serviceaccount',
       );
-      t.equal(isMounted, wish ?? automountServiceAccountToken ?? true, `${name} ${wish}`);
+      t.equal(isMounted, wanted ?? automountServiceAccountToken ?? true, `${name} ${wanted}`);
     }
   }
 });

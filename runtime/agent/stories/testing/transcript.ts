@@ -96,7 +96,7 @@ async function playLine(t: Test, line: Line, scene: Scene): Promise<void> {
   }
   const goesOn = line.meanwhile !== undefined;
   const said = goesOn ? await followUntilExpected(t, line, scene) : await runUntilExpected(line, scene);
-  const wrong = judge(line, said);
+  const wrong = decide(line, said);
   t.ok(wrong === null, `${line.command} (${line.code ?? 0})`, wrong === null ? {} : { wrong, ...said });
   if (!goesOn) save(line, said, saved);
 }
@@ -116,7 +116,7 @@ async function runUntilExpected(line: Line, { saved, options }: Scene): Promise<
   const more = { input: fill(line.input ?? '', saved), editor: fill(line.editor ?? 'false', saved) };
   for (let tries = 1; ; tries += 1) {
     const said = await options.person.kubectl(words, more);
-    const isOver = judge(line, said) === null || tries === soonTries;
+    const isOver = decide(line, said) === null || tries === soonTries;
     const again = line.soon === true || options.isLost?.(said) === true;
     if (isOver || !again) return said;
     await pause();
@@ -134,10 +134,10 @@ async function followUntilExpected(t: Test, line: Line, scene: Scene): Promise<O
     const followed = await options.person.follow(split(fill(line.command, saved)));
     save(line, await followUntil(followed, ({ out }) => begins.test(out)), saved);
     for (const one of meanwhile) await playLine(t, one, scene);
-    const said = await followUntil(followed, (heard) => judge(line, heard) === null);
+    const said = await followUntil(followed, (heard) => decide(line, heard) === null);
     const endedByItself = followed.said().code !== null;
     await followed.end();
-    const isLost = options.isLost !== undefined && endedByItself && judge(line, said) !== null;
+    const isLost = options.isLost !== undefined && endedByItself && decide(line, said) !== null;
     if (!isLost || tries === soonTries) return said;
   }
 }
@@ -157,7 +157,7 @@ function pause(): Promise<void> {
 }
 
 /** Returns the first difference from the expected output, or null. */
-function judge({ code = 0, says = [], omits, warns }: Line, said: Output): string | null {
+function decide({ code = 0, says = [], omits, warns }: Line, said: Output): string | null {
   if (said.code !== code) return `the exit code is ${said.code}`;
   const text = code === 0 ? said.out : said.err + said.out;
   const missing = [says].flat().find((pattern) => !pattern.test(text));

@@ -15,10 +15,10 @@ interface Asking {
   readonly decide: Authorizer;
   readonly user: UserInfo;
 }
-type Place = Pick<ResourceAttributes, 'group' | 'resource' | 'subresource' | 'namespace' | 'name'>;
+type ResourceRef = Pick<ResourceAttributes, 'group' | 'resource' | 'subresource' | 'namespace' | 'name'>;
 
 interface Check extends Asking {
-  readonly place: Place;
+  readonly place: ResourceRef;
 }
 interface PathCheck extends Asking {
   readonly path: string;
@@ -71,9 +71,9 @@ export const authorizerFunctions: FunctionTable = {
   'Decision.error(): string': () => '',
 };
 
-const nowhere: Place = { group: '', resource: '', subresource: '', namespace: '', name: '' };
+const nowhere: ResourceRef = { group: '', resource: '', subresource: '', namespace: '', name: '' };
 
-function at(self: Value | undefined, more: Partial<Place>): Value {
+function at(self: Value | undefined, more: Partial<ResourceRef>): Value {
   const check = of<Check>(self);
   return held('ResourceCheck', { ...check, place: { ...check.place, ...more } });
 }

@@ -27,7 +27,7 @@ export interface Complaint extends FailedValidation {
 const maxMessageLength = 5 * 1024;
 const maxAnnotationLength = 10 * 1024;
 
-export interface Surroundings {
+export interface PolicyContext {
   readonly budget: Budget;
   readonly annotate: (key: string, value: string) => void;
 }
@@ -36,7 +36,7 @@ export function decide(
   expressions: Expressions,
   { spec, metadata }: ValidatingAdmissionPolicy,
   given: Bindings,
-  { budget, annotate }: Surroundings,
+  { budget, annotate }: PolicyContext,
 ): readonly FailedValidation[] {
   const isStrict = spec?.failurePolicy !== 'Ignore';
   const variables = lazyVariables(spec?.variables ?? [], (expression, before) =>

@@ -17,7 +17,7 @@ export class CallError extends Error {
  * The largest response that is accepted from a webhook. The requests of clients have the same limit
  * (`bodyLimitBytes`).
  */
-const mostBytes = 3 * 1024 * 1024;
+const maxBytes = 3 * 1024 * 1024;
 
 /**
  * @returns the JSON of the response
@@ -29,7 +29,7 @@ export async function callWebhook(
   review: object,
 ): Promise<unknown> {
   try {
-    return await askWebhook(clientConfig, resolve, review, { timeoutSeconds, mostBytes });
+    return await askWebhook(clientConfig, resolve, review, { timeoutSeconds, maxBytes });
   } catch (error) {
     throw new CallError(`failed to call webhook: ${(error as Error).message}`, { cause: error });
   }

@@ -32,14 +32,14 @@ class Denial extends ApiError {
   }
 }
 
-const [leastCode, mostCode] = [400, 599];
+const [minCode, maxCode] = [400, 599];
 
 /** @param result the `metav1.Status` of the webhook's response; fields may be missing */
 export function denied(webhook: string, result: Readonly<Record<string, unknown>>): ApiError {
   const head = `admission webhook ${JSON.stringify(webhook)} denied the request`;
   const why = [stringAt(result, 'message'), stringAt(result, 'reason')].find((text) => text !== '');
   const given = Number(result.code ?? 0);
-  const code = Number.isInteger(given) && given >= leastCode && given <= mostCode ? given : leastCode;
+  const code = Number.isInteger(given) && given >= minCode && given <= maxCode ? given : minCode;
   return new Denial(why === undefined ? `${head} without explanation` : `${head}: ${why}`, code, result);
 }
 

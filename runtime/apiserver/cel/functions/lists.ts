@@ -63,7 +63,7 @@ function sum(zero: Value, add: (a: Value, b: Value) => Value): Run {
   };
 }
 
-const mostInt = 2n ** 63n;
+const maxInt = 2n ** 63n;
 
 function inRange(value: bigint, least: bigint, most: bigint): bigint {
   if (value < least || value >= most) throw new EvaluationError('integer overflow');
@@ -83,18 +83,18 @@ export const lists: FunctionTable = {
   ...ofOrdered('isSorted', () => 'bool', isSorted),
   ...extreme('max', 1),
   ...extreme('min', -1),
-  'list<int>.sum(): int': sum(0n, (a, b) => inRange((a as bigint) + (b as bigint), -mostInt, mostInt)),
+  'list<int>.sum(): int': sum(0n, (a, b) => inRange((a as bigint) + (b as bigint), -maxInt, maxInt)),
   'list<uint>.sum(): uint': sum({ kind: 'uint', value: 0n }, (a, b) => ({
     kind: 'uint',
-    value: inRange((a as UintValue).value + (b as UintValue).value, 0n, 2n * mostInt),
+    value: inRange((a as UintValue).value + (b as UintValue).value, 0n, 2n * maxInt),
   })),
   'list<double>.sum(): double': sum(0, (a, b) => (a as number) + (b as number)),
   'list<duration>.sum(): duration': sum({ kind: 'duration', nanoseconds: 0n }, (a, b) => ({
     kind: 'duration',
     nanoseconds: inRange(
       (a as DurationValue).nanoseconds + (b as DurationValue).nanoseconds,
-      -mostInt,
-      mostInt,
+      -maxInt,
+      maxInt,
     ),
   })),
   'list<T>.indexOf(T): int': indexOf(false),

@@ -26,22 +26,22 @@ import {
   type Value,
 } from '../values.ts';
 
-const leastInt = -(2n ** 63n);
-const mostInt = 2n ** 63n - 1n;
-const mostUint = 2n ** 64n - 1n;
+const minInt = -(2n ** 63n);
+const maxInt = 2n ** 63n - 1n;
+const maxUint = 2n ** 64n - 1n;
 
 function int(value: bigint): bigint {
-  if (value < leastInt || value > mostInt) throw new EvaluationError('integer overflow');
+  if (value < minInt || value > maxInt) throw new EvaluationError('integer overflow');
   return value;
 }
 
 function uint(value: bigint): UintValue {
-  if (value < 0n || value > mostUint) throw new EvaluationError('unsigned integer overflow');
+  if (value < 0n || value > maxUint) throw new EvaluationError('unsigned integer overflow');
   return { kind: 'uint', value };
 }
 
 function duration(nanoseconds: bigint): DurationValue {
-  if (nanoseconds < leastInt || nanoseconds > mostInt) throw new EvaluationError('duration overflow');
+  if (nanoseconds < minInt || nanoseconds > maxInt) throw new EvaluationError('duration overflow');
   return { kind: 'duration', nanoseconds };
 }
 

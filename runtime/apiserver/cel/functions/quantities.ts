@@ -25,7 +25,7 @@ const decimal: Readonly<Record<string, number>> = {
 };
 const binary: Readonly<Record<string, bigint>> = { Ki: 10n, Mi: 20n, Gi: 30n, Ti: 40n, Pi: 50n, Ei: 60n };
 /** Larger exponents are refused, because integers of that size are useless and expensive. */
-const largestExponent = 100;
+const maxExponent = 100;
 
 function readAmount(text: string): Amount | null {
   const match = canonicalQuantity(text) === null ? null : parts.exec(text);
@@ -33,7 +33,7 @@ function readAmount(text: string): Amount | null {
   const [, sign, whole = '', fraction = '', power, unit = '', exponent] = match;
   const size = BigInt(`0${whole}${fraction}`) << (power === undefined ? 0n : (binary[power] as bigint));
   const scale = (exponent === undefined ? (decimal[unit] as number) : Number(exponent)) - fraction.length;
-  if (Math.abs(scale) > largestExponent + fraction.length) return null;
+  if (Math.abs(scale) > maxExponent + fraction.length) return null;
   const digits = sign === '-' ? -size : size;
   return scale > 0 ? { digits: digits * 10n ** BigInt(scale), places: 0 } : { digits, places: -scale };
 }

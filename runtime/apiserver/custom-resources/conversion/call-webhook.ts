@@ -11,7 +11,7 @@ const timeoutSeconds = 30;
  * The maximum size of a response. The conversion fails if a response is larger, so `convertByDefinition`
  * sends a long list in several requests.
  */
-const mostBytes = 64 * 1024 * 1024;
+const maxBytes = 64 * 1024 * 1024;
 
 export function webhookCaller(resolve: ResolveService): CallWebhook {
   return async ({ clientConfig, conversionReviewVersions }, review) => {
@@ -19,7 +19,7 @@ export function webhookCaller(resolve: ResolveService): CallWebhook {
       throw new Error(
         'the webhook does not support ConversionReview v1, the only version that this server supports',
       );
-    const options = { timeoutSeconds, mostBytes };
+    const options = { timeoutSeconds, maxBytes };
     return await askWebhook(clientConfig ?? {}, resolve, review, options);
   };
 }

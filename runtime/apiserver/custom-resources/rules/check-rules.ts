@@ -13,7 +13,7 @@ import type { FieldError } from '../../status.ts';
 import { oldItems, oldProperty } from '../schema/correlate.ts';
 import { below, duplicateAt, forbiddenAt, invalidAt, requiredAt, within } from '../schema/faults.ts';
 import { isIntOrString } from '../schema/schema.ts';
-import type { PlacedRule, RuleTree } from './compile-rules.ts';
+import type { RuleAtPath, RuleTree } from './compile-rules.ts';
 
 export interface RulesOutcome {
   readonly errors: readonly FieldError[];
@@ -41,7 +41,7 @@ export function checkRules(tree: RuleTree, value: JsonValue, old: JsonValue | un
   return run;
 }
 
-interface Place {
+interface Position {
   readonly value: JsonValue;
   readonly old: JsonValue | undefined;
   readonly path: string;
@@ -53,7 +53,7 @@ function isSame(value: JsonValue, old: JsonValue | undefined): boolean {
   return old !== undefined && isSameJson(value, old);
 }
 
-function walk(run: Run, tree: RuleTree, place: Place): void {
+function walk(run: Run, tree: RuleTree, place: Position): void {
   const { value, old, path, isUnchanged } = place;
   if (value === null) return;
   for (const rule of tree.rules) ask(run, tree, rule, place);
@@ -75,7 +75,7 @@ function walk(run: Run, tree: RuleTree, place: Place): void {
   }
 }
 
-function ask(run: Run, tree: RuleTree, { source, compiled }: PlacedRule, place: Place): void {
+function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, place: Position): void {
   const { path, isUnchanged } = place;
   const typeName = isIntOrString(tree.schema) ? '' : (tree.schema.type ?? '');
   const wrong = (why: string): FieldError => invalidAt(path, typeName, why);
@@ -114,7 +114,7 @@ type Bindings = Readonly<Record<string, Value | undefined>>;
 function bindingsOf(
   { type }: RuleTree,
   { optionalOldSelf }: ValidationRule,
-  { value, old }: Place,
+  { value, old }: Position,
 ): Bindings {
   const self = fromJsonOrNull(value, type);
   const before = old === undefined || old === null ? undefined : fromJsonOrNull(old, type);

@@ -11,7 +11,7 @@ import { typeOfSchema } from './schema-type.ts';
 export interface RuleTree {
   readonly schema: Schema;
   readonly type: Type;
-  readonly rules: readonly PlacedRule[];
+  readonly rules: readonly RuleAtPath[];
   readonly properties: ReadonlyMap<string, RuleTree>;
   readonly items: RuleTree | null;
   readonly values: RuleTree | null;
@@ -19,7 +19,7 @@ export interface RuleTree {
   readonly allOf: readonly RuleTree[];
 }
 
-export interface PlacedRule {
+export interface RuleAtPath {
   readonly source: ValidationRule;
   readonly compiled: CompiledRule;
 }

@@ -9,15 +9,15 @@ import { isIntOrString, isResource, itemsOf, type Schema, valuesOf } from '../sc
 interface Measured {
   readonly extent: Extent;
   /** The minimum size of the value as JSON. */
-  readonly leastBytes: number;
+  readonly minBytes: number;
 }
 
 const requestBytes = 3 * 1024 * 1024;
 /** The longest string in bytes: it fills a whole request, except for its quotation marks. */
-const longestText = requestBytes - 2;
+const maxText = requestBytes - 2;
 /** A character has up to four bytes. */
 const bytesOfCharacter = 4;
-const times = { mostDuration: 32, leastDuration: 3, date: 12, mostTime: 32, leastTime: 21 } as const;
+const times = { maxDuration: 32, minDuration: 3, date: 12, maxTime: 32, minTime: 21 } as const;
 
 /**
  * @param isRoot true if the schema describes a whole object, which always has a kind and metadata
@@ -28,9 +28,9 @@ export function extentOfSchema(schema: Schema, isRoot: boolean): Extent | null {
 }
 
 /** How many times a value can occur in a request if the list or map that contains it has no limit. */
-export function mostPlaces(schema: Schema, isRoot: boolean): number {
-  const { leastBytes } = measure(schema, isRoot) ?? { leastBytes: 1 };
-  return Math.floor(requestBytes / (leastBytes + 1));
+export function maxOccurrencesInRequest(schema: Schema, isRoot: boolean): number {
+  const { minBytes } = measure(schema, isRoot) ?? { minBytes: 1 };
+  return Math.floor(requestBytes / (minBytes + 1));
 }
 
 function measure(schema: Schema, hasMetadata: boolean): Measured | null {
@@ -52,15 +52,15 @@ function measure(schema: Schema, hasMetadata: boolean): Measured | null {
   }
 }
 
-function measured(most: number, leastBytes: number, more: Partial<Extent> = {}): Measured {
-  return { extent: { most, ...more }, leastBytes };
+function measured(most: number, minBytes: number, more: Partial<Extent> = {}): Measured {
+  return { extent: { most, ...more }, minBytes };
 }
 
 function measureList(schema: Schema): Measured | null {
   const items = itemsOf(schema);
   const item = items === null ? null : measure(items, false);
   if (item === null) return null;
-  const most = schema.maxItems ?? Math.floor((requestBytes - 2) / (item.leastBytes + 1));
+  const most = schema.maxItems ?? Math.floor((requestBytes - 2) / (item.minBytes + 1));
   return measured(Math.max(0, Number(most)), 2, { element: item.extent });
 }
 
@@ -75,20 +75,20 @@ function measureObject(schema: Schema, hasMetadata: boolean): Measured | null {
   if (values !== null) {
     const value = measure(values, false);
     if (value === null) return null;
-    const most = schema.maxProperties ?? Math.floor((requestBytes - 2) / (value.leastBytes + entryBytes));
+    const most = schema.maxProperties ?? Math.floor((requestBytes - 2) / (value.minBytes + entryBytes));
     return measured(Math.max(0, Number(most)), 2, { element: value.extent, key: { most: 0 } });
   }
   const fields = new Map<string, Extent>(hasMetadata ? ownFields : []);
-  let leastBytes = 2;
+  let minBytes = 2;
   for (const [property, one] of Object.entries(schema.properties ?? {})) {
     const field = measure(one, false);
     if (field === null) continue;
     const name = escapeProperty(property);
     if (name !== null && !(hasMetadata && ownFields.has(property))) fields.set(name, field.extent);
     const isThere = schema.required?.includes(property) === true && one.default === undefined;
-    if (isThere) leastBytes += Buffer.byteLength(property) + field.leastBytes + 4;
+    if (isThere) minBytes += Buffer.byteLength(property) + field.minBytes + 4;
   }
-  return measured(0, leastBytes, { fields });
+  return measured(0, minBytes, { fields });
 }
 
 /** If a schema declares all of `ownFields` itself, its limits apply to them. */
@@ -99,7 +99,7 @@ function declaresOwnFields({ properties }: Schema): boolean {
   );
 }
 
-const anyText: Extent = { most: longestText };
+const anyText: Extent = { most: maxText };
 const ownFields: ReadonlyMap<string, Extent> = new Map([
   ['kind', anyText],
   ['apiVersion', anyText],
@@ -118,13 +118,13 @@ const ownFields: ReadonlyMap<string, Extent> = new Map([
 function measureText(schema: Schema): Measured {
   switch (schema.format) {
     case 'byte':
-      return measured(Number(schema.maxLength ?? longestText), 2);
+      return measured(Number(schema.maxLength ?? maxText), 2);
     case 'duration':
-      return measured(times.mostDuration, times.leastDuration);
+      return measured(times.maxDuration, times.minDuration);
     case 'date':
       return measured(times.date, times.date);
     case 'date-time':
-      return measured(times.mostTime, times.leastTime);
+      return measured(times.maxTime, times.minTime);
     default:
       return measured(textExtent(schema), 2);
   }
@@ -133,5 +133,5 @@ function measureText(schema: Schema): Measured {
 function textExtent({ maxLength, enum: values }: Schema): number {
   if (typeof maxLength === 'number') return Math.max(0, maxLength) * bytesOfCharacter;
   const texts = (values ?? []).filter((one): one is string => typeof one === 'string');
-  return texts.length === 0 ? longestText : Math.max(...texts.map((one) => Buffer.byteLength(one)));
+  return texts.length === 0 ? maxText : Math.max(...texts.map((one) => Buffer.byteLength(one)));
 }

@@ -21,10 +21,10 @@ function columnOf(definition: CustomResourceColumnDefinition): Column {
   const words =
     description === '' ? `Custom resource definition column (in JSONPath format): ${jsonPath}` : description;
   const extras = { type: type as 'string', format, description: words, priority };
-  return column(definition.name, (object, nowMs) => cellOf(type, firstAt(path, object), nowMs), extras);
+  return column(definition.name, (object, nowMilliseconds) => cellOf(type, firstAt(path, object), nowMilliseconds), extras);
 }
 
-function cellOf(type: string, value: unknown, nowMs: number): Cell {
+function cellOf(type: string, value: unknown, nowMilliseconds: number): Cell {
   if (value === undefined || value === null) return null;
   switch (type) {
     case 'string':
@@ -36,7 +36,7 @@ function cellOf(type: string, value: unknown, nowMs: number): Cell {
     case 'boolean':
       return typeof value === 'boolean' ? value : null;
     case 'date':
-      return typeof value === 'string' ? ageOf(value, nowMs) : null;
+      return typeof value === 'string' ? ageOf(value, nowMilliseconds) : null;
     default:
       return null;
   }

@@ -58,7 +58,7 @@ export function customKind({
   const apiVersion = `${group}/${version.name}`;
   const strategy = customStrategy(schema, version);
   const whole = (object: ApiObject): ApiObject =>
-    (strategy.fillIn ?? ((same) => same))(pruned(object, schema));
+    (strategy.setDefaults ?? ((same) => same))(pruned(object, schema));
   const conversion = {
     toServed: async (objects: readonly ApiObject[]) => (await convert(objects, apiVersion)).map(whole),
     toStored: async (object: ApiObject) => {

@@ -47,7 +47,7 @@ export function customStrategy(schema: Schema, { subresources }: CustomResourceD
     needsVersion: true,
     takesPlainFinalizers: true,
     hasStatus: (subresources?.status ?? null) !== null,
-    fillIn: (object) => fillDefaults(object as JsonObject, schema) as unknown as ApiObject,
+    setDefaults: (object) => fillDefaults(object as JsonObject, schema) as unknown as ApiObject,
     checkCreate: (object) => check(object, null, 'spec'),
     checkUpdate: (next, old) => check(next, old, 'spec'),
     checkStatusUpdate: (next, old) => check(next, old, 'status'),

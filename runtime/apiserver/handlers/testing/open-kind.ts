@@ -15,13 +15,13 @@ import { createObject } from '../create.ts';
 import { type DeleteRequest, deleteObject } from '../delete.ts';
 import { type PatchKind, type PatchRequest, patchObject } from '../patch.ts';
 import { type Strategy, serveKind } from '../served-kind.ts';
-import type { Surroundings } from '../surroundings.ts';
+import type { WriteDependencies } from '../surroundings.ts';
 import { type UpdateRequest, updateObject } from '../update.ts';
 
 export const registry = new Registry(readGenerated(typesFile).toString());
 
 /** A clock that advances one second at each call, and repeating random values. */
-function makeSurroundings(): Surroundings {
+function makeSurroundings(): WriteDependencies {
   let seconds = 0;
   let number = 0;
   let draws = 0;
@@ -55,7 +55,7 @@ export async function openKind(
   if (found === null) throw new Error(`there is no ${resource}`);
   const strategy = { name: dnsSubdomain, countsGenerations, hasStatus: countsGenerations, ...more };
   const kind = serveKind({ registry, resource: found, strategy, store, convert: convertStored });
-  const surroundings = makeSurroundings();
+  const dependencies = makeSurroundings();
   const warnings: string[] = [];
   const warn = (sentence: string): void => void warnings.push(sentence);
   const user = { name: 'ada', uid: '', groups: [], extra: {} };
@@ -63,7 +63,7 @@ export async function openKind(
   return {
     store,
     kind,
-    surroundings,
+    dependencies,
     warnings,
     patch: (patchKind: PatchKind, patch: unknown, options: Partial<PatchRequest> = {}) =>
       patchObject(
@@ -81,15 +81,15 @@ export async function openKind(
           patch: patch as JsonValue,
           ...options,
         },
-        surroundings,
+        dependencies,
       ).then(({ stored }) => read(stored)),
     create: (body: object, options: object = {}) =>
-      createObject(kind, 'd', body as ApiObject, { ...write, ...options }, surroundings).then(read),
+      createObject(kind, 'd', body as ApiObject, { ...write, ...options }, dependencies).then(read),
     update: (change: UpdateRequest['change'], options: Partial<UpdateRequest> = {}) =>
       updateObject(
         kind,
         { ...write, namespace: 'd', name: 'a', subresource: '', change, ...options },
-        surroundings,
+        dependencies,
       ).then(read),
     remove: async (options: Partial<DeleteRequest> = {}) => {
       const usual = {
@@ -102,7 +102,7 @@ export async function openKind(
       const { isGone, object } = await deleteObject(
         kind,
         { ...usual, namespace: 'd', name: 'a', ...options },
-        surroundings,
+        dependencies,
       );
       return { isGone, object: read(object) };
     },

@@ -18,7 +18,7 @@ import { openCustomKinds } from '../../custom-resources/custom-kinds.ts';
 import { settleDefinitions } from '../../custom-resources/settle-definitions.ts';
 import { noAdmission } from '../../handlers/admission.ts';
 import { openKinds } from '../../handlers/kinds.ts';
-import { realSurroundings } from '../../handlers/surroundings.ts';
+import { realDependencies } from '../../handlers/surroundings.ts';
 import { registry } from '../../handlers/testing/open-kind.ts';
 import { builtInGroupVersions } from '../../resources/built-in.ts';
 import { type ApiServerOptions, apiServer } from '../api-server.ts';
@@ -70,7 +70,7 @@ export async function openServer(
   const kinds = openCustomKinds({ registry, store, builtIn, callWebhook });
   const settling = settleDefinitions({
     kinds,
-    surroundings: realSurroundings,
+    dependencies: realDependencies,
     onFault: (error) => faults.push(error),
   });
   const user = { name: 'me', uid: '', groups: ['system:masters'], extra: {} };
@@ -79,7 +79,7 @@ export async function openServer(
     registry,
     store,
     kinds,
-    surroundings: realSurroundings,
+    dependencies: realDependencies,
     random: () => 0,
     health: [{ name: 'ping', readinessOnly: false, run: async () => {} }],
     special: {},

@@ -122,7 +122,7 @@ t.test('decodeObject limits the depth and the number of values, and encodeAs lim
   for (let depth = 0; depth < 60; depth += 1) nested = { not: nested };
   const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: nested } };
   const deep = encodeAs(registry, schema, { spec: { versions: [version] } });
-  const limits = { deepest: 50, mostValues: 1000 };
+  const limits = { deepest: 50, maxValues: 1000 };
   t.throws(() => decodeObject(registry, deep, { limits, expected: schema }), { code: 'tooLarge' });
   t.doesNotThrow(() => decodeObject(registry, deep, { expected: schema }));
   let endless: JsonObject = {};

@@ -14,11 +14,11 @@ export interface DecodeLimits {
   /** The maximum depth of nested messages. */
   readonly deepest: number;
   /** The maximum number of values. Without a limit, a few bytes could become a large object. */
-  readonly mostValues: number;
+  readonly maxValues: number;
 }
 
 /** Enough for every real object of up to 3 MiB, the largest size that is accepted. */
-export const requestLimits: DecodeLimits = { deepest: 200, mostValues: 1_000_000 };
+export const requestLimits: DecodeLimits = { deepest: 200, maxValues: 1_000_000 };
 
 /** The value of a field while its message is being read. */
 export type Found = JsonValue | Map<string, JsonValue> | Buffer | undefined;
@@ -158,8 +158,8 @@ export class Decoder implements Decoding {
 
   #count(): void {
     this.#values += 1;
-    if (this.#values > this.#limits.mostValues) {
-      throw new CodecError('tooLarge', `The object has more than ${this.#limits.mostValues} values.`);
+    if (this.#values > this.#limits.maxValues) {
+      throw new CodecError('tooLarge', `The object has more than ${this.#limits.maxValues} values.`);
     }
   }
 

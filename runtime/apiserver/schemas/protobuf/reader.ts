@@ -6,7 +6,7 @@ import { CodecError } from './codec-error.ts';
 
 export const wireTypes = { varint: 0, fixed64: 1, bytes: 2, startGroup: 3, endGroup: 4, fixed32: 5 } as const;
 
-const deepestGroup = 32;
+const maxGroupDepth = 32;
 
 export class Reader {
   readonly #bytes: Buffer;
@@ -119,7 +119,7 @@ export class Reader {
   }
 
   #skipGroup(depth: number): void {
-    if (depth > deepestGroup) throw new CodecError('tooLarge', 'groups are nested too deep');
+    if (depth > maxGroupDepth) throw new CodecError('tooLarge', 'groups are nested too deep');
     while (this.nextField()) {
       if (this.wireType === wireTypes.endGroup) return;
       this.skip(depth);

@@ -38,17 +38,17 @@ export function keepEncrypted(options: KeepEncryptedOptions): () => Promise<void
   const { store, prefixes, isOurTurn, onDone } = options;
   const closed = new AbortController();
   const cipher = cipherInForce(options.keys);
-  let last: { readonly key: string; readonly dueMs: number } | null = null;
+  let last: { readonly key: string; readonly dueMilliseconds: number } | null = null;
   const look = async (): Promise<void> => {
     const now = cipher();
     const isNew = last?.key !== now.current;
-    if (!isOurTurn() || (!isNew && performance.now() < (last?.dueMs ?? 0))) return;
+    if (!isOurTurn() || (!isNew && performance.now() < (last?.dueMilliseconds ?? 0))) return;
     const done = await reencrypt(store, prefixes, now, closed.signal);
     if (done.written + done.unreadable > 0) onDone(done, now.current);
     const isCalm = !isNew && done.written + done.missed === 0;
     last = {
       key: now.current,
-      dueMs: performance.now() + (isCalm ? calmMilliseconds : againMilliseconds),
+      dueMilliseconds: performance.now() + (isCalm ? calmMilliseconds : againMilliseconds),
     };
   };
   const ended = repeat(look, closed.signal);

@@ -31,15 +31,15 @@ function subjectOf(event: unknown): unknown {
   return objectAt(event, isSet(event, 'regarding') ? 'regarding' : 'involvedObject');
 }
 
-function firstSeen(event: unknown, nowMs: number): string {
+function firstSeen(event: unknown, nowMilliseconds: number): string {
   const first = stringAt(event, 'firstTimestamp') || stringAt(event, 'deprecatedFirstTimestamp');
-  return ageOf(first || stringAt(event, 'eventTime'), nowMs);
+  return ageOf(first || stringAt(event, 'eventTime'), nowMilliseconds);
 }
 
-function lastSeen(event: unknown, nowMs: number): string {
-  if (isSet(event, 'series')) return ageOf(stringAt(event, 'series', 'lastObservedTime'), nowMs);
+function lastSeen(event: unknown, nowMilliseconds: number): string {
+  if (isSet(event, 'series')) return ageOf(stringAt(event, 'series', 'lastObservedTime'), nowMilliseconds);
   const last = stringAt(event, 'lastTimestamp') || stringAt(event, 'deprecatedLastTimestamp');
-  return last === '' ? firstSeen(event, nowMs) : ageOf(last, nowMs);
+  return last === '' ? firstSeen(event, nowMilliseconds) : ageOf(last, nowMilliseconds);
 }
 
 function formatSource(event: unknown): string {

@@ -9,14 +9,14 @@ export interface PodSummary {
   readonly totalContainers: number;
   readonly restarts: number;
   /** In milliseconds since 1970; null if there was no restart, or its time is unknown. */
-  readonly lastRestartMs: number | null;
+  readonly lastRestartMilliseconds: number | null;
 }
 
 interface Progress {
   reason: string;
   ready: number;
   restarts: number;
-  lastRestartMs: number | null;
+  lastRestartMilliseconds: number | null;
 }
 
 export function summarizePod(pod: unknown): PodSummary {
@@ -25,7 +25,7 @@ export function summarizePod(pod: unknown): PodSummary {
       .filter((container) => stringAt(container, 'restartPolicy') === 'Always')
       .map((container) => stringAt(container, 'name')),
   );
-  const initial: Progress = { reason: phaseReason(pod), ready: 0, restarts: 0, lastRestartMs: null };
+  const initial: Progress = { reason: phaseReason(pod), ready: 0, restarts: 0, lastRestartMilliseconds: null };
   const init = readInitContainers(pod, sidecars, initial);
   const isInitialized = !init.isWaiting || hasCondition(pod, 'Initialized');
   const progress = isInitialized ? readContainers(pod, init.sidecars) : init.all;
@@ -34,7 +34,7 @@ export function summarizePod(pod: unknown): PodSummary {
     readyContainers: progress.ready,
     totalContainers: listAt(pod, 'spec', 'containers').length + sidecars.size,
     restarts: progress.restarts,
-    lastRestartMs: progress.lastRestartMs,
+    lastRestartMilliseconds: progress.lastRestartMilliseconds,
   };
 }
 
@@ -113,7 +113,7 @@ function terminationReason(status: unknown): string {
 function countRestarts(progress: Progress, status: unknown): void {
   progress.restarts += numberAt(status, 'restartCount');
   const at = parseTimestamp(stringAt(status, 'lastState', 'terminated', 'finishedAt'));
-  if (at !== null) progress.lastRestartMs = Math.max(at, progress.lastRestartMs ?? at);
+  if (at !== null) progress.lastRestartMilliseconds = Math.max(at, progress.lastRestartMilliseconds ?? at);
 }
 
 function deletionReason(pod: unknown): string | null {

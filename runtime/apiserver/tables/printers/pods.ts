@@ -36,15 +36,15 @@ export const pods: Printer = {
 
 const completed = { type: 'Completed', status: 'True' } as const;
 
-function podCells(pod: unknown, nowMs: number): readonly Cell[] {
+function podCells(pod: unknown, nowMilliseconds: number): readonly Cell[] {
   const summary = summarizePod(pod);
   const [firstIp] = listAt(pod, 'status', 'podIPs');
   return [
     nameOf(pod),
     `${summary.readyContainers}/${summary.totalContainers}`,
     summary.reason,
-    formatRestarts(summary.restarts, summary.lastRestartMs, nowMs),
-    creationAge(pod, nowMs),
+    formatRestarts(summary.restarts, summary.lastRestartMilliseconds, nowMilliseconds),
+    creationAge(pod, nowMilliseconds),
     stringAt(firstIp, 'ip') || stringAt(pod, 'status', 'podIP') || '<none>',
     stringAt(pod, 'spec', 'nodeName') || '<none>',
     stringAt(pod, 'status', 'nominatedNodeName') || '<none>',
@@ -52,9 +52,9 @@ function podCells(pod: unknown, nowMs: number): readonly Cell[] {
   ];
 }
 
-function formatRestarts(restarts: number, lastMs: number | null, nowMs: number): string {
-  const isDated = restarts !== 0 && lastMs !== null;
-  return isDated ? `${restarts} (${humanDuration(nowMs - lastMs)} ago)` : String(restarts);
+function formatRestarts(restarts: number, lastMilliseconds: number | null, nowMilliseconds: number): string {
+  const isDated = restarts !== 0 && lastMilliseconds !== null;
+  return isDated ? `${restarts} (${humanDuration(nowMilliseconds - lastMilliseconds)} ago)` : String(restarts);
 }
 
 function formatGates(pod: unknown): string {

@@ -125,9 +125,9 @@ export const cronJobs = printer([
     { type: 'boolean' },
   ),
   column('Active', (object) => listAt(object, 'status', 'active').length, { type: 'integer' }),
-  column('Last Schedule', (object, nowMs) =>
+  column('Last Schedule', (object, nowMilliseconds) =>
     isSet(object, 'status', 'lastScheduleTime')
-      ? ageOf(stringAt(object, 'status', 'lastScheduleTime'), nowMs)
+      ? ageOf(stringAt(object, 'status', 'lastScheduleTime'), nowMilliseconds)
       : '<none>',
   ),
   age,
@@ -150,8 +150,8 @@ function jobCompletions(job: unknown): string {
   return parallelism > 1 ? `${succeeded}/1 of ${parallelism}` : `${succeeded}/1`;
 }
 
-function jobDuration(job: unknown, nowMs: number): string {
+function jobDuration(job: unknown, nowMilliseconds: number): string {
   const start = parseTimestamp(stringAt(job, 'status', 'startTime'));
   if (start === null) return '';
-  return humanDuration((parseTimestamp(stringAt(job, 'status', 'completionTime')) ?? nowMs) - start);
+  return humanDuration((parseTimestamp(stringAt(job, 'status', 'completionTime')) ?? nowMilliseconds) - start);
 }

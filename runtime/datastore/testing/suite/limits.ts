@@ -1,9 +1,9 @@
 /** Requests that are too large or contain invalid numbers are refused, and the store continues to work. */
 import type { Test } from 'tap';
 import {
-  largestRequestBytes,
-  longestKeyBytes,
-  mostOperations,
+  maxRequestBytes,
+  maxKeyBytes,
+  maxOperations,
   type Operation,
 } from '../../state-machine/model.ts';
 import { bytes, codeOf, type Subject } from './subject.ts';
@@ -21,22 +21,22 @@ export function testLimits(t: Test, { store, key, all, put, get }: Subject): voi
   });
 
   t.test('keys that are empty or too long are refused', async (t) => {
-    t.equal(await codeOf(store.transact({ success: [putOf(padded(longestKeyBytes), 1)] })), 'no error');
-    t.equal(await codeOf(store.transact({ success: [putOf(padded(longestKeyBytes + 1), 1)] })), 'invalid');
+    t.equal(await codeOf(store.transact({ success: [putOf(padded(maxKeyBytes), 1)] })), 'no error');
+    t.equal(await codeOf(store.transact({ success: [putOf(padded(maxKeyBytes + 1), 1)] })), 'invalid');
     t.equal(await codeOf(store.transact({ success: [putOf(bytes(''), 1)] })), 'invalid');
     t.equal(await codeOf(store.range({ key: bytes('') })), 'invalid');
-    t.equal(await codeOf(store.range({ key: padded(longestKeyBytes + 1) })), 'invalid');
+    t.equal(await codeOf(store.range({ key: padded(maxKeyBytes + 1) })), 'invalid');
     t.equal(await codeOf(store.transact({ success: [{ operation: 'delete', key: bytes('') }] })), 'invalid');
     const compare = [{ key: bytes(''), target: 'version', is: 0 } as const];
     t.equal(await codeOf(store.transact({ compare, success: [] })), 'invalid');
   });
 
   t.test('requests that are too large are refused', async (t) => {
-    const room = largestRequestBytes - 4_096;
+    const room = maxRequestBytes - 4_096;
     t.equal(await codeOf(store.transact({ success: [putOf(key('large'), room)] })), 'no error');
     t.equal((await get('large'))!.value.length, room);
     t.equal(
-      await codeOf(store.transact({ success: [putOf(key('large'), largestRequestBytes + 1)] })),
+      await codeOf(store.transact({ success: [putOf(key('large'), maxRequestBytes + 1)] })),
       'tooLarge',
     );
     const many = Array.from({ length: 100 }, (_, at) => putOf(key(`part${at}`), 20_000));
@@ -57,11 +57,11 @@ export function testLimits(t: Test, { store, key, all, put, get }: Subject): voi
   t.test('transactions with too many operations or comparisons are refused', async (t) => {
     const puts = (count: number): Operation[] =>
       Array.from({ length: count }, (_, at) => putOf(key(`op${at}`), 1));
-    t.equal(await codeOf(store.transact({ success: puts(mostOperations) })), 'no error');
-    t.equal(await codeOf(store.transact({ success: puts(mostOperations + 1) })), 'invalid');
-    t.equal(await codeOf(store.transact({ success: [], failure: puts(mostOperations + 1) })), 'invalid');
+    t.equal(await codeOf(store.transact({ success: puts(maxOperations) })), 'no error');
+    t.equal(await codeOf(store.transact({ success: puts(maxOperations + 1) })), 'invalid');
+    t.equal(await codeOf(store.transact({ success: [], failure: puts(maxOperations + 1) })), 'invalid');
     const compare = Array.from(
-      { length: mostOperations + 1 },
+      { length: maxOperations + 1 },
       () => ({ key: key('op'), target: 'version', is: 0 }) as const,
     );
     t.equal(await codeOf(store.transact({ compare, success: [] })), 'invalid');
@@ -69,7 +69,7 @@ export function testLimits(t: Test, { store, key, all, put, get }: Subject): voi
     for (let depth = 0; depth < 60; depth += 1) {
       deep = { operation: 'transaction', compare: [], success: [deep], failure: [] };
     }
-    t.not(await codeOf(store.transact({ success: [deep, ...puts(mostOperations)] })), 'no error');
+    t.not(await codeOf(store.transact({ success: [deep, ...puts(maxOperations)] })), 'no error');
   });
 
   t.test('numbers out of range are refused', async (t) => {

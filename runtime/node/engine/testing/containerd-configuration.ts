@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
-export interface ContainerdPlaces {
+export interface ContainerdPaths {
   /** The directory for all files. */
   readonly directory: string;
   readonly socket: string;
@@ -14,14 +14,14 @@ export interface ContainerdPlaces {
 const runtime = existsSync('/sys/fs/cgroup/cgroup.controllers') ? '/usr/bin/crun' : '/usr/sbin/runc';
 
 /** Writes all files. Returns the path of the configuration. */
-export function writeConfiguration(places: ContainerdPlaces): string {
-  const file = path.join(places.directory, 'config.toml');
-  writeFileSync(file, configuration(places));
-  writeNetwork(places.directory);
+export function writeConfiguration(paths: ContainerdPaths): string {
+  const file = path.join(paths.directory, 'config.toml');
+  writeFileSync(file, configuration(paths));
+  writeNetwork(paths.directory);
   return file;
 }
 
-function configuration({ directory, socket, pauseImage }: ContainerdPlaces): string {
+function configuration({ directory, socket, pauseImage }: ContainerdPaths): string {
   return `
 version = 2
 root = "${directory}/data"

@@ -4,13 +4,13 @@
  */
 import type { Container, PodSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 
-export interface PlacedContainer {
+export interface ContainerAtPath {
   readonly container: Container;
   /** For example `spec.containers[0]`. */
   readonly field: string;
 }
 
-export function allContainers(spec: PodSpec, field: string): readonly PlacedContainer[] {
+export function allContainers(spec: PodSpec, field: string): readonly ContainerAtPath[] {
   return (['initContainers', 'containers', 'ephemeralContainers'] as const).flatMap((list) =>
     (spec[list] ?? []).map((container, index) => ({ container, field: `${field}.${list}[${index}]` })),
   );

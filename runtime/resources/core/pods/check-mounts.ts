@@ -18,7 +18,7 @@ export type Volumes = ReadonlyMap<string, VolumeSource>;
 
 export function checkMounts(container: Container, volumes: Volumes, field: string): readonly FieldError[] {
   const paths = new Set<string>();
-  const devices = placesOf(container.volumeDevices, ({ devicePath }) => devicePath);
+  const devices = podPathsOf(container.volumeDevices, ({ devicePath }) => devicePath);
   return inList(container.volumeMounts, field, (mount, at) => {
     const isRepeated = paths.has(mount.mountPath);
     paths.add(mount.mountPath);
@@ -38,7 +38,7 @@ export function checkMounts(container: Container, volumes: Volumes, field: strin
 
 export function checkDevices(container: Container, volumes: Volumes, field: string): readonly FieldError[] {
   const [paths, names] = [new Set<string>(), new Set<string>()];
-  const mounts = placesOf(container.volumeMounts, ({ mountPath }) => mountPath);
+  const mounts = podPathsOf(container.volumeMounts, ({ mountPath }) => mountPath);
   return inList(container.volumeDevices, field, (device, at) => {
     const { name, devicePath } = device;
     const source = volumes.get(name);
@@ -63,22 +63,22 @@ export function checkDevices(container: Container, volumes: Volumes, field: stri
   });
 }
 
-interface Places {
+interface MountTargets {
   readonly names: ReadonlySet<string>;
   readonly paths: ReadonlySet<string>;
 }
 
-function placesOf<T extends { readonly name: string }>(
+function podPathsOf<T extends { readonly name: string }>(
   items: readonly T[] | undefined,
   pathOf: (item: T) => string,
-): Places {
+): MountTargets {
   return {
     names: new Set((items ?? []).map(({ name }) => name)),
     paths: new Set((items ?? []).map(pathOf)),
   };
 }
 
-function checkNotDevice(mount: VolumeMount, devices: Places, field: string): readonly FieldError[] {
+function checkNotDevice(mount: VolumeMount, devices: MountTargets, field: string): readonly FieldError[] {
   const { name, mountPath } = mount;
   return [
     ...when(
@@ -92,7 +92,7 @@ function checkNotDevice(mount: VolumeMount, devices: Places, field: string): rea
   ];
 }
 
-function checkNotMounted(device: VolumeDevice, mounts: Places, field: string): readonly FieldError[] {
+function checkNotMounted(device: VolumeDevice, mounts: MountTargets, field: string): readonly FieldError[] {
   const { name, devicePath } = device;
   return [
     ...when(

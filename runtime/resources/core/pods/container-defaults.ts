@@ -13,7 +13,7 @@ import { roundUpToMilli } from '../../meta/quantities.ts';
 import { defaultPullPolicy } from './image-name.ts';
 
 /** Fills in the defaults of main, init and ephemeral containers. */
-export function fillInContainer<T extends Container>(container: T): T {
+export function setContainerDefaults<T extends Container>(container: T): T {
   const filled = withDefaults<Container>(container, {
     imagePullPolicy: defaultPullPolicy(container.image ?? ''),
     terminationMessagePath: '/dev/termination-log',
@@ -21,17 +21,17 @@ export function fillInContainer<T extends Container>(container: T): T {
   });
   return withChanged<Container>(filled, {
     ports: each((port) => withDefaults(port, { protocol: 'TCP' })),
-    env: each(fillInVariable),
-    resources: fillInResources,
-    livenessProbe: fillInProbe,
-    readinessProbe: fillInProbe,
-    startupProbe: fillInProbe,
-    lifecycle: fillInLifecycle,
+    env: each(setVariableDefaults),
+    resources: setResourcesDefaults,
+    livenessProbe: setProbeDefaults,
+    readinessProbe: setProbeDefaults,
+    startupProbe: setProbeDefaults,
+    lifecycle: setLifecycleDefaults,
   }) as T;
 }
 
 /** Rounds the requests and limits of a container or a volume claim up to whole thousandths. */
-export function fillInResources<T extends Pick<ResourceRequirements, 'limits' | 'requests'>>(
+export function setResourcesDefaults<T extends Pick<ResourceRequirements, 'limits' | 'requests'>>(
   resources: T,
 ): T {
   return withChanged<Pick<ResourceRequirements, 'limits' | 'requests'>>(resources, {
@@ -40,14 +40,14 @@ export function fillInResources<T extends Pick<ResourceRequirements, 'limits' | 
   }) as T;
 }
 
-function fillInVariable(variable: EnvVar): EnvVar {
+function setVariableDefaults(variable: EnvVar): EnvVar {
   return withChanged(variable, {
     valueFrom: (from) =>
       withChanged(from, { fieldRef: (selector) => withDefaults(selector, { apiVersion: 'v1' }) }),
   });
 }
 
-function fillInProbe(probe: Probe): Probe {
+function setProbeDefaults(probe: Probe): Probe {
   const filled = withDefaults(probe, {
     timeoutSeconds: 1,
     periodSeconds: 10,
@@ -55,16 +55,16 @@ function fillInProbe(probe: Probe): Probe {
     failureThreshold: 3,
   });
   return withChanged(filled, {
-    httpGet: fillInHttpGet,
+    httpGet: setHttpGetDefaults,
     grpc: (action) => withDefaults(action, { service: '' }),
   });
 }
 
-function fillInLifecycle(lifecycle: Lifecycle): Lifecycle {
-  const fillIn = (handler: LifecycleHandler) => withChanged(handler, { httpGet: fillInHttpGet });
-  return withChanged(lifecycle, { postStart: fillIn, preStop: fillIn });
+function setLifecycleDefaults(lifecycle: Lifecycle): Lifecycle {
+  const setDefaults = (handler: LifecycleHandler) => withChanged(handler, { httpGet: setHttpGetDefaults });
+  return withChanged(lifecycle, { postStart: setDefaults, preStop: setDefaults });
 }
 
-function fillInHttpGet(action: HTTPGetAction): HTTPGetAction {
+function setHttpGetDefaults(action: HTTPGetAction): HTTPGetAction {
   return withDefaults(action, { path: '/', scheme: 'HTTP' });
 }

@@ -8,7 +8,7 @@ import type {
   PodSpec,
 } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { isWholeQuantity, type Quantities } from '../../meta/quantities.ts';
-import { allContainers, type PlacedContainer } from './all-containers.ts';
+import { allContainers, type ContainerAtPath } from './all-containers.ts';
 
 export function warnOfContainers(spec: PodSpec, field: string): readonly string[] {
   const containers = allContainers(spec, field);
@@ -56,7 +56,7 @@ function warnOfVariables(variables: readonly EnvVar[], field: string): readonly 
   });
 }
 
-interface PlacedPort {
+interface PortAtPath {
   readonly port: ContainerPort;
   readonly field: string;
 }
@@ -67,8 +67,8 @@ interface PlacedPort {
  */
 const maxComparedPorts = 10;
 
-function warnOfPorts(containers: readonly PlacedContainer[]): readonly string[] {
-  const known = new Map<string, PlacedPort[]>();
+function warnOfPorts(containers: readonly ContainerAtPath[]): readonly string[] {
+  const known = new Map<string, PortAtPath[]>();
   const ports = containers.flatMap(({ container, field }) =>
     (container.ports ?? []).map((port, index) => ({ port, field: `${field}.ports[${index}]` })),
   );

@@ -104,7 +104,7 @@ t.test('valid ephemeral containers can be added to ordinary pods, but not change
       ...base,
       spec: { ...(base.spec as object), hostname: 'h', ephemeralContainers: [container] },
     };
-    return pods.fillIn!(part.take(sent, base));
+    return pods.setDefaults!(part.take(sent, base));
   };
   const next = withDebug(debug);
   t.match(next.spec, { hostname: undefined, ephemeralContainers: [{ imagePullPolicy: 'Always' }] });

@@ -2,11 +2,11 @@
 import type { Container, PodSpec } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
 import { roundUpToMilli } from '../../meta/quantities.ts';
-import { fillInVolume } from '../volumes/volume-defaults.ts';
-import { fillInContainer } from './container-defaults.ts';
+import { setVolumeDefaults } from '../volumes/volume-defaults.ts';
+import { setContainerDefaults } from './container-defaults.ts';
 import { removeDisabledFields } from './dropped-fields.ts';
 
-export function fillInPodSpec(spec: PodSpec): PodSpec {
+export function setPodSpecDefaults(spec: PodSpec): PodSpec {
   // `serviceAccount` is the older name of `serviceAccountName`. Both fields get the value of
   // `serviceAccountName`, or that of `serviceAccount` if `serviceAccountName` is missing.
   const account = spec.serviceAccountName || spec.serviceAccount;
@@ -19,10 +19,10 @@ export function fillInPodSpec(spec: PodSpec): PodSpec {
   });
   const named = account ? { ...filled, serviceAccountName: account, serviceAccount: account } : filled;
   return withChanged<PodSpec>(removeDisabledFields(named), {
-    volumes: each(fillInVolume),
-    initContainers: each(fillInContainer<Container>),
-    containers: each(fillInContainer<Container>),
-    ephemeralContainers: each(fillInContainer),
+    volumes: each(setVolumeDefaults),
+    initContainers: each(setContainerDefaults<Container>),
+    containers: each(setContainerDefaults<Container>),
+    ephemeralContainers: each(setContainerDefaults),
     overhead: roundUpToMilli,
   });
 }
@@ -31,11 +31,11 @@ export function fillInPodSpec(spec: PodSpec): PodSpec {
  * Fills in all defaults of a pod. The defaults for `enableServiceLinks`, requests and host ports apply only
  * to pods, not to templates.
  */
-export function fillInSpecOfPod(spec: PodSpec): PodSpec {
-  const fillIn = (container: Container): Container =>
+export function setSpecOfPodDefaults(spec: PodSpec): PodSpec {
+  const setDefaults = (container: Container): Container =>
     requestsFromLimits(spec.hostNetwork === true ? withHostPorts(container) : container);
-  const filled = fillInPodSpec(withDefaults(spec, { enableServiceLinks: true }));
-  return withChanged(filled, { containers: each(fillIn), initContainers: each(fillIn) });
+  const filled = setPodSpecDefaults(withDefaults(spec, { enableServiceLinks: true }));
+  return withChanged(filled, { containers: each(setDefaults), initContainers: each(setDefaults) });
 }
 
 function requestsFromLimits(container: Container): Container {

@@ -174,7 +174,7 @@ t.test('an update of the status keeps the QoS class and drops fields of features
 });
 
 t.test('podIP and podIPs are filled in from each other, and podIP is kept if they differ', async (t) => {
-  const filled = (status: object) => normalize(pods.fillIn!(normalize({ ...pod(), status }))).status;
+  const filled = (status: object) => normalize(pods.setDefaults!(normalize({ ...pod(), status }))).status;
   t.same(filled({ podIP: '10.0.0.1' }), { podIP: '10.0.0.1', podIPs: [{ ip: '10.0.0.1' }] });
   t.match(filled({ podIPs: [{ ip: '10.0.0.1' }] }), { podIP: '10.0.0.1' });
   t.match(filled({ podIP: '10.0.0.2', podIPs: [{ ip: '10.0.0.1' }] }), { podIPs: [{ ip: '10.0.0.2' }] });

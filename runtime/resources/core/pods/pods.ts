@@ -12,7 +12,7 @@ import { annotationsOf, checkPod, checkPodAnnotationsKept, podSpecOf } from './c
 import { checkPodStatus } from './check-pod-status.ts';
 import { checkPodSpecUpdate } from './check-pod-update.ts';
 import { removeDisabledStatus } from './dropped-fields.ts';
-import { fillInSpecOfPod } from './pod-spec-defaults.ts';
+import { setSpecOfPodDefaults } from './pod-spec-defaults.ts';
 import { warnOfPodSpec } from './pod-warnings.ts';
 import { preparePod } from './prepare-pod.ts';
 import { checkProfilesMatch } from './profile-annotations.ts';
@@ -22,7 +22,7 @@ export const pods: Strategy = {
   countsGenerations: false,
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
-  fillIn,
+  setDefaults,
   prepareCreate: preparePod,
   prepareStatusUpdate,
   check: checkPod,
@@ -60,24 +60,24 @@ const oldAnnotations = [
   'pod.alpha.kubernetes.io/init-container-statuses',
 ];
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const annotations = annotationsOf(object);
   const kept = Object.entries(annotations).filter(([key]) => !oldAnnotations.includes(key));
   const metadata =
     kept.length === Object.keys(annotations).length
       ? object.metadata
       : { ...object.metadata, annotations: Object.fromEntries(kept) };
-  const spec = fillInSpecOfPod(podSpecOf(object));
+  const spec = setSpecOfPodDefaults(podSpecOf(object));
   // A negative grace period becomes 1 in pods. Templates keep it, because a change would replace their pods.
   const grace = (spec.terminationGracePeriodSeconds ?? 0) < 0 ? { terminationGracePeriodSeconds: 1 } : {};
-  return { ...object, metadata, spec: { ...spec, ...grace }, status: fillInStatus(object) };
+  return { ...object, metadata, spec: { ...spec, ...grace }, status: setStatusDefaults(object) };
 }
 
 /**
  * Makes `podIP` equal to the first item of `podIPs`. If the two differ, `podIP` is kept, because older
  * kubelets write only `podIP`.
  */
-function fillInStatus(object: ApiObject): PodStatus {
+function setStatusDefaults(object: ApiObject): PodStatus {
   const status = (object as unknown as Pod).status ?? {};
   const { podIP = '', podIPs = [] } = status;
   const [first] = podIPs;

@@ -10,16 +10,16 @@ import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
 /** Three hours. */
 const defaultAffinitySeconds = 10800;
 
-export function fillInService(object: ApiObject): ApiObject {
+export function setServiceDefaults(object: ApiObject): ApiObject {
   const { spec = {}, status } = object as unknown as Service;
-  const filled = fillInSpec(spec);
+  const filled = setSpecDefaults(spec);
   const ingress = filled.type === 'LoadBalancer' ? status?.loadBalancer?.ingress : undefined;
   if (ingress === undefined) return { ...object, spec: filled };
-  const fillInIngress = ingress.map((one) => (one.ip ? withDefaults(one, { ipMode: 'VIP' }) : one));
+  const setIngressDefaults = ingress.map((one) => (one.ip ? withDefaults(one, { ipMode: 'VIP' }) : one));
   return {
     ...object,
     spec: filled,
-    status: { ...status, loadBalancer: { ...status?.loadBalancer, ingress: fillInIngress } },
+    status: { ...status, loadBalancer: { ...status?.loadBalancer, ingress: setIngressDefaults } },
   };
 }
 
@@ -29,19 +29,19 @@ export function isReachedFromOutside({ type, externalIPs }: ServiceSpec): boolea
   return type === 'LoadBalancer' || type === 'NodePort' || hasAddress;
 }
 
-function fillInSpec(given: ServiceSpec): ServiceSpec {
+function setSpecDefaults(given: ServiceSpec): ServiceSpec {
   const spec = withDefaults(given, { type: 'ClusterIP', sessionAffinity: 'None' });
   const isBalanced = spec.type === 'LoadBalancer';
   const isInCluster = isBalanced || spec.type === 'ClusterIP' || spec.type === 'NodePort';
-  const filled = withDefaults<ServiceSpec>(fillInAffinity(spec), {
+  const filled = withDefaults<ServiceSpec>(setAffinityDefaults(spec), {
     externalTrafficPolicy: isReachedFromOutside(spec) ? 'Cluster' : undefined,
     internalTrafficPolicy: isInCluster ? 'Cluster' : undefined,
     allocateLoadBalancerNodePorts: isBalanced ? true : undefined,
   });
-  return withChanged(filled, { ports: each(fillInPort) });
+  return withChanged(filled, { ports: each(setPortDefaults) });
 }
 
-function fillInAffinity(spec: ServiceSpec): ServiceSpec {
+function setAffinityDefaults(spec: ServiceSpec): ServiceSpec {
   const { sessionAffinityConfig, ...others } = spec;
   if (spec.sessionAffinity === 'None') return others;
   if (spec.sessionAffinity !== 'ClientIP') return spec;
@@ -49,7 +49,7 @@ function fillInAffinity(spec: ServiceSpec): ServiceSpec {
   return { ...others, sessionAffinityConfig: { clientIP: { timeoutSeconds: defaultAffinitySeconds } } };
 }
 
-function fillInPort(port: ServicePort): ServicePort {
+function setPortDefaults(port: ServicePort): ServicePort {
   const target = port.targetPort === 0 || port.targetPort === '' ? undefined : port.targetPort;
   return withDefaults({ ...port, targetPort: target ?? port.port }, { protocol: 'TCP' });
 }

@@ -15,7 +15,7 @@ import { allocateService, checkAllocation, claimsOfService, serviceClaimError } 
 import { checkService } from './check-service.ts';
 import { checkAddressesKept, checkClusterAddresses, checkFamiliesKept } from './cluster-addresses.ts';
 import { keepValues, needsHealthCheck } from './kept-values.ts';
-import { fillInService } from './service-defaults.ts';
+import { setServiceDefaults } from './service-defaults.ts';
 
 /**
  * @param range returns the addresses for Services in this cluster. It may throw an `ApiError` while the
@@ -27,7 +27,7 @@ export function servicesIn(range: () => AddressRange): Strategy {
     countsGenerations: false,
     hasStatus: true,
     createsOnUpdate: true,
-    fillIn: fillInService,
+    setDefaults: setServiceDefaults,
     prepareCreate: (object) => ({ ...object, spec: keepValues(specOf(object), null), status: {} }),
     prepareUpdate: (next, old) => ({ ...next, spec: keepValues(specOf(next), specOf(old)) }),
     allocate: (object, random, free) => allocateService(range(), object, random, free),

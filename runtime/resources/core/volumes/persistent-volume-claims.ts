@@ -14,7 +14,7 @@ import { checkName, when } from '../../meta/field-checks.ts';
 import { compareQuantities, roundUpToMilli, roundUpToWhole } from '../../meta/quantities.ts';
 import { isNative } from '../resource-names.ts';
 import { checkClaimSpec, warnOfClaimSpec } from './claim-spec.ts';
-import { fillInClaimSpec } from './volume-defaults.ts';
+import { setClaimSpecDefaults } from './volume-defaults.ts';
 
 /** This annotation is older than the field `storageClassName`. */
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
@@ -30,7 +30,7 @@ export const persistentVolumeClaims: Strategy = {
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: true,
-  fillIn,
+  setDefaults,
   prepareCreate: (object) => ({
     ...object,
     spec: withBothSources(withoutOldSource(withoutDisabledFields(specOf(object), {}))),
@@ -48,7 +48,7 @@ function specOf(object: ApiObject): PersistentVolumeClaimSpec {
   return (object as unknown as PersistentVolumeClaim).spec ?? {};
 }
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { status = {} } = object as unknown as PersistentVolumeClaim;
   const rounded = (['capacity', 'allocatedResources'] as const).flatMap((name) => {
     const quantities = status[name];
@@ -56,7 +56,7 @@ function fillIn(object: ApiObject): ApiObject {
   });
   return {
     ...object,
-    spec: fillInClaimSpec(specOf(object)),
+    spec: setClaimSpecDefaults(specOf(object)),
     status: { ...status, ...Object.fromEntries(rounded), phase: status.phase || 'Pending' },
   };
 }

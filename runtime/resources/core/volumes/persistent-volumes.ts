@@ -35,7 +35,7 @@ export const persistentVolumes: Strategy = {
   name: dnsSubdomain,
   countsGenerations: false,
   hasStatus: true,
-  fillIn,
+  setDefaults,
   prepareCreate: (object) => ({
     ...object,
     spec: withoutDisabledFields(specOf(object), {}),
@@ -55,7 +55,7 @@ function specOf(object: ApiObject): PersistentVolumeSpec {
   return (object as unknown as PersistentVolume).spec ?? {};
 }
 
-function fillIn(object: ApiObject): ApiObject {
+function setDefaults(object: ApiObject): ApiObject {
   const { status } = object as unknown as PersistentVolume;
   const spec = withDefaults(specOf(object), {
     persistentVolumeReclaimPolicy: 'Retain',

@@ -10,7 +10,7 @@ import type {
   VolumeSource,
 } from '../../../apiserver/schemas/generated/types/api-core-v1.ts';
 import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
-import { fillInResources } from '../pods/container-defaults.ts';
+import { setResourcesDefaults } from '../pods/container-defaults.ts';
 
 /** 0644 in octal. */
 const defaultFileMode = 420;
@@ -27,27 +27,27 @@ export const azureDiskDefaults = {
 /** The empty type means that the path is not checked before it is mounted. */
 export const hostPathDefaults = { type: '' };
 
-export function fillInVolume(volume: Volume): Volume {
+export function setVolumeDefaults(volume: Volume): Volume {
   const { name: _, ...source } = volume;
   const isEmpty = Object.values(source).every((value) => value === undefined || value === null);
-  return isEmpty ? { ...volume, emptyDir: {} } : { ...volume, ...fillInSource(source) };
+  return isEmpty ? { ...volume, emptyDir: {} } : { ...volume, ...setSourceDefaults(source) };
 }
 
-export function fillInClaimSpec(spec: PersistentVolumeClaimSpec): PersistentVolumeClaimSpec {
+export function setClaimSpecDefaults(spec: PersistentVolumeClaimSpec): PersistentVolumeClaimSpec {
   const filled = withDefaults(spec, { volumeMode: 'Filesystem' });
-  return withChanged(filled, { resources: fillInResources });
+  return withChanged(filled, { resources: setResourcesDefaults });
 }
 
-function fillInSource(source: VolumeSource): VolumeSource {
+function setSourceDefaults(source: VolumeSource): VolumeSource {
   return withChanged(source, {
     hostPath: (volume) => withDefaults(volume, hostPathDefaults),
     secret: (volume) => withDefaults(volume, { defaultMode: defaultFileMode }),
     configMap: (volume) => withDefaults(volume, { defaultMode: defaultFileMode }),
     downwardAPI: (volume) =>
-      withChanged(withDefaults(volume, { defaultMode: defaultFileMode }), { items: each(fillInFile) }),
+      withChanged(withDefaults(volume, { defaultMode: defaultFileMode }), { items: each(setFileDefaults) }),
     projected: (volume) =>
       withChanged(withDefaults(volume, { defaultMode: defaultFileMode }), {
-        sources: each(fillInProjection),
+        sources: each(setProjectionDefaults),
       }),
     iscsi: (volume) => withDefaults(volume, iscsiDefaults),
     rbd: (volume) => withDefaults(volume, rbdDefaults),
@@ -55,18 +55,18 @@ function fillInSource(source: VolumeSource): VolumeSource {
     scaleIO: (volume) => withDefaults(volume, scaleIoDefaults),
     ephemeral: (volume) =>
       withChanged(volume, {
-        volumeClaimTemplate: (template) => withChanged(template, { spec: fillInClaimSpec }),
+        volumeClaimTemplate: (template) => withChanged(template, { spec: setClaimSpecDefaults }),
       }),
   });
 }
 
-function fillInProjection(projection: VolumeProjection): VolumeProjection {
+function setProjectionDefaults(projection: VolumeProjection): VolumeProjection {
   return withChanged(projection, {
-    downwardAPI: (source) => withChanged(source, { items: each(fillInFile) }),
+    downwardAPI: (source) => withChanged(source, { items: each(setFileDefaults) }),
     serviceAccountToken: (source) => withDefaults(source, { expirationSeconds: 3600 }),
   });
 }
 
-function fillInFile(file: DownwardAPIVolumeFile): DownwardAPIVolumeFile {
+function setFileDefaults(file: DownwardAPIVolumeFile): DownwardAPIVolumeFile {
   return withChanged(file, { fieldRef: (selector) => withDefaults(selector, { apiVersion: 'v1' }) });
 }

@@ -87,11 +87,11 @@ async function run(
   names: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
-  let renewedMs = 0;
+  let renewedMilliseconds = 0;
   const startedTasks = new Set<string>();
   while (!signal.aborted) {
-    if (performance.now() - renewedMs > renewMilliseconds) {
-      renewedMs = performance.now();
+    if (performance.now() - renewedMilliseconds > renewMilliseconds) {
+      renewedMilliseconds = performance.now();
       for (const name of names) await patch(`${leases}/${name}`, { spec: { renewTime: microTime() } });
     }
     const query = new URLSearchParams({ fieldSelector: 'spec.nodeName!=' });
