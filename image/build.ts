@@ -3,12 +3,12 @@
  * files. The build runs none of the programs that it puts into the image, and needs no privileges.
  */
 import path from 'node:path';
+import { type ExtraFormat, extraFormats } from '../runtime/base/formats/names.ts';
 import type { ArchitectureName } from './architecture.ts';
 import { openCache } from './cache/cache.ts';
 import { sweepCache } from './cache/sweep.ts';
 import { temporaryDirectory } from './cache/temporary.ts';
 import { version as builderVersion } from './checkout.ts';
-import { type ExtraFormat, extraFormats } from './formats/names.ts';
 import { makeParts } from './make-parts.ts';
 import { requireHostPackages } from './packages/host-packages.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';

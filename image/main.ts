@@ -4,6 +4,8 @@
  * devices are passed to the runtime.
  */
 import { cac } from 'cac';
+import { messageOf } from '../runtime/base/message-of.ts';
+import { tolerateMissingReader } from '../runtime/base/missing-reader.ts';
 import { deviceCommands } from '../runtime/cli/commands/device-commands.ts';
 import { addCommands, setHelp } from '../runtime/cli/words/add-commands.ts';
 import { exitCodeOf } from '../runtime/cli/words/command-error.ts';
@@ -15,8 +17,6 @@ import {
   unknownCommand,
   withUsualWords,
 } from '../runtime/cli/words/wrong-usage.ts';
-import { messageOf } from '../runtime/message-of.ts';
-import { tolerateMissingReader } from '../runtime/missing-reader.ts';
 import { BuildError } from './build-error.ts';
 import { openCache } from './cache/cache.ts';
 import { explainCacheFailure } from './cache/explain-failure.ts';

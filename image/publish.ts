@@ -4,8 +4,10 @@
  */
 import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { operatorFingerprint } from '../runtime/operator/operator-key.ts';
-import { commitOf } from '../runtime/version.ts';
+import { sectorSize } from '../runtime/base/formats/gpt/layout.ts';
+import { type ExtraFormat, extensionOf, extraFormats } from '../runtime/base/formats/names.ts';
+import { commitOf } from '../runtime/base/version.ts';
+import { operatorFingerprint } from '../runtime/cluster/operator/operator-key.ts';
 import { deviceTreeDirectory, deviceTreeFiles } from './boot/raspberry-pi.ts';
 import type { Cache } from './cache/cache.ts';
 import { version as builderVersion, checkout } from './checkout.ts';
@@ -16,8 +18,6 @@ import { writeFormat } from './disk/formats.ts';
 import { type DiskLayout, layOutDisk } from './disk/partitions.ts';
 import { sumsName } from './disk/sums.ts';
 import { sha256OfFile, writeDisk } from './disk/write-disk.ts';
-import { sectorSize } from './formats/gpt/layout.ts';
-import { type ExtraFormat, extensionOf, extraFormats } from './formats/names.ts';
 import type { ImageParts } from './make-parts.ts';
 import { release } from './packages/apt.ts';
 import { devicePackages, type Inputs } from './packages/inputs.ts';

@@ -1,5 +1,5 @@
 /** The report of a build: `build.json` beside the image for programs, and a table for people. */
-import type { ExtraFormat } from './formats/names.ts';
+import type { ExtraFormat } from '../runtime/base/formats/names.ts';
 import type { StageTime } from './progress.ts';
 
 export interface BuildReport {

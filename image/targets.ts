@@ -3,8 +3,9 @@
  * fields of a `Target`, and do not compare target names. The kernel modules of each target are listed in
  * `root/modules.txt` and `root/initrd/modules.txt`.
  */
+
+import { basicDataType } from '../runtime/base/formats/gpt/layout.ts';
 import type { Architecture, ArchitectureName } from './architecture.ts';
-import { basicDataType } from './formats/gpt/layout.ts';
 
 export interface Target {
   readonly name: TargetName;

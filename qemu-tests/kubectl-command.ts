@@ -4,8 +4,8 @@ import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { operatorKeyFile, personalDirectory } from '../runtime/operator/operator-key.ts';
-import type { Forward } from './lab/gateway.ts';
+import type { Forward } from '../image/qemu/lab/gateway.ts';
+import { operatorKeyFile, personalDirectory } from '../runtime/cluster/operator/operator-key.ts';
 import { trivet } from './trivet-command.ts';
 
 /** `image/host/prepare.sh` installs kubectl at this path. */

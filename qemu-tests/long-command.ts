@@ -2,7 +2,7 @@
 import { globSync } from 'node:fs';
 import path from 'node:path';
 import { type ParseArgsConfig, parseArgs } from 'node:util';
-import { messageOf } from '../runtime/message-of.ts';
+import { messageOf } from '../runtime/base/message-of.ts';
 
 /** The command line is wrong. The exit code is 2. */
 export class UsageError extends Error {

@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
-import { version } from './version.ts';
+import { version } from './base/version.ts';
 
 const mainFile = path.join(import.meta.dirname, 'main.ts');
 

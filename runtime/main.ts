@@ -4,14 +4,14 @@
  * commands that need them, because `trivet status` must answer quickly on a small machine.
  */
 import { cac } from 'cac';
+import { messageOf } from './base/message-of.ts';
+import { tolerateMissingReader } from './base/missing-reader.ts';
 import { deviceCommands } from './cli/commands/device-commands.ts';
 import { addCommands, setHelp } from './cli/words/add-commands.ts';
 import { exitCodeOf, usageError } from './cli/words/command-error.ts';
 import { completionCommand } from './cli/words/completion.ts';
 import { parseWords } from './cli/words/parse-words.ts';
 import { clearUsage, refuseUnknownOptions, unknownCommand, withUsualWords } from './cli/words/wrong-usage.ts';
-import { messageOf } from './message-of.ts';
-import { tolerateMissingReader } from './missing-reader.ts';
 
 const cli = cac('trivet');
 const commands = [...deviceCommands, completionCommand(() => deviceCommands)];

@@ -6,8 +6,13 @@
 import { createHash } from 'node:crypto';
 import { chmod, copyFile, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Component, encodeNotices, type Notices, noticesFile } from '../../runtime/licenses/notices.ts';
-import { commitOf } from '../../runtime/version.ts';
+import { commitOf } from '../../runtime/base/version.ts';
+import {
+  type Component,
+  encodeNotices,
+  type Notices,
+  noticesFile,
+} from '../../runtime/machine/licenses/notices.ts';
 import type { Architecture } from '../architecture.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';

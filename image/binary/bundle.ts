@@ -5,7 +5,7 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import type { Architecture } from '../architecture.ts';
 import { BuildError } from '../build-error.ts';
 
@@ -53,7 +53,7 @@ export const runtimeEntryPoints: EntryPoints = {
   'core-thread': 'runtime/agent/core/core-thread.ts',
   'watchdog-thread': 'runtime/agent/watchdog-thread.ts',
   certificates: 'runtime/cluster/certificates/certificates.ts',
-  manifests: 'runtime/manifests/fetch/fetch-source.ts',
+  manifests: 'runtime/components/manifests/fetch/fetch-source.ts',
   ...libraries,
 };
 

@@ -5,7 +5,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { encodePackedFiles, packedFilesName, unitNames } from '../../runtime/install/packed-files.ts';
+import { encodePackedFiles, packedFilesName, unitNames } from '../../runtime/machine/install/packed-files.ts';
 import type { Architecture } from '../architecture.ts';
 import type { Cache } from '../cache/cache.ts';
 import { makeImages } from '../containers/make-images.ts';

@@ -11,7 +11,7 @@ t.test(
   'addSchemas copies the schemas beside each bundle that reads them, and returns the schemas’ licence',
   async (t) => {
     const bundleDirectory = t.testdir();
-    const reader = path.join(checkout, 'runtime/apiserver/schemas/generated-files.ts');
+    const reader = path.join(checkout, 'runtime/kubernetes/api/schemas/generated-files.ts');
     const components = await addSchemas({
       checkout,
       cache: openCache(),

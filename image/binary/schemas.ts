@@ -4,7 +4,7 @@
  */
 import { copyFile, readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Component } from '../../runtime/licenses/notices.ts';
+import type { Component } from '../../runtime/machine/licenses/notices.ts';
 import type { Cache } from '../cache/cache.ts';
 import { findGenerated, stampFile } from '../generate/generate.ts';
 import { kubernetesLicense } from '../generate/sources.ts';
@@ -18,7 +18,7 @@ export interface SchemaOptions {
 }
 
 /** The source file that reads the schemas. */
-const reader = 'runtime/apiserver/schemas/generated-files.ts';
+const reader = 'runtime/kubernetes/api/schemas/generated-files.ts';
 
 /**
  * Copies the schemas into `bundleDirectory`. Generates them first, in the cache, if they are missing or

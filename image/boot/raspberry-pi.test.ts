@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { decodeEnvironment } from '../../runtime/updates/boot-environment.ts';
+import { decodeEnvironment } from '../../runtime/machine/updates/boot-environment.ts';
 import { raspberryPiFiles } from './raspberry-pi.ts';
 
 const kernelVersion = '6.12.1-arm64';

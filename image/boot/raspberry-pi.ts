@@ -5,7 +5,7 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { encodeEnvironment } from '../../runtime/updates/boot-environment.ts';
+import { encodeEnvironment } from '../../runtime/machine/updates/boot-environment.ts';
 import { encodeScript } from '../formats/uimage/uimage.ts';
 import type { Signer } from '../signing/signer.ts';
 import type { BootFile } from './boot-file.ts';

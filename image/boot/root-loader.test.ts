@@ -1,8 +1,8 @@
 import path from 'node:path';
 import t from 'tap';
-import { descriptionSchema } from '../../runtime/updates/boot-loader/description.ts';
-import { askSecureBoot } from '../../runtime/updates/boot-loader/secure-boot.ts';
-import { writeVariables } from '../../runtime/updates/testing/firmware.ts';
+import { descriptionSchema } from '../../runtime/machine/updates/boot-loader/description.ts';
+import { askSecureBoot } from '../../runtime/machine/updates/boot-loader/secure-boot.ts';
+import { writeVariables } from '../../runtime/machine/updates/testing/firmware.ts';
 import { architectureOf } from '../architecture.ts';
 import { smallExecutable } from '../formats/pe/testing/small-executable.ts';
 import { placeText } from '../root/place.ts';

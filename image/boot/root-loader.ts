@@ -1,13 +1,13 @@
 /**
  * The boot loader's files in the root file system. An update carries them to the machine, where
- * `runtime/updates/boot-loader/` copies the program to the boot partition.
+ * `runtime/machine/updates/boot-loader/` copies the program to the boot partition.
  */
 import {
   descriptionName,
   type LoaderDescription,
   programName,
-} from '../../runtime/updates/boot-loader/description.ts';
-import { devicePaths } from '../../runtime/updates/device.ts';
+} from '../../runtime/machine/updates/boot-loader/description.ts';
+import { devicePaths } from '../../runtime/machine/updates/device.ts';
 import type { Architecture } from '../architecture.ts';
 import { digestOf, readProgramSignature } from '../signing/authenticode.ts';
 import type { Signer } from '../signing/signer.ts';

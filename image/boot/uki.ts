@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import type { Architecture } from '../architecture.ts';
 import { BuildError } from '../build-error.ts';
 import { addSections } from '../formats/pe/pe.ts';

@@ -5,18 +5,18 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { findForward } from '../../qemu-tests/lab/find-forward.ts';
-import type { Gateway } from '../../qemu-tests/lab/gateway.ts';
-import type { Lab } from '../../qemu-tests/lab/lab.ts';
-import { askStatus } from '../../qemu-tests/lab/observe.ts';
-import type { Machine } from '../../qemu-tests/machine/machine.ts';
 import type { EnrolmentAnswer } from '../../runtime/admin/protocol.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
-import { messageOf } from '../../runtime/message-of.ts';
-import { formatKubeconfig } from '../../runtime/operator/kubeconfig.ts';
-import { writePrivate } from '../../runtime/operator/merge-kubeconfig.ts';
-import { operatorDirectory, operatorKeyFile } from '../../runtime/operator/operator-key.ts';
+import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
+import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
+import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
+import { findForward } from '../qemu/lab/find-forward.ts';
+import type { Gateway } from '../qemu/lab/gateway.ts';
+import type { Lab } from '../qemu/lab/lab.ts';
+import { askStatus } from '../qemu/lab/observe.ts';
+import type { Machine } from '../qemu/machine/machine.ts';
 
 const againMilliseconds = 2_000;
 

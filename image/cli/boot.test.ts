@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
-import { diskStart } from '../../qemu-tests/machine/testing/disk-start.ts';
+import { diskStart } from '../qemu/machine/testing/disk-start.ts';
 
 // Each command starts a new process, which takes seconds on a busy machine.
 t.setTimeout(180_000);

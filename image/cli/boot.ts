@@ -3,11 +3,11 @@
  * that they form.
  */
 import { readFileSync } from 'node:fs';
-import { ClusterWatch, type MachineView } from '../../qemu-tests/lab/cluster-watch.ts';
-import { defaultMemoryMebibytes, Lab } from '../../qemu-tests/lab/lab.ts';
-import { LiveView } from '../../qemu-tests/lab/live-view.ts';
-import { openImage } from '../../qemu-tests/machine/image.ts';
 import { BuildError } from '../build-error.ts';
+import { ClusterWatch, type MachineView } from '../qemu/lab/cluster-watch.ts';
+import { defaultMemoryMebibytes, Lab } from '../qemu/lab/lab.ts';
+import { LiveView } from '../qemu/lab/live-view.ts';
+import { openImage } from '../qemu/machine/image.ts';
 import { BootAccess } from './boot-access.ts';
 
 export interface BootCommandOptions {

@@ -1,9 +1,9 @@
 /** `trivet build RECIPE`: builds the images of a recipe, and reports progress, sizes and times. */
 import path from 'node:path';
+import { type ExtraFormat, extraFormats } from '../../runtime/base/formats/names.ts';
 import type { ArchitectureName } from '../architecture.ts';
 import { buildImage } from '../build.ts';
 import { BuildError } from '../build-error.ts';
-import { type ExtraFormat, extraFormats } from '../formats/names.ts';
 import { Progress } from '../progress.ts';
 import { findRecipe } from '../recipe/find-recipe.ts';
 import { readRecipe } from '../recipe/parse.ts';

@@ -3,10 +3,10 @@ import { chmodSync, cpSync, readdirSync, readFileSync, statSync, writeFileSync }
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { parse } from 'yaml';
+import { readClaim } from '../../runtime/cluster/vouchers/format/manifest.ts';
+import { parseVoucher } from '../../runtime/cluster/vouchers/format/voucher.ts';
 import { checkPartialConfig } from '../../runtime/config/partial.ts';
 import { withoutSecrets } from '../../runtime/config/without-secrets.ts';
-import { readClaim } from '../../runtime/vouchers/manifest.ts';
-import { parseVoucher } from '../../runtime/vouchers/voucher.ts';
 import { checkout } from '../checkout.ts';
 
 t.setTimeout(600_000);

@@ -2,8 +2,8 @@
  * `trivet factory batch` prepares many devices for a cluster. Each device gets a separate voucher, which
  * entitles it to enrol. `trivet factory verify` checks the files of such a batch.
  */
-import { fingerprintOfKey } from '../../runtime/vouchers/batch-key.ts';
-import type { Manifest } from '../../runtime/vouchers/manifest.ts';
+import { fingerprintOfKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
+import type { Manifest } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { BuildError } from '../build-error.ts';
 import type { ClusterSection } from '../factory/batch-files.ts';
 import { type BatchKey, defaultKeyFile, provideBatchKey, readBatchPublicKey } from '../factory/key-file.ts';

@@ -8,7 +8,7 @@ import { minDataBytes } from '../disk/data-partition.ts';
 import { provideBootConfig } from '../flash/boot-config.ts';
 import type { BootFiles } from '../flash/boot-files.ts';
 import { type CheckedImage, checkImage } from '../flash/check-image.ts';
-import { chooseDestination, type Destination } from '../flash/choose-place.ts';
+import { chooseDestination, type Destination } from '../flash/choose-destination.ts';
 import { readMachineFacts } from '../flash/disk-facts.ts';
 import { candidates, type Disk, findDisks } from '../flash/disks.ts';
 import { type FlashResult, flashImage } from '../flash/flash.ts';

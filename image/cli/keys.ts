@@ -1,13 +1,13 @@
 /** `trivet keys`: makes, shows and replaces the keys with which an operator signs images and updates. */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { toPem } from '../../runtime/fleet/signed-document.ts';
 import {
   type OperatorKey,
   operatorFingerprint,
   operatorKeyFile,
   readOperatorKey,
-} from '../../runtime/operator/operator-key.ts';
+} from '../../runtime/cluster/operator/operator-key.ts';
+import { toPem } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { developmentKeys, developmentSource } from '../signing/development-keys.ts';
 import { enrolmentNames } from '../signing/enrolment.ts';

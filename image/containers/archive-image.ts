@@ -2,7 +2,7 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import type { Architecture } from '../architecture.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';
 import { newDirectory } from '../file-tree/file-tree.ts';

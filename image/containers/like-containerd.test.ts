@@ -14,7 +14,7 @@ import {
   startEngine,
   startPod,
   whyNoContainers,
-} from '../../runtime/node/engine/testing/engine.ts';
+} from '../../runtime/kubernetes/node/engine/testing/engine.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { writeArchive } from '../file-tree/write-archive.ts';
 import { hostArchitecture as architecture } from '../tools/tools.ts';

@@ -10,7 +10,7 @@ import { Duplex, PassThrough } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { BuildError } from '../build-error.ts';
 import { isZstd, unpackZstd } from '../disk/unpack-zstd.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';

@@ -6,12 +6,12 @@
  */
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
+import { bootSectorSize } from '../../runtime/base/formats/fat/layout.ts';
+import { type ByteRange, readGeometry, usedRanges } from '../../runtime/base/formats/fat/used.ts';
+import { primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { type BlockMap, encodeBmap } from '../formats/bmap/bmap.ts';
 import { blockSize } from '../formats/bmap/layout.ts';
-import { bootSectorSize } from '../formats/fat/layout.ts';
-import { type ByteRange, readGeometry, usedRanges } from '../formats/fat/used.ts';
-import { primarySectors } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import type { DiskLayout } from './partitions.ts';
 import { writeAtomically } from './write-atomically.ts';
 

@@ -11,9 +11,9 @@ import {
 import path from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import t from 'tap';
+import { decodeTable } from '../../runtime/base/formats/gpt/gpt.ts';
 import { architectureOf } from '../architecture.ts';
 import { openCache } from '../cache/cache.ts';
-import { decodeTable } from '../formats/gpt/gpt.ts';
 import { targetOf } from '../targets.ts';
 import { compressImage } from './compress.ts';
 import { layOutDisk } from './partitions.ts';

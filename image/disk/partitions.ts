@@ -1,8 +1,9 @@
 /** Calculates the partitions of the disk, their positions, and the size of the image. Pure. */
+
+import { backupSectors, type Partition } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import type { Architecture } from '../architecture.ts';
 import { BuildError } from '../build-error.ts';
-import { backupSectors, type Partition } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import { derivedUuid, slotNames } from '../plan/plan.ts';
 import type { RootFileSystem } from '../root/erofs.ts';
 import type { Target } from '../targets.ts';

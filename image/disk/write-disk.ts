@@ -1,8 +1,8 @@
 /** Writes the disk image: a sparse file with the partition table and the contents of the partitions. */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
-import { encodeTable } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
+import { encodeTable } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import type { DiskLayout } from './partitions.ts';
 import { writeAtomically } from './write-atomically.ts';

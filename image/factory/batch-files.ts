@@ -3,8 +3,8 @@
  * devices. Pure.
  */
 import { stringify } from 'yaml';
+import type { BatchDevice, Manifest } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { machineFileName } from '../../runtime/config/machine/machine-schema.ts';
-import type { BatchDevice, Manifest } from '../../runtime/vouchers/manifest.ts';
 
 export const names = {
   manifest: 'manifest.json',

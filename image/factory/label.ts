@@ -4,7 +4,7 @@
  * printers. Pure.
  */
 import { encode } from 'uqr';
-import type { BatchDevice } from '../../runtime/vouchers/manifest.ts';
+import type { BatchDevice } from '../../runtime/cluster/vouchers/format/manifest.ts';
 
 const width = 62;
 const height = 29;

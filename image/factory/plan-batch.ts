@@ -1,6 +1,7 @@
 /** Plans the names, serial numbers and settings of a batch's devices, and refuses invalid ones. Pure. */
+
+import { maxDevices } from '../../runtime/cluster/vouchers/format/manifest.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
-import { maxDevices } from '../../runtime/vouchers/manifest.ts';
 import { BuildError } from '../build-error.ts';
 import { machineFields } from '../flash/machine-values.ts';
 import { type ListedMachine, readMachines } from './read-machines.ts';

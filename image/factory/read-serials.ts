@@ -3,7 +3,7 @@
  * (CSV). A wrong serial number would bind a device's voucher to a machine that does not exist, and nobody
  * would notice until the device is on site. So any doubtful value causes an error with the line number. Pure.
  */
-import { cleanSerial } from '../../runtime/vouchers/clean-serial.ts';
+import { cleanSerial } from '../../runtime/cluster/vouchers/format/clean-serial.ts';
 import { BuildError } from '../build-error.ts';
 import { type CsvRow, failedFormula, parseCsv } from './csv.ts';
 

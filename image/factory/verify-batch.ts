@@ -3,16 +3,16 @@ import type { KeyObject } from 'node:crypto';
 import { readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { parse } from 'yaml';
-import { readSettings } from '../../runtime/config/machine/read-settings.ts';
-import { messageOf } from '../../runtime/message-of.ts';
-import { formatBatchKey } from '../../runtime/vouchers/batch-key.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
+import { formatBatchKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import {
   type BatchDevice,
   type Manifest,
   readClaim,
   readSignedManifest,
-} from '../../runtime/vouchers/manifest.ts';
-import { parseVoucher } from '../../runtime/vouchers/voucher.ts';
+} from '../../runtime/cluster/vouchers/format/manifest.ts';
+import { parseVoucher } from '../../runtime/cluster/vouchers/format/voucher.ts';
+import { readSettings } from '../../runtime/config/machine/read-settings.ts';
 import { BuildError } from '../build-error.ts';
 import { csvText, jsonText, names } from './batch-files.ts';
 import { drawLabel } from './label.ts';

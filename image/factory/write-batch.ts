@@ -5,17 +5,17 @@
 import { randomBytes } from 'node:crypto';
 import { lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { readSettings } from '../../runtime/config/machine/read-settings.ts';
-import { checkPartialConfig } from '../../runtime/config/partial.ts';
-import { formatBatchKey } from '../../runtime/vouchers/batch-key.ts';
+import { formatBatchKey } from '../../runtime/cluster/vouchers/format/batch-key.ts';
 import {
   type BatchDevice,
   encodeClaim,
   encodeManifest,
   type Manifest,
   signManifest,
-} from '../../runtime/vouchers/manifest.ts';
-import { issueVoucher } from '../../runtime/vouchers/voucher.ts';
+} from '../../runtime/cluster/vouchers/format/manifest.ts';
+import { issueVoucher } from '../../runtime/cluster/vouchers/format/voucher.ts';
+import { readSettings } from '../../runtime/config/machine/read-settings.ts';
+import { checkPartialConfig } from '../../runtime/config/partial.ts';
 import { BuildError } from '../build-error.ts';
 import { bundleText, type ClusterSection, csvText, jsonText, machineText, names } from './batch-files.ts';
 import type { BatchKey } from './key-file.ts';

@@ -5,7 +5,7 @@
  */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import path from 'node:path';
-import { decodeEntries, type StoredEntry, TarError } from '../formats/tar/decode.ts';
+import { decodeEntries, type StoredEntry, TarError } from '../../runtime/base/formats/tar/decode.ts';
 import {
   type DirectoryNode,
   directoryAt,

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { linkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { encodeEntry, type TarEntry } from '../formats/tar/entry.ts';
+import { encodeEntry, type TarEntry } from '../../runtime/base/formats/tar/entry.ts';
 import { applyArchive } from './apply-archive.ts';
 import {
   type DirectoryNode,

@@ -2,7 +2,7 @@
  * A tree of files in memory, with owners, modes and extended attributes. The builder has no privileges, so it
  * cannot make other users the owners of real files. File contents are not copied until an archive is written.
  */
-import type { Segment } from '../formats/tar/sparse.ts';
+import type { Segment } from '../../runtime/base/formats/tar/sparse.ts';
 
 export interface Ownership {
   readonly mode: number;

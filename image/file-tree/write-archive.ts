@@ -1,9 +1,9 @@
 /** Writes a file tree as a tar archive. The same tree gives the same bytes. */
 import { createHash } from 'node:crypto';
 import { open } from 'node:fs/promises';
-import { encodeEntry, type TarEntry } from '../formats/tar/entry.ts';
-import { blockSize } from '../formats/tar/layout.ts';
-import { paddingBytes } from '../formats/tar/tar.ts';
+import { encodeEntry, type TarEntry } from '../../runtime/base/formats/tar/entry.ts';
+import { blockSize } from '../../runtime/base/formats/tar/layout.ts';
+import { paddingBytes } from '../../runtime/base/formats/tar/tar.ts';
 import { contentBytes, pieceBytes, sizeOf } from './content.ts';
 import { type DirectoryNode, type TreeNode, walk } from './file-tree.ts';
 

@@ -39,7 +39,8 @@ const configName = 'trivet.yaml';
 export async function readBootFiles(options: BootFileOptions, imageFile: string | null): Promise<BootFiles> {
   const { config, machine, isBundle } = findFiles(options);
   const recipe = readRecipeBeside(imageFile);
-  const configFile = options.cluster === null ? await readConfig(config) : clusterFile(options.cluster, recipe);
+  const configFile =
+    options.cluster === null ? await readConfig(config) : clusterFile(options.cluster, recipe);
   const machineFile = await readMachine(machine, options.values, recipe);
   const beside = config === undefined ? '' : path.join(path.dirname(config), machineFileName);
   const isForgotten = machineFile === null && !isBundle && path.basename(config ?? '') === configName;

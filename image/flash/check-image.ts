@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { BuildError } from '../build-error.ts';
 import { parseSums, sumsName } from '../disk/sums.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';

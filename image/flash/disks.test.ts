@@ -3,7 +3,7 @@
  * RAID and btrfs.
  */
 import t from 'tap';
-import { chooseDisk } from './choose-place.ts';
+import { chooseDisk } from './choose-destination.ts';
 import {
   type BlockFacts,
   candidates,

@@ -15,10 +15,11 @@
  *   because signatures lie within the first mebibyte of a partition. All other space after the image stays
  *   unchanged: nothing refers to it, and flashing is not meant to erase a disk.
  */
+
+import { decodeTable, type PartitionTable, primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
+import { header, sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
+import { decodeRecord } from '../../runtime/base/formats/struct.ts';
 import type { BlockMap } from '../formats/bmap/bmap.ts';
-import { decodeTable, type PartitionTable, primarySectors } from '../formats/gpt/gpt.ts';
-import { header, sectorSize } from '../formats/gpt/layout.ts';
-import { decodeRecord } from '../formats/struct.ts';
 
 /** Bytes from `from` (inclusive) to `to` (exclusive). */
 export interface Range {

@@ -1,6 +1,13 @@
 import t from 'tap';
-import type { VersionEntry } from '../../runtime/fleet/channel-index.ts';
-import { changeIndex, emptyIndex, newestVersions, nextNumber, noIndexOptions, shareOf } from './change-index.ts';
+import type { VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
+import {
+  changeIndex,
+  emptyIndex,
+  newestVersions,
+  nextNumber,
+  noIndexOptions,
+  shareOf,
+} from './change-index.ts';
 
 const now = new Date('2026-12-24T12:00:00Z');
 const entry = (version: string, share = 1, name = 'kitchen'): VersionEntry => {
@@ -20,7 +27,12 @@ t.test('nextNumber returns a higher number for each index, even after an index w
 });
 
 t.test('changeIndex keeps the versions and settings that a change does not name', async (t) => {
-  const first = changeIndex(emptyIndex('stable'), [entry('1.0', 0.1)], { ...noIndexOptions, paused: true }, now);
+  const first = changeIndex(
+    emptyIndex('stable'),
+    [entry('1.0', 0.1)],
+    { ...noIndexOptions, paused: true },
+    now,
+  );
   const second = changeIndex(first, [entry('1.1')], noIndexOptions, now);
   t.match(second, {
     paused: true,
@@ -52,7 +64,9 @@ t.test(
   'prune keeps the five newest versions, and the newest version that is released to all clusters',
   async (t) => {
     const prune = (versions: VersionEntry[], withdraw: string[] = []): string[] =>
-      versionsOf(changeIndex(emptyIndex('stable'), versions, { ...noIndexOptions, withdraw, prune: true }, now));
+      versionsOf(
+        changeIndex(emptyIndex('stable'), versions, { ...noIndexOptions, withdraw, prune: true }, now),
+      );
     const all = ['1.1', '1.2', '1.3', '1.4', '1.5', '1.6', '1.10'];
     t.same(prune(all.map((version) => entry(version))), ['1.3', '1.4', '1.5', '1.6', '1.10']);
     t.same(

@@ -1,6 +1,7 @@
 /** Decides what the next index of a channel contains. Pure. */
-import type { ChannelIndex, VersionEntry } from '../../runtime/fleet/channel-index.ts';
-import { compareVersions } from '../../runtime/updates/version-order.ts';
+
+import { compareVersions } from '../../runtime/base/version-order.ts';
+import type { ChannelIndex, VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
 
 /** The changes that the user requests, apart from new versions. Null leaves a value as it is. */
 export interface IndexOptions {

@@ -1,6 +1,7 @@
 /** Refuses changes of an update source that machines would not understand. Pure. */
-import type { ChannelIndex } from '../../runtime/fleet/channel-index.ts';
-import { compareVersions } from '../../runtime/updates/version-order.ts';
+
+import { compareVersions } from '../../runtime/base/version-order.ts';
+import type { ChannelIndex } from '../../runtime/machine/updates/source/channel-index.ts';
 import { BuildError } from '../build-error.ts';
 import { type Image, isSameImage } from './change-index.ts';
 import type { CheckedUpdate } from './read-update.ts';

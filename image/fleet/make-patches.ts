@@ -4,8 +4,8 @@
  */
 import { mkdirSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import type { VersionEntry } from '../../runtime/fleet/channel-index.ts';
-import { compareVersions } from '../../runtime/updates/version-order.ts';
+import { compareVersions } from '../../runtime/base/version-order.ts';
+import type { VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
 import { openCache } from '../cache/cache.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { writePatch } from '../updates/write-patch.ts';

@@ -4,8 +4,8 @@
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
-import type { ChannelIndex, VersionEntry } from '../../runtime/fleet/channel-index.ts';
-import { rootPath } from '../../runtime/fleet/root-document.ts';
+import type { ChannelIndex, VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
+import { rootPath } from '../../runtime/machine/updates/source/root-document.ts';
 import { BuildError } from '../build-error.ts';
 import { lockDirectory } from '../process/directory-lock.ts';
 import { newestRoot } from '../signing/root-documents.ts';
@@ -13,11 +13,11 @@ import type { SourceKeys } from '../signing/source-keys.ts';
 import {
   changeIndex,
   emptyIndex,
+  type IndexOptions,
   isSameVersion,
   newestVersions,
   noIndexOptions,
   shareOf,
-  type IndexOptions,
 } from './change-index.ts';
 import { checkUpdates, checkWithdrawn } from './check-changes.ts';
 import { findUpdates } from './find-updates.ts';

@@ -1,12 +1,17 @@
 /** Reads the indexes of all channels in the directory of an update source. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { type ChannelIndex, channelSchema, indexPath, readIndex } from '../../runtime/fleet/channel-index.ts';
+import {
+  type ChannelIndex,
+  channelSchema,
+  indexPath,
+  readIndex,
+} from '../../runtime/machine/updates/source/channel-index.ts';
 import {
   countSigners,
   parseSignedDocument,
   type SignedDocument,
-} from '../../runtime/fleet/signed-document.ts';
+} from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { newestRoot, type RootDocuments } from '../signing/root-documents.ts';
 

@@ -1,9 +1,9 @@
 /** Checks an update file completely before it is published. */
 import { stat } from 'node:fs/promises';
-import { toPem } from '../../runtime/fleet/signed-document.ts';
-import type { UpdateManifest } from '../../runtime/updates/format.ts';
-import { UpdateError } from '../../runtime/updates/update-error.ts';
-import { UpdateFile } from '../../runtime/updates/update-file.ts';
+import type { UpdateManifest } from '../../runtime/machine/updates/format.ts';
+import { toPem } from '../../runtime/machine/updates/source/signed-document.ts';
+import { UpdateError } from '../../runtime/machine/updates/update-error.ts';
+import { UpdateFile } from '../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../build-error.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { howToName } from './find-updates.ts';

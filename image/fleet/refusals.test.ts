@@ -2,7 +2,7 @@
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { signDocument } from '../../runtime/fleet/signed-document.ts';
+import { signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { createKeyDirectory } from '../signing/key-directory.ts';
 import { digestOfRoot, newestRoot } from '../signing/root-documents.ts';
 import { readSourceKeys } from '../signing/source-keys.ts';

@@ -1,6 +1,10 @@
 /** Removes versions from an index if their image key was replaced, because machines would refuse them. */
 import path from 'node:path';
-import { type ChannelIndex, indexPath, type VersionEntry } from '../../runtime/fleet/channel-index.ts';
+import {
+  type ChannelIndex,
+  indexPath,
+  type VersionEntry,
+} from '../../runtime/machine/updates/source/channel-index.ts';
 import { newestRoot } from '../signing/root-documents.ts';
 import type { SourceKeys } from '../signing/source-keys.ts';
 import { openUpdate } from './read-update.ts';

@@ -1,6 +1,15 @@
 /** Signs an index. Then reads it back as machines do, so that a faulty index is never published. Pure. */
-import { type ChannelIndex, indexPath, maxVersions, readIndex } from '../../runtime/fleet/channel-index.ts';
-import { maxDocumentBytes, type SignedDocument, signDocument } from '../../runtime/fleet/signed-document.ts';
+import {
+  type ChannelIndex,
+  indexPath,
+  maxVersions,
+  readIndex,
+} from '../../runtime/machine/updates/source/channel-index.ts';
+import {
+  maxDocumentBytes,
+  type SignedDocument,
+  signDocument,
+} from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { formatSigned, newestRoot } from '../signing/root-documents.ts';
 import type { SourceKeys } from '../signing/source-keys.ts';

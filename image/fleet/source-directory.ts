@@ -1,15 +1,19 @@
 /**
- * The directory of an update source: `CHANNEL.json`, `files/` and `root/` (runtime/fleet/README.md). A file
- * gets its final name only when it is complete and synced to disk.
+ * The directory of an update source: `CHANNEL.json`, `files/` and `root/`
+ * (runtime/machine/updates/source/README.md). A file gets its final name only when it is complete and synced
+ * to disk.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import path from 'node:path';
-import { syncDirectory, writeFileDurably } from '../../runtime/files/durable.ts';
-import { indexPath } from '../../runtime/fleet/channel-index.ts';
-import { rootPath } from '../../runtime/fleet/root-document.ts';
-import { parseSignedDocument, type SignedDocument } from '../../runtime/fleet/signed-document.ts';
+import { syncDirectory, writeFileDurably } from '../../runtime/base/files/durable.ts';
+import { indexPath } from '../../runtime/machine/updates/source/channel-index.ts';
+import { rootPath } from '../../runtime/machine/updates/source/root-document.ts';
+import {
+  parseSignedDocument,
+  type SignedDocument,
+} from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { pieces, sha256OfFile } from '../disk/write-disk.ts';
 import { formatSigned, type RootDocuments } from '../signing/root-documents.ts';

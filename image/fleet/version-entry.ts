@@ -1,5 +1,5 @@
 /** Makes the entry of an update in an index. */
-import type { FileEntry, VersionEntry } from '../../runtime/fleet/channel-index.ts';
+import type { FileEntry, VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
 import { makePatches, type PatchesOptions } from './make-patches.ts';
 import type { CheckedUpdate } from './read-update.ts';
 import { updatePath } from './source-directory.ts';

@@ -7,8 +7,8 @@ import { globSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { openApiIndexFile, typesFile } from '../../runtime/apiserver/schemas/generated-files.ts';
-import { encodeSwagger, openApiMessagesFile } from '../../runtime/apiserver/schemas/openapi-protobuf.ts';
+import { openApiIndexFile, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { encodeSwagger, openApiMessagesFile } from '../../runtime/kubernetes/api/schemas/openapi-protobuf.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { inputs } from './inputs.ts';
 import type { TypeModel } from './model.ts';
@@ -23,7 +23,7 @@ import { writeTypesFile } from './types-file.ts';
 import { writeTypeScript } from './typescript.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
-export const generatedDirectory = path.join(checkout, 'runtime/apiserver/schemas/generated');
+export const generatedDirectory = path.join(checkout, 'runtime/kubernetes/api/schemas/generated');
 
 /**
  * The name of the file that records the cache key of the generated files. The stamp file is in the same
@@ -107,7 +107,7 @@ async function inputsKey(): Promise<string> {
 
 /** Files of the runtime that define the format of the generated files. */
 const formatFiles = ['types-file.ts', 'generated-files.ts', 'openapi-protobuf.ts'].map(
-  (name) => `runtime/apiserver/schemas/${name}`,
+  (name) => `runtime/kubernetes/api/schemas/${name}`,
 );
 
 async function makeFiles(cache: Cache, offline: boolean, output: string): Promise<void> {

@@ -3,10 +3,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { parse } from 'yaml';
-import { readGenerated, typesFile } from '../../runtime/apiserver/schemas/generated-files.ts';
-import { decodeObject, encodeAs, encodeObject } from '../../runtime/apiserver/schemas/protobuf/codec.ts';
-import type { JsonObject } from '../../runtime/apiserver/schemas/protobuf/json-value.ts';
-import { Registry } from '../../runtime/apiserver/schemas/registry.ts';
+import { readGenerated, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { decodeObject, encodeAs, encodeObject } from '../../runtime/kubernetes/api/schemas/protobuf/codec.ts';
+import type { JsonObject } from '../../runtime/kubernetes/api/schemas/protobuf/json-value.ts';
+import { Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
 import { openCache } from '../cache/cache.ts';
 import { provideSources } from './sources.ts';
 

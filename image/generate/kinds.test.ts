@@ -2,13 +2,13 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import type { ApiObject } from '../../runtime/apiserver/objects/object-bytes.ts';
-import { builtInGroupVersions } from '../../runtime/apiserver/resources/built-in.ts';
-import { readGenerated, typesFile } from '../../runtime/apiserver/schemas/generated-files.ts';
-import { decodeObject, encodeObject } from '../../runtime/apiserver/schemas/protobuf/codec.ts';
-import type { JsonObject } from '../../runtime/apiserver/schemas/protobuf/json-value.ts';
-import { Registry } from '../../runtime/apiserver/schemas/registry.ts';
-import { strategyOf } from '../../runtime/resources/strategies.ts';
+import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
+import { readGenerated, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { decodeObject, encodeObject } from '../../runtime/kubernetes/api/schemas/protobuf/codec.ts';
+import type { JsonObject } from '../../runtime/kubernetes/api/schemas/protobuf/json-value.ts';
+import { Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
+import { strategyOf } from '../../runtime/kubernetes/apiserver/kinds/strategies.ts';
+import { builtInGroupVersions } from '../../runtime/kubernetes/apiserver/resources/built-in.ts';
 import { openCache } from '../cache/cache.ts';
 import { provideSources } from './sources.ts';
 

@@ -2,16 +2,19 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { applyManaged, type ManagedKind } from '../../runtime/apiserver/managed-fields/managed-fields.ts';
-import { shapeOf } from '../../runtime/apiserver/managed-fields/shape.ts';
-import { readGenerated, typesFile } from '../../runtime/apiserver/schemas/generated-files.ts';
-import { Decoder } from '../../runtime/apiserver/schemas/protobuf/decode.ts';
+import { readGenerated, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { Decoder } from '../../runtime/kubernetes/api/schemas/protobuf/decode.ts';
 import {
   isObject,
   type JsonObject,
   type JsonValue,
-} from '../../runtime/apiserver/schemas/protobuf/json-value.ts';
-import { Registry } from '../../runtime/apiserver/schemas/registry.ts';
+} from '../../runtime/kubernetes/api/schemas/protobuf/json-value.ts';
+import { Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
+import {
+  applyManaged,
+  type ManagedKind,
+} from '../../runtime/kubernetes/apiserver/managed-fields/managed-fields.ts';
+import { shapeOf } from '../../runtime/kubernetes/apiserver/managed-fields/shape.ts';
 import { openCache } from '../cache/cache.ts';
 import { provideSources } from './sources.ts';
 

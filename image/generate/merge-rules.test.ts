@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { parse } from 'yaml';
-import { readGenerated, typesFile } from '../../runtime/apiserver/schemas/generated-files.ts';
-import { mergeRule } from '../../runtime/apiserver/schemas/merge-rules.ts';
-import { type ApiField, type ApiType, Registry } from '../../runtime/apiserver/schemas/registry.ts';
+import { readGenerated, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { mergeRule } from '../../runtime/kubernetes/api/schemas/merge-rules.ts';
+import { type ApiField, type ApiType, Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
 import { openCache } from '../cache/cache.ts';
 import { provideSources } from './sources.ts';
 

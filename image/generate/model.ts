@@ -1,9 +1,9 @@
 /**
  * The model of the API's types. Go sources and our own .proto files are both converted to it, and all output
  * is made from it. `FieldModel.type` is a type word, such as `string`, `[]int32` or `time`: see
- * `runtime/apiserver/schemas/types-file.ts`.
+ * `runtime/kubernetes/api/schemas/types-file.ts`.
  */
-import type { FieldExtras } from '../../runtime/apiserver/schemas/types-file.ts';
+import type { FieldExtras } from '../../runtime/kubernetes/api/schemas/types-file.ts';
 
 export interface FieldModel {
   readonly json: string;

@@ -1,10 +1,12 @@
-/** Writes the model as the file that the runtime reads. See `runtime/apiserver/schemas/types-file.ts`. */
+/**
+ * Writes the model as the file that the runtime reads. See `runtime/kubernetes/api/schemas/types-file.ts`.
+ */
 import type {
   FieldExtras,
   FieldRecord,
   TypeRecord,
   TypesFile,
-} from '../../runtime/apiserver/schemas/types-file.ts';
+} from '../../runtime/kubernetes/api/schemas/types-file.ts';
 import type { FieldModel, PackageModel, TypeModel } from './model.ts';
 
 /** @param version the Kubernetes version of the definitions. */

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { checkImports } from './imports.ts';
 
-t.test('checkImports accepts imports that the table allows', async (t) => {
+t.test('checkImports accepts imports from lower layers', async (t) => {
   const sources = [
     { path: 'runtime/raft/raft.ts', text: "import { tick } from './tick.ts';\n" },
     { path: 'runtime/raft/tick.ts', text: "import t from 'tap';\n" },
@@ -12,21 +12,19 @@ t.test('checkImports accepts imports that the table allows', async (t) => {
   t.strictSame(checkImports(sources), []);
 });
 
-t.test('checkImports reports imports that the table does not allow', async (t) => {
-  const sources = [
-    { path: 'runtime/raft/raft.ts', text: "import {\n  a,\n} from '../datastore/store.ts';\n" },
-    { path: 'runtime/datastore/store.ts', text: '' },
-    { path: 'image/build.ts', text: "import type { S } from '../runtime/admin/protocol.ts';\n" },
-    { path: 'runtime/admin/protocol.ts', text: '' },
-    { path: 'runtime/raft/log.ts', text: "import '../datastore/store.ts';\n" },
-  ];
-  const problems = checkImports(sources);
-  t.equal(problems.length, 3);
+t.test('checkImports reports imports upwards, sideways and of test code', async (t) => {
+  const check = (path: string, target: string, relative: string) =>
+    checkImports([
+      { path, text: `import {\n  a,\n} from '${relative}';\n` },
+      { path: target, text: '' },
+    ]).join();
   t.match(
-    problems[0],
-    'runtime/raft/raft.ts imports runtime/datastore/store.ts: runtime/raft may import only',
+    check('runtime/raft/a.test.ts', 'runtime/peers/b.ts', '../peers/b.ts'),
+    /peers is not a lower layer/,
   );
-  t.match(problems[1], 'image may import only image/formats, image/native, ');
+  t.match(check('runtime/raft/a.ts', 'runtime/admin/b.ts', '../admin/b.ts'), /admin is not a lower layer/);
+  t.match(check('image/a.ts', 'qemu-tests/b.ts', '../qemu-tests/b.ts'), /only tests may import it/);
+  t.match(check('image/a.ts', 'image/testing/b.ts', './testing/b.ts'), /only tests may import it/);
 });
 
 t.test('checkImports reports cycles, including those through export and import()', async (t) => {
@@ -40,11 +38,11 @@ t.test('checkImports reports cycles, including those through export and import()
   ]);
 });
 
-t.test('checkImports reports a folder that the table lacks', async (t) => {
+t.test('checkImports reports a folder that is in no layer', async (t) => {
   const sources = [
     { path: 'image/a.ts', text: '' },
     { path: 'elsewhere/a.ts', text: "import { b } from '../image/a.ts';\n" },
   ];
   const problems = checkImports(sources);
-  t.match(problems[0], 'is in no area');
+  t.match(problems[0], 'is in no layer');
 });

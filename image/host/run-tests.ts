@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { TapProgress } from './tap-progress.ts';
 import { runTestFiles } from './test-files.ts';
 
@@ -96,7 +96,7 @@ async function unitTests(): Promise<void> {
  * simulations only compute. They get the processor time that the others leave (see `onlyComputes`).
  */
 function lanesOf(units: readonly string[]): readonly (readonly string[])[] {
-  const hasAgents = (file: string): boolean => /\/(stories|process-faults|up)\//.test(file);
+  const hasAgents = (file: string): boolean => /\/(integration|process-faults|up)\//.test(file);
   const [agents, others] = [units.filter(hasAgents), units.filter((file) => !hasAgents(file))];
   return [
     agents.filter((_, index) => index % 2 === 0),
@@ -108,7 +108,9 @@ function lanesOf(units: readonly string[]): readonly (readonly string[])[] {
 
 /** Whether a test file can run with a low priority, because none of its tests races against a timer. */
 function onlyComputes(file: string): boolean {
-  return /^image\/(?!cli\/|flash\/|up\/)|^runtime\/(simulation|raft|resources)\//.test(file);
+  return /^image\/(?!cli\/|flash\/|up\/)|^runtime\/(tests\/simulation|raft|kubernetes\/apiserver\/kinds)\//.test(
+    file,
+  );
 }
 
 /**

@@ -6,7 +6,7 @@
  *   node image/host/test-agent.ts DIRECTORY      makes DIRECTORY/trivet.cjs and the files that it needs
  */
 
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
 import { bundleAgent } from '../up/agent-bundles.ts';

@@ -11,10 +11,10 @@ import {
   isUpdate,
   storedBytes,
   type UpdateManifest,
-} from '../../runtime/updates/format.ts';
-import { readPatchStart } from '../../runtime/updates/patch-file.ts';
-import { isPatch } from '../../runtime/updates/patch-format.ts';
-import { openSource, type UpdateSource } from '../../runtime/updates/update-file.ts';
+} from '../../runtime/machine/updates/format.ts';
+import { readPatchStart } from '../../runtime/machine/updates/patch-file.ts';
+import { isPatch } from '../../runtime/machine/updates/patch-format.ts';
+import { openSource, type UpdateSource } from '../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../build-error.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { isSignedBy } from '../signing/image-keys.ts';

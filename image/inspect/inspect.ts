@@ -4,11 +4,11 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
+import { decodeTable, type PartitionTable } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
-import { decodeTable, type PartitionTable } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import { readSections } from '../formats/pe/pe.ts';
 import type { FileRecord } from '../sbom/provenance.ts';
 import { readBootPartition, toolsFor } from './boot-partition.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { commitOf } from '../../runtime/version.ts';
+import { commitOf } from '../../runtime/base/version.ts';
 
 /** The files of a package. In an archive made by git, commit.txt contains the commit. */
 function packageWith(commit: string, source: string) {

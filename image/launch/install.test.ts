@@ -8,8 +8,8 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writ
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
+import { commitOf } from '../../runtime/base/version.ts';
 import { longOnly } from '../../runtime/testing/long-run.ts';
-import { commitOf } from '../../runtime/version.ts';
 import { buildExecutable } from '../binary/binary.ts';
 import { openCache } from '../cache/cache.ts';
 import { checkout, version } from '../checkout.ts';

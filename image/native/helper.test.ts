@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
-import { type AskHelper, askHelper, type HelperRequest } from '../../runtime/node/helper.ts';
+import { type AskHelper, askHelper, type HelperRequest } from '../../runtime/base/helper.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { cannotChangeOwners, cannotCreate, Namespaces } from './testing/namespaces.ts';
 import { linkJobs } from './testing/programs.ts';

@@ -4,7 +4,7 @@
  */
 import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { BuildError } from '../build-error.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { run } from '../process/run.ts';

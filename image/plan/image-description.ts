@@ -2,7 +2,7 @@
  * Makes the file in which an image describes itself, `/usr/lib/trivet/image.json` (docs/updates.md, "How an
  * image describes itself").
  */
-import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
+import type { SignedDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import type { ImagePlan } from './plan.ts';
 
 export interface KeyDescription {

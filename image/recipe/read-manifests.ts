@@ -1,13 +1,13 @@
 /** Reads the manifests of a recipe, and combines them into one text for the image. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
-import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import {
   formatList,
   isManifestFile,
   listManifests,
   type ManifestText,
-} from '../../runtime/manifests/parse/list-manifests.ts';
+} from '../../runtime/components/manifests/parse/list-manifests.ts';
+import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../build-error.ts';
 import type { RecipeManifests } from './manifests-schema.ts';
 import { readInput } from './read-input.ts';

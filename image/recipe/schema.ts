@@ -4,15 +4,15 @@
  */
 
 import * as z from 'zod';
+import { extraFormats } from '../../runtime/base/formats/names.ts';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
 import { sysctlsSchema } from '../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
 import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/schema.ts';
-import { channelSchema } from '../../runtime/fleet/channel-index.ts';
+import { channelSchema } from '../../runtime/machine/updates/source/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
-import { extraFormats } from '../formats/names.ts';
 import { type TargetName, targetNames } from '../targets.ts';
 import { fileSchema } from './file-schema.ts';
 import { imageSchema } from './images-schema.ts';

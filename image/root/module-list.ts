@@ -56,7 +56,10 @@ export function selectModuleNames(
  * `TARGET/ARCHITECTURE`. For encrypted data it can also be `encrypted`, `encrypted/ARCHITECTURE` or
  * `encrypted/TARGET/ARCHITECTURE`. `full` selects the full kernel.
  */
-function selects(selector: string, { target, architecture, kernelFlavour, dataEncryption }: Platform): boolean {
+function selects(
+  selector: string,
+  { target, architecture, kernelFlavour, dataEncryption }: Platform,
+): boolean {
   const place = `${target.name}/${architecture.name}`;
   const fitting = ['all', target.name, architecture.name, place];
   if (kernelFlavour === 'full') fitting.push('full');

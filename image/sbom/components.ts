@@ -1,5 +1,5 @@
 /** Collects all components of an image, in the form that both formats of the bill of materials need. Pure. */
-import type { Notice } from '../../runtime/licenses/notices.ts';
+import type { Notice } from '../../runtime/machine/licenses/notices.ts';
 import { derivedUuid } from '../plan/plan.ts';
 import type { PackageFacts } from './package-facts.ts';
 

@@ -8,7 +8,7 @@ import {
   operatorFingerprint,
   personalDirectory,
   provideOperatorKey,
-} from '../../runtime/operator/operator-key.ts';
+} from '../../runtime/cluster/operator/operator-key.ts';
 import { BuildError } from '../build-error.ts';
 import type { ParsedRecipe } from '../recipe/parse.ts';
 import { withOperators } from '../recipe/resolve.ts';

@@ -2,8 +2,8 @@
  * Adds the newest root document of the update source to a signer, so that it becomes part of the image.
  * Machines trust this document, and therefore also the source's signing keys that it lists.
  */
-import { rootPath } from '../../runtime/fleet/root-document.ts';
-import { publicKeyOf } from '../../runtime/fleet/signed-document.ts';
+import { rootPath } from '../../runtime/machine/updates/source/root-document.ts';
+import { publicKeyOf } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { developmentSource } from './development-keys.ts';
 import { imageKeyFile } from './key-files.ts';

@@ -1,7 +1,13 @@
 /** Signs boot programs in the form that firmware requires (Authenticode), and reads such signatures. */
 import { createHash, type X509Certificate } from 'node:crypto';
+import {
+  decodeChildren,
+  encodeContext,
+  encodeDer,
+  encodeObjectIdentifier,
+  tag,
+} from '../../runtime/base/formats/der/der.ts';
 import { BuildError } from '../build-error.ts';
-import { decodeChildren, encodeContext, encodeDer, encodeObjectIdentifier, tag } from '../formats/der/der.ts';
 import { attachSignature, signedPieces, splitSignature } from '../formats/pe/signature.ts';
 import { readSignedContent, type SigningIdentity, sha256Algorithm, signContent } from './signed-data.ts';
 

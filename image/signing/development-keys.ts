@@ -4,7 +4,7 @@
  * file, so they protect nothing.
  */
 import { checkPrimeSync, createHash, createPrivateKey, type KeyObject } from 'node:crypto';
-import { signDocument } from '../../runtime/fleet/signed-document.ts';
+import { signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { makeCertificate } from './certificate.ts';
 import type { EnrolmentName } from './enrolment.ts';
 import { type ImageKeys, publicKeyPemOf } from './image-keys.ts';

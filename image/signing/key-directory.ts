@@ -2,7 +2,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { lstat, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { provideOperatorKey } from '../../runtime/operator/operator-key.ts';
+import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
 import { BuildError } from '../build-error.ts';
 import { makeCertificate } from './certificate.ts';
 import { type EnrolmentName, enrolmentNames } from './enrolment.ts';

@@ -8,9 +8,13 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { syncDirectory, writeFileDurably } from '../../runtime/files/durable.ts';
-import { type RootContent, readNextRoot, rootPath } from '../../runtime/fleet/root-document.ts';
-import { publicKeyOf, signDocument } from '../../runtime/fleet/signed-document.ts';
+import { syncDirectory, writeFileDurably } from '../../runtime/base/files/durable.ts';
+import {
+  type RootContent,
+  readNextRoot,
+  rootPath,
+} from '../../runtime/machine/updates/source/root-document.ts';
+import { publicKeyOf, signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { lockDirectory } from '../process/directory-lock.ts';
 import { publicKeyPemOf } from './image-keys.ts';

@@ -2,7 +2,7 @@
  * Makes a signer that reuses the signatures of a finished image. With this signer, anybody can rebuild a
  * signed image without having its keys.
  */
-import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
+import type { SignedDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { attachSignature, splitSignature } from '../formats/pe/signature.ts';
 import { signatureFits } from './authenticode.ts';
 import type { EnrolmentFiles } from './enrolment.ts';

@@ -10,12 +10,12 @@ import {
   readFirstRoot,
   readNextRoot,
   rootPath,
-} from '../../runtime/fleet/root-document.ts';
+} from '../../runtime/machine/updates/source/root-document.ts';
 import {
   parseSignedDocument,
   publicKeyOf,
   type SignedDocument,
-} from '../../runtime/fleet/signed-document.ts';
+} from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 
 /** The keys that a root document names. Each has a file `NAME.key` in the directory of keys. */

@@ -12,7 +12,7 @@ import {
   encodeDer,
   encodeObjectIdentifier,
   tag,
-} from '../formats/der/der.ts';
+} from '../../runtime/base/formats/der/der.ts';
 
 export interface SigningIdentity {
   readonly certificate: X509Certificate;

@@ -1,5 +1,5 @@
 /** Signs during a build, either with keys or with the signatures of an earlier build of the same image. */
-import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
+import type { SignedDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { signProgram } from './authenticode.ts';
 import { type EnrolmentFiles, makeEnrolmentFiles } from './enrolment.ts';
 import { type ImageKeys, type KeyKind, signFile } from './image-keys.ts';

@@ -1,7 +1,7 @@
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { publicKeyOf } from '../../runtime/fleet/signed-document.ts';
+import { publicKeyOf } from '../../runtime/machine/updates/source/signed-document.ts';
 import { followRoots } from '../fleet/testing/read-source.ts';
 import { addUpdateRoot } from './add-update-root.ts';
 import { developmentKeys, developmentSource } from './development-keys.ts';

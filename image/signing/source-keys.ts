@@ -5,9 +5,9 @@
 import { generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { writeFileDurably } from '../../runtime/files/durable.ts';
-import { rootPath } from '../../runtime/fleet/root-document.ts';
-import { publicKeyOf, signDocument } from '../../runtime/fleet/signed-document.ts';
+import { writeFileDurably } from '../../runtime/base/files/durable.ts';
+import { rootPath } from '../../runtime/machine/updates/source/root-document.ts';
+import { publicKeyOf, signDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { BuildError } from '../build-error.ts';
 import { lockDirectory } from '../process/directory-lock.ts';
 import type { KeyKind } from './image-keys.ts';

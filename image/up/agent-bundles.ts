@@ -4,7 +4,7 @@
  */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { commitOf } from '../../runtime/version.ts';
+import { commitOf } from '../../runtime/base/version.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { checkout, version } from '../checkout.ts';
 import { hostArchitecture } from '../tools/tools.ts';

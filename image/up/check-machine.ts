@@ -1,6 +1,6 @@
 /** Checks that this machine can run local nodes, because their own errors would come late and be unclear. */
 import { statfsSync } from 'node:fs';
-import { canStartPrivateHosts, enableControllers } from '../../runtime/private-host/private-host.ts';
+import { canStartPrivateHosts, enableControllers } from '../../runtime/base/private-host/private-host.ts';
 import { BuildError } from '../build-error.ts';
 
 const minFreeMegabytes = 1_000;

@@ -1,6 +1,6 @@
 /** Runs a pod on local nodes, and stops, cuts off and starts them. */
 import t from 'tap';
-import { runScript } from '../../runtime/private-host/private-host.ts';
+import { runScript } from '../../runtime/base/private-host/private-host.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { busyboxImage, upCluster, withNodes } from './testing/up-cluster.ts';
 

@@ -5,7 +5,11 @@
 import { spawn } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
 import path from 'node:path';
-import { type PrivateHost, runScript, startPrivateHost } from '../../runtime/private-host/private-host.ts';
+import {
+  type PrivateHost,
+  runScript,
+  startPrivateHost,
+} from '../../runtime/base/private-host/private-host.ts';
 import { run } from '../process/run.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { addresses, type ClusterPlan, pathsOf } from './cluster-plan.ts';

@@ -6,7 +6,7 @@ import {
   type PrivateHost,
   runScript,
   startPrivateHost,
-} from '../../runtime/private-host/private-host.ts';
+} from '../../runtime/base/private-host/private-host.ts';
 import { proxyEnvironment, unitEnvironment } from './agent-environment.ts';
 import {
   addresses,

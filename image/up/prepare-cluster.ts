@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { parse } from 'yaml';
-import { provideOperatorKey } from '../../runtime/operator/operator-key.ts';
+import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
 import { openCache } from '../cache/cache.ts';
 import { version } from '../checkout.ts';
 import { planImage } from '../plan/plan.ts';

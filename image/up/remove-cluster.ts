@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { removePrivateHost } from '../../runtime/private-host/private-host.ts';
+import { removePrivateHost } from '../../runtime/base/private-host/private-host.ts';
 import { takeTurn } from '../cache/turn.ts';
 import { pathsOf } from './cluster-plan.ts';
 import {

@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
-import { runScript } from '../../runtime/private-host/private-host.ts';
+import { runScript } from '../../runtime/base/private-host/private-host.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { pathsOf } from './cluster-plan.ts';
 import type { LocalNode, ProgramName } from './local-node.ts';

@@ -1,7 +1,7 @@
 /** Keeps a program running, as systemd does in the image, and appends its output to a log file. */
 import type { ChildProcess } from 'node:child_process';
 import { appendFileSync, closeSync, openSync, readFileSync } from 'node:fs';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 
 const restartMilliseconds = 1_000;
 /** A program counts as failing if it has ended this often in a row, each time within `steadyMilliseconds`. */

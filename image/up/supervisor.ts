@@ -3,7 +3,7 @@
  * and keeps the cluster running until SIGTERM. If the command ends before the answer, the cluster ends too.
  */
 import { once } from 'node:events';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { startApiOnly } from './api-only.ts';
 import type { ClusterPlan } from './cluster-plan.ts';
 import { type StartedCluster, startCluster } from './local-cluster.ts';

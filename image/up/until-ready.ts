@@ -2,13 +2,13 @@
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
-import type { Node } from '../../runtime/apiserver/schemas/generated/types/api-core-v1.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
-import { messageOf } from '../../runtime/message-of.ts';
-import { type ApiAccess, readFromApi } from '../../runtime/operator/api-request.ts';
-import { formatKubeconfig } from '../../runtime/operator/kubeconfig.ts';
-import { writePrivate } from '../../runtime/operator/merge-kubeconfig.ts';
+import { type ApiAccess, readFromApi } from '../../runtime/cluster/operator/api-request.ts';
+import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
+import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
+import type { Node } from '../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { BuildError } from '../build-error.ts';
 import { type ClusterPlan, contextName, pathsOf, runsContainers } from './cluster-plan.ts';
 import type { StartedCluster } from './local-cluster.ts';

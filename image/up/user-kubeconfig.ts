@@ -5,7 +5,7 @@ import {
   mergeKubeconfig,
   removeFromKubeconfig,
   usualKubeconfig,
-} from '../../runtime/operator/merge-kubeconfig.ts';
+} from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { contextName, operatorName } from './cluster-plan.ts';
 
 interface User {

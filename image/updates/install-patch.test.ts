@@ -2,27 +2,27 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import type { Device } from '../../runtime/updates/device.ts';
-import { type InstallOutcome, installUpdate } from '../../runtime/updates/install.ts';
+import type { Device } from '../../runtime/machine/updates/device.ts';
+import { type InstallOutcome, installUpdate } from '../../runtime/machine/updates/install.ts';
 import {
   decodeDescription,
   decodePatchHead,
   encodePatchStart,
   type PatchDescription,
-} from '../../runtime/updates/patch-format.ts';
+} from '../../runtime/machine/updates/patch-format.ts';
 import {
   cutPowerAtEachStep,
   entries,
   isWhole,
   leaveOlderVersion,
   startOf,
-} from '../../runtime/updates/testing/slots.ts';
+} from '../../runtime/machine/updates/testing/slots.ts';
 import {
   type FileDeviceOptions,
   makeContent,
   makeDevice,
   makeUpdate,
-} from '../../runtime/updates/testing/update.ts';
+} from '../../runtime/machine/updates/testing/update.ts';
 import { makePatch } from './testing/make-patch.ts';
 
 t.setTimeout(300_000);

@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import { type FileHandle, open } from 'node:fs/promises';
-import { maxRangeBytes } from '../../runtime/updates/patch-format.ts';
+import { maxRangeBytes } from '../../runtime/machine/updates/patch-format.ts';
 import { pieces } from '../disk/write-disk.ts';
 
 /** The file system stores files in blocks of this size, so unchanged files have the same blocks. */

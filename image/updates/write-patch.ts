@@ -1,23 +1,24 @@
 /**
  * Writes a patch: a small file that updates machines from one particular version to a newer version.
- * `runtime/updates/patch-format.ts` defines the format. The same two updates always give an identical patch.
+ * `runtime/machine/updates/patch-format.ts` defines the format. The same two updates always give an identical
+ * patch.
  */
 import { createHash } from 'node:crypto';
 import { open, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { constants, zstdCompress } from 'node:zlib';
-import { partOf, type UpdateManifest, type UpdatePart } from '../../runtime/updates/format.ts';
-import { buildTree, hashBlockBytes, hashBlocks, saltOf } from '../../runtime/updates/hash-tree.ts';
+import { compareVersions } from '../../runtime/base/version-order.ts';
+import { partOf, type UpdateManifest, type UpdatePart } from '../../runtime/machine/updates/format.ts';
+import { buildTree, hashBlockBytes, hashBlocks, saltOf } from '../../runtime/machine/updates/hash-tree.ts';
 import {
   encodePatchStart,
   type PatchDescription,
   type PatchPiece,
   pieceBytes,
-} from '../../runtime/updates/patch-format.ts';
-import { inBlocks } from '../../runtime/updates/slot-writer.ts';
-import type { UpdateFile } from '../../runtime/updates/update-file.ts';
-import { compareVersions } from '../../runtime/updates/version-order.ts';
+} from '../../runtime/machine/updates/patch-format.ts';
+import { inBlocks } from '../../runtime/machine/updates/slot-writer.ts';
+import type { UpdateFile } from '../../runtime/machine/updates/update-file.ts';
 import { BuildError } from '../build-error.ts';
 import type { Cache } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';

@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t from 'tap';
-import { decodeHead, decodeManifest, headBytes } from '../../runtime/updates/format.ts';
-import { UpdateFile } from '../../runtime/updates/update-file.ts';
+import { decodeHead, decodeManifest, headBytes } from '../../runtime/machine/updates/format.ts';
+import { UpdateFile } from '../../runtime/machine/updates/update-file.ts';
 import { developmentKeys } from '../signing/development-keys.ts';
 import { signFile } from '../signing/image-keys.ts';
 import { type UpdateSource, writeUpdate } from './write-update.ts';

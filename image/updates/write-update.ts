@@ -1,6 +1,7 @@
 /**
  * Writes `trivet-NAME-VERSION.update`, with which devices update themselves to this version of the image.
- * `runtime/updates/format.ts` defines the format. The same parts and key always give an identical file.
+ * `runtime/machine/updates/format.ts` defines the format. The same parts and key always give an identical
+ * file.
  */
 import { type FileHandle, open, rename, stat } from 'node:fs/promises';
 import path from 'node:path';
@@ -9,7 +10,7 @@ import {
   encodeManifest,
   type UpdateManifest,
   type UpdatePart,
-} from '../../runtime/updates/format.ts';
+} from '../../runtime/machine/updates/format.ts';
 import type { Cache } from '../cache/cache.ts';
 import { compressImage } from '../disk/compress.ts';
 import { pieces, sha256OfFile } from '../disk/write-disk.ts';

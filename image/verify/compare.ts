@@ -1,9 +1,9 @@
 /** Finds the first difference between two disk images: the partition, the file in it, and the byte. */
 import { mkdir, open, readFile, readlink } from 'node:fs/promises';
 import path from 'node:path';
+import type { PartitionTable } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { copyRange } from '../disk/copy-range.ts';
-import type { PartitionTable } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import { readBootPartition } from '../inspect/boot-partition.ts';
 import { listTree } from '../root/select.ts';
 import { runTool, type Tools } from '../tools/tools.ts';

@@ -5,10 +5,10 @@
 import type { X509Certificate } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { PartitionTable } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { BuildError } from '../build-error.ts';
 import { copyRange } from '../disk/copy-range.ts';
-import type { PartitionTable } from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
 import { readBootPartition } from '../inspect/boot-partition.ts';
 import type { ImageFile } from '../inspect/image-file.ts';

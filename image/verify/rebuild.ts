@@ -5,11 +5,11 @@
  */
 import { access, mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { SignedDocument } from '../../runtime/fleet/signed-document.ts';
+import type { PartitionTable } from '../../runtime/base/formats/gpt/gpt.ts';
+import type { SignedDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import { buildImage } from '../build.ts';
 import type { Cache } from '../cache/cache.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
-import type { PartitionTable } from '../formats/gpt/gpt.ts';
 import type { BootPartition } from '../inspect/boot-partition.ts';
 import { type ImageFile, pathBesideImage, readOptional } from '../inspect/image-file.ts';
 import { inspectKeys } from '../inspect/signatures.ts';

@@ -1,5 +1,5 @@
 /** The result of one check of an image. */
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 
 export interface CheckResult {
   readonly name: string;

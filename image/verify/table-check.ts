@@ -5,8 +5,8 @@ import {
   encodeTable,
   type Partition,
   type PartitionTable,
-} from '../formats/gpt/gpt.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
+} from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { type ImageFile, readPrimaryTable, readSectors } from '../inspect/image-file.ts';
 import { type CheckResult, failed, fetchAgain, passed } from './result.ts';
 

@@ -4,8 +4,8 @@ import { cpSync, readFileSync, renameSync, rmSync, truncateSync, writeFileSync }
 import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
 import t, { type Test } from 'tap';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { openCache } from '../cache/cache.ts';
-import { sectorSize } from '../formats/gpt/layout.ts';
 import { splitSignature } from '../formats/pe/signature.ts';
 import { readBootPartition, toolsFor } from '../inspect/boot-partition.ts';
 import { inspectImage } from '../inspect/inspect.ts';

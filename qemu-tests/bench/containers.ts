@@ -6,11 +6,11 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
+import { Lab } from '../../image/qemu/lab/lab.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { Lab } from '../lab/lab.ts';
-import { waitUntil } from '../lab/wait.ts';
 import { readNumber, readWords, runCommand } from '../long-command.ts';
-import { openImage } from '../machine/image.ts';
 import { buildRecipe } from '../trivet-command.ts';
 
 const recipe = 'qemu-tests/scenarios/testing/alone.yaml';

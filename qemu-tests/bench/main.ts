@@ -3,8 +3,8 @@
  * from power-on, and memory.
  */
 import os from 'node:os';
+import { detectAccelerator } from '../../image/qemu/machine/accelerator.ts';
 import { readNumber, readWords, recipeNames, runCommand } from '../long-command.ts';
-import { detectAccelerator } from '../machine/accelerator.ts';
 import { buildImages } from '../recipe-images.ts';
 import { measureBuilds, measureSizes } from './builds.ts';
 import { measureForming } from './forming.ts';

@@ -16,13 +16,12 @@ import { buildUki } from '../../image/boot/uki.ts';
 import { type Cache, openCache } from '../../image/cache/cache.ts';
 import { writeDisk } from '../../image/disk/write-disk.ts';
 import { type CpioEntry, encodeCpio } from '../../image/formats/cpio/cpio.ts';
-import { backupSectors } from '../../image/formats/gpt/gpt.ts';
-import { sectorSize } from '../../image/formats/gpt/layout.ts';
 import { openApt, updateLists } from '../../image/packages/apt.ts';
 import { fetchPackages } from '../../image/packages/fetch.ts';
 import { resolvePackages } from '../../image/packages/resolve.ts';
 import { unpackPackages } from '../../image/packages/unpack.ts';
 import { derivedUuid } from '../../image/plan/plan.ts';
+import type { BootImage } from '../../image/qemu/machine/image.ts';
 import {
   type KernelModules,
   kernelVersionOf,
@@ -33,7 +32,8 @@ import { developmentKeys } from '../../image/signing/development-keys.ts';
 import { signerOf } from '../../image/signing/signer.ts';
 import { targetOf } from '../../image/targets.ts';
 import { runTool, type Tools, toolPackages } from '../../image/tools/tools.ts';
-import type { BootImage } from '../machine/image.ts';
+import { backupSectors } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 
 /**
  * The packages of a cloud's image, and Debian's essential packages. The essential ones must be named, because

@@ -5,17 +5,17 @@
  * how long each step took.
  */
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { ClusterWatch } from '../../image/qemu/lab/cluster-watch.ts';
+import { findForward } from '../../image/qemu/lab/find-forward.ts';
+import type { Forward } from '../../image/qemu/lab/gateway.ts';
+import { Lab } from '../../image/qemu/lab/lab.ts';
+import { LiveView } from '../../image/qemu/lab/live-view.ts';
+import { askStatus, findLeader, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { copyOperatorKey, kubeconfigWords, kubectl } from '../kubectl-command.ts';
-import { ClusterWatch } from '../lab/cluster-watch.ts';
-import { findForward } from '../lab/find-forward.ts';
-import type { Forward } from '../lab/gateway.ts';
-import { Lab } from '../lab/lab.ts';
-import { LiveView } from '../lab/live-view.ts';
-import { askStatus, findLeader, waitForHa } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { openImage } from '../machine/image.ts';
-import type { Machine } from '../machine/machine.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
 import { findPages, manifest, measureOutage, type Outage, startLimitSeconds, waitForPage } from './page.ts';
 

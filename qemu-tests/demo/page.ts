@@ -1,13 +1,13 @@
 /** The demo's application: a page that three machines show, and visitors who notice each outage. */
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { findForward } from '../../image/qemu/lab/find-forward.ts';
+import type { Gateway } from '../../image/qemu/lab/gateway.ts';
+import { askInfo } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
 import { PageLoad, requestPage, summarize } from '../../runtime/testing/page-load.ts';
 import { startKubectl } from '../kubectl-command.ts';
-import { findForward } from '../lab/find-forward.ts';
-import type { Gateway } from '../lab/gateway.ts';
-import { askInfo } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import type { Machine } from '../machine/machine.ts';
 
 /** The machine's name, the name of its Node, and the port of the host that leads to its page. */
 export interface PageMachine {
@@ -95,7 +95,11 @@ export async function measureOutage(
       cutAtMilliseconds,
     );
     const failed = requests.filter(({ page }) => page === null);
-    const seconds = new Set(failed.map(({ startedAtMilliseconds }) => Math.floor((startedAtMilliseconds - cutAtMilliseconds) / 1_000)));
+    const seconds = new Set(
+      failed.map(({ startedAtMilliseconds }) =>
+        Math.floor((startedAtMilliseconds - cutAtMilliseconds) / 1_000),
+      ),
+    );
     if (failed.length > 0)
       process.stdout.write(`requests failed in these seconds after the cut: ${[...seconds].join(', ')}\n`);
     return { ...summarize(requests), replicaSeconds };

@@ -6,14 +6,14 @@
 import { spawnSync } from 'node:child_process';
 import { rmSync, statSync, truncateSync } from 'node:fs';
 import path from 'node:path';
+import { defaultMemoryMebibytes } from '../../image/qemu/lab/lab.ts';
+import { askStatus } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { BootImage } from '../../image/qemu/machine/image.ts';
+import { Machine } from '../../image/qemu/machine/machine.ts';
 import type { ClusterStatus } from '../../runtime/admin/protocol.ts';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import type { Random } from '../../runtime/raft/testing/seeded-random.ts';
-import { defaultMemoryMebibytes } from '../lab/lab.ts';
-import { askStatus } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import type { BootImage } from '../machine/image.ts';
-import { Machine } from '../machine/machine.ts';
 import { applyCut, type Cut, cutAfter } from './disk-after-cut.ts';
 import { type Counter, compare, type Expectation, nothingExpected, Record } from './expectation.ts';
 import { checkFileSystem } from './file-system.ts';
@@ -186,8 +186,7 @@ export class Chain {
 
   async #putLoadOn(machine: Machine, record: Record, logLength: () => number): Promise<void> {
     const { random } = this.#options;
-    const milliseconds =
-      minLoadMilliseconds + random() * (maxLoadMilliseconds - minLoadMilliseconds);
+    const milliseconds = minLoadMilliseconds + random() * (maxLoadMilliseconds - minLoadMilliseconds);
     const load = new Load(machine.adminSocket, random, this.#lastCounter, {
       onTried: (key, counter) => record.tried(key, counter, logLength()),
       onAcknowledged: (key, counter) => record.acknowledged(key, counter, logLength()),

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync, rmSync } from 'node:fs';
-import { decodeTable, primarySectors } from '../../image/formats/gpt/gpt.ts';
+import { decodeTable, primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorBytes } from './layout.ts';
 
 /**

@@ -8,7 +8,7 @@ import { randomInt } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { canStartPrivateHosts } from '../../runtime/private-host/private-host.ts';
+import { canStartPrivateHosts } from '../../runtime/base/private-host/private-host.ts';
 import { readNumber, readWords, runCommand, UsageError } from '../long-command.ts';
 import { buildSingleNodeImage } from './image.ts';
 import { cutPods, type PodCutOptions } from './pods/cut-pods.ts';

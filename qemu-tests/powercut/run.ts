@@ -3,8 +3,8 @@
  * so that first boots are interrupted too.
  */
 import path from 'node:path';
+import type { BootImage } from '../../image/qemu/machine/image.ts';
 import { seededRandom } from '../../runtime/raft/testing/seeded-random.ts';
-import type { BootImage } from '../machine/image.ts';
 import { Chain, type CutReport, LossError } from './chain.ts';
 
 export interface RunOptions {

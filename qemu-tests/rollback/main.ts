@@ -5,7 +5,7 @@
 import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { chooseFrom, readNumber, readWords, recipeNames, runCommand } from '../long-command.ts';
 import { runCell } from './cell.ts';
 import { failureNames, failures, installFailures } from './failures.ts';

@@ -6,10 +6,10 @@
  */
 import { closeSync, openSync, readSync, rmSync, truncateSync } from 'node:fs';
 import path from 'node:path';
-import { decodeTable, primarySectors } from '../../image/formats/gpt/gpt.ts';
-import { sectorSize } from '../../image/formats/gpt/layout.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
+import { decodeTable, primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { type Random, seededRandom } from '../../runtime/raft/testing/seeded-random.ts';
-import type { Machine } from '../machine/machine.ts';
 import { applyCut, cutAfter } from '../powercut/disk-after-cut.ts';
 import { type LogEntry, readWriteLog } from '../powercut/write-log.ts';
 import { type CellResult, copyDisk, expect, waitForSystem, withMachine } from './cell.ts';

@@ -4,14 +4,14 @@
  */
 import path from 'node:path';
 import t from 'tap';
+import { findForward } from '../../image/qemu/lab/find-forward.ts';
+import { findLeader, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
+import { PortScan, range } from '../../image/qemu/switch/port-scan.ts';
 import { PageLoad, summarize } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, measureOutage, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { findForward } from '../lab/find-forward.ts';
-import { findLeader, waitForHa } from '../lab/observe.ts';
-import { openImage } from '../machine/image.ts';
-import type { Machine } from '../machine/machine.ts';
-import { PortScan, range } from '../switch/port-scan.ts';
 import { buildRecipe } from '../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from './testing/stage.ts';
 
@@ -19,7 +19,7 @@ t.setTimeout(2_400_000);
 
 /**
  * Three emulated machines on two cores cannot start pods while each gets the demo's 20 requests a second.
- * `runtime/agent/stories/rolling-update.test.ts` tests that load without emulation.
+ * `runtime/tests/integration/rolling-update.test.ts` tests that load without emulation.
  */
 const requestsPerSecond = 2;
 /** An emulated machine that starts a pod can take seconds to answer. */

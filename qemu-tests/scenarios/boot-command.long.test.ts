@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { waitUntil } from '../lab/wait.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import { stageImage } from './testing/stage.ts';
 
 t.setTimeout(300_000);

@@ -3,10 +3,17 @@
  * secret. The machines boot without firmware, which is faster.
  */
 import t from 'tap';
-import { askStatus, findLeader, onlineNodes, putKey, readStatus, waitForHa } from '../lab/observe.ts';
-import { startCluster } from '../lab/saved-machines.ts';
-import { waitUntil } from '../lab/wait.ts';
-import type { Machine } from '../machine/machine.ts';
+import {
+  askStatus,
+  findLeader,
+  onlineNodes,
+  putKey,
+  readStatus,
+  waitForHa,
+} from '../../image/qemu/lab/observe.ts';
+import { startCluster } from '../../image/qemu/lab/saved-machines.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
 import {
   formingLimitSeconds,
   readKey,

@@ -4,11 +4,11 @@
  */
 import path from 'node:path';
 import t from 'tap';
+import { readStatus, waitForCluster, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { readStatus, waitForCluster, waitForHa } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { openImage } from '../machine/image.ts';
-import type { Machine } from '../machine/machine.ts';
 import { trivet } from '../trivet-command.ts';
 import {
   addStockDebian,

@@ -6,17 +6,17 @@
  */
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { findForward } from '../../image/qemu/lab/find-forward.ts';
+import { askStatus, putKey, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { makeUpdateDisk } from '../../image/qemu/lab/update-disk.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
 import type { RolloutAnswer, SystemStatus } from '../../runtime/admin/protocol.ts';
 import { seededRandom } from '../../runtime/raft/testing/seeded-random.ts';
 import { requestPage } from '../../runtime/testing/page-load.ts';
 import { findPages, manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { findForward } from '../lab/find-forward.ts';
-import { askStatus, putKey, waitForHa } from '../lab/observe.ts';
-import { makeUpdateDisk } from '../lab/update-disk.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { openImage } from '../machine/image.ts';
-import type { Machine } from '../machine/machine.ts';
 import { readBuildReport, trivet } from '../trivet-command.ts';
 import { AvailabilityWatch } from './testing/availability-watch.ts';
 import { findLost, startWrites } from './testing/numbered-writes.ts';

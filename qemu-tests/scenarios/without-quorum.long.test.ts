@@ -6,18 +6,18 @@ import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { findForward } from '../../image/qemu/lab/find-forward.ts';
+import { readStatus, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
 import {
   listPods,
   pagePath,
   pagePattern,
   serveShopImage,
   shopManifest,
-} from '../../runtime/node/local-copy/testing/shop.ts';
+} from '../../runtime/kubernetes/node/local-copy/testing/shop.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { findForward } from '../lab/find-forward.ts';
-import { readStatus, waitForHa } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import type { Machine } from '../machine/machine.ts';
 import { formingLimitSeconds as limitSeconds, stageImage, stageLab } from './testing/stage.ts';
 
 t.setTimeout(3_000_000);
@@ -68,7 +68,9 @@ t.test('a machine that returns alone serves its application', async (t) => {
   const startMilliseconds = performance.now();
   await own.powerOn();
   t.equal(await untilPage(), page, 'the page has its data');
-  t.comment(`${Math.round((performance.now() - startMilliseconds) / 1000)} s from power-on until the page was served`);
+  t.comment(
+    `${Math.round((performance.now() - startMilliseconds) / 1000)} s from power-on until the page was served`,
+  );
   const { leader, warnings } = await readStatus(own);
   t.equal(leader, null);
   t.match(warnings.join(), /from its local copy.*wait for the quorum.*default\/till/);

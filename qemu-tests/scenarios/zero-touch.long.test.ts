@@ -9,16 +9,23 @@ import { createPrivateKey } from 'node:crypto';
 import { constants, copyFileSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import {
+  askInfo,
+  askStatus,
+  findLeader,
+  putKey,
+  readStatus,
+  waitForHa,
+} from '../../image/qemu/lab/observe.ts';
+import { withDataPartition } from '../../image/qemu/lab/search-disk.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import type { Machine, PowerOnOptions } from '../../image/qemu/machine/machine.ts';
+import { PortScan, range } from '../../image/qemu/switch/port-scan.ts';
 import type { ClusterStatus } from '../../runtime/admin/protocol.ts';
 import { readAuthority } from '../../runtime/cluster/members/roster.ts';
 import { StateView } from '../../runtime/datastore/state-machine/reading.ts';
 import { openForReading } from '../../runtime/datastore/state-machine/tables.ts';
-import { askInfo, askStatus, findLeader, putKey, readStatus, waitForHa } from '../lab/observe.ts';
-import { withDataPartition } from '../lab/search-disk.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { openImage } from '../machine/image.ts';
-import type { Machine, PowerOnOptions } from '../machine/machine.ts';
-import { PortScan, range } from '../switch/port-scan.ts';
 import { trivet } from '../trivet-command.ts';
 import { checkApiFromHost } from './testing/check-api.ts';
 import {

@@ -2,10 +2,11 @@
  * Starts a single machine. Waits until its agent answers and reports that the running slot is good. A slot is
  * the part of the disk that holds one version.
  */
+
+import { askStatus } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { Machine, type MachineOptions } from '../../image/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
-import { askStatus } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { Machine, type MachineOptions } from '../machine/machine.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { messageOf } from '../../runtime/message-of.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { chooseFrom, readWords, recipeNames, runCommand } from '../long-command.ts';
 import { buildImages, type RecipeImage } from '../recipe-images.ts';
 import { startAlone } from './alone.ts';

@@ -2,12 +2,12 @@
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parse, stringify } from 'yaml';
+import { Lab } from '../../image/qemu/lab/lab.ts';
+import { waitForCluster } from '../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
 import { manifest, waitForPage } from '../demo/page.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
-import { Lab } from '../lab/lab.ts';
-import { waitForCluster } from '../lab/observe.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { openImage } from '../machine/image.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 import { buildRecipe } from '../trivet-command.ts';
 

@@ -7,9 +7,9 @@
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { sectorSize } from '../../image/formats/gpt/layout.ts';
-import { waitUntil } from '../lab/wait.ts';
-import { ConsoleLog } from '../machine/console-log.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { ConsoleLog } from '../../image/qemu/machine/console-log.ts';
+import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { buildRecipe } from '../trivet-command.ts';
 
 export const boardRecipe = 'recipes/raspberry-pi-4.yaml';

@@ -3,7 +3,7 @@ import { chmodSync, existsSync, mkdirSync, openSync, unlinkSync } from 'node:fs'
 import net from 'node:net';
 import path from 'node:path';
 import tty from 'node:tty';
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../base/message-of.ts';
 import { type AdminAnswer, type AdminRequest, LineSplitter, operatorMethod } from './protocol.ts';
 
 /** A handler's refusal: `code` is for programs, the message for people. */

@@ -5,10 +5,10 @@
  * exception is a damaged node that is the only member: it keeps its files.
  */
 import { existsSync } from 'node:fs';
+import { BackgroundFiles } from '../base/files/background-files.ts';
+import { writeFileDurably } from '../base/files/durable.ts';
 import { openAddressKeeper } from '../cluster/address-keeper.ts';
 import type { DamagedError } from '../datastore/recovery.ts';
-import { BackgroundFiles } from '../files/background-files.ts';
-import { writeFileDurably } from '../files/durable.ts';
 import { joinsOnlyFile, setAside } from './data-directory.ts';
 
 /**

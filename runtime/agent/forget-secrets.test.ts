@@ -12,8 +12,8 @@ import {
 } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { createLog } from '../base/logging/log.ts';
 import { loadConfig } from '../config/load.ts';
-import { createLog } from '../logging/log.ts';
 import { forgetIn, forgetKeptSecrets, forgetSecrets } from './forget-secrets.ts';
 
 const secret = '0123456789abcdef';
@@ -131,7 +131,7 @@ t.test('forgetSecrets asks a service to remove the secret if the boot partition 
   const { at, load } = makeMachine(t);
   const loaded = load();
   const source = path.join(import.meta.dirname, 'forget-secrets.ts');
-  const script = path.join(import.meta.dirname, '../logging/log.ts');
+  const script = path.join(import.meta.dirname, '../base/logging/log.ts');
   const program = `
     const { forgetSecrets } = await import(${JSON.stringify(source)});
     const { createLog } = await import(${JSON.stringify(script)});

@@ -6,11 +6,11 @@
  */
 import { closeSync, existsSync, linkSync, openSync, readFileSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { overwriteFile, wipeFile, writeFileDurably } from '../base/files/durable.ts';
+import type { Log } from '../base/logging/log.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { memberFile } from '../config/member-file.ts';
 import { withoutSecrets } from '../config/without-secrets.ts';
-import { overwriteFile, wipeFile, writeFileDurably } from '../files/durable.ts';
-import type { Log } from '../logging/log.ts';
 
 type Home = Pick<LoadedConfig, 'home' | 'keptFiles'>;
 

@@ -2,9 +2,9 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import { createLog } from '../base/logging/log.ts';
 import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { joinFile, memberFile } from '../config/member-file.ts';
-import { createLog } from '../logging/log.ts';
 import type { Formation } from './administration/admin-methods.ts';
 import { Joining } from './joining.ts';
 

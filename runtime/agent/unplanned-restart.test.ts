@@ -1,7 +1,7 @@
 import { utimesSync } from 'node:fs';
 import t from 'tap';
-import { ApiError } from '../apiserver/status.ts';
-import { fakeClock } from '../controllers/testing/fake-clock.ts';
+import { ApiError } from '../kubernetes/api/status.ts';
+import { fakeClock } from '../testing/fake-clock.ts';
 import { tellRestart } from './api/restart-event.ts';
 import { explainRestart, recordStart, recordStop } from './unplanned-restart.ts';
 
@@ -10,7 +10,11 @@ t.test('explainRestart reports only a boot that followed no shutdown', async (t)
   utimesSync(`${directory}/log/1.log`, 0, new Date('2090-01-01T10:00Z'));
   const start = (id: string, byWatchdog = false, uptimeMilliseconds = 60_000): string => {
     recordStart(directory, { id, byWatchdog, uptimeMilliseconds });
-    return explainRestart(directory, { id, byWatchdog, uptimeMilliseconds }, Date.parse('2090-01-01T12:01Z')).join();
+    return explainRestart(
+      directory,
+      { id, byWatchdog, uptimeMilliseconds },
+      Date.parse('2090-01-01T12:01Z'),
+    ).join();
   };
   t.equal(start('a'), '', 'a damaged record');
   t.equal(start('a'), '', 'only the agent has crashed');

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import * as z from 'zod';
-import { writeFileDurably } from '../files/durable.ts';
+import { writeFileDurably } from '../base/files/durable.ts';
 
 const recordSchema = z.object({
   bootId: z.string(),

@@ -4,15 +4,15 @@
  */
 import { createPublicKey, generateKeyPairSync } from 'node:crypto';
 import type { ClusterStatus } from '../admin/protocol.ts';
+import type { Log } from '../base/logging/log.ts';
+import { messageOf } from '../base/message-of.ts';
 import { certificateThread } from '../cluster/certificates/thread.ts';
 import type { OpenConfig } from '../config/layers.ts';
-import type { Log } from '../logging/log.ts';
-import { messageOf } from '../message-of.ts';
 import { plainAddress } from '../peers/address-book.ts';
 import { openPeerPort } from '../peers/listener.ts';
 import { RpcError } from '../peers/rpc.ts';
 import { fingerprintOf } from '../peers/trust.ts';
-import { openOperatorListener } from './administration/operator-door.ts';
+import { openOperatorListener } from './administration/operator-listener.ts';
 import { startWorker } from './core/start-worker.ts';
 import { RefusalLog } from './member/refusal-log.ts';
 

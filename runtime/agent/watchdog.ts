@@ -4,7 +4,7 @@
  * additional signs of life. It does so only up to a time limit, which depends on the measured answer times.
  */
 import type { Worker } from 'node:worker_threads';
-import type { Log } from '../logging/log.ts';
+import type { Log } from '../base/logging/log.ts';
 import { AnswerTimes } from '../peers/answer-times.ts';
 import { startWorker } from './core/start-worker.ts';
 import type { ServiceManager } from './systemd.ts';

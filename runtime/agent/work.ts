@@ -4,13 +4,13 @@
  */
 import type { ClusterStatus } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
+import type { Log } from '../base/logging/log.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
-import { type SigningOrder, SigningRefused } from '../controllers/certificates/signer.ts';
 import { realClock } from '../datastore/clock.ts';
 import { startEtcdServer } from '../datastore/etcd/server.ts';
 import { askStore, ServingCondition } from '../datastore/etcd/serving-condition.ts';
-import type { Log } from '../logging/log.ts';
+import { type SigningOrder, SigningRefused } from '../kubernetes/controllers/certificates/signer.ts';
 import { ApiPort } from './api/port.ts';
 import { CoreClient } from './core/core-client.ts';
 import { openExternalStore } from './core/data-store.ts';

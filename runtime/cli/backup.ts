@@ -1,6 +1,6 @@
 /** `trivet backup` writes the datastore to a file. `trivet restore` starts a new cluster from that file. */
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
-import { BackupError, type BackupHeader, openBackup, writeBackup } from '../backup/backup-file.ts';
+import { BackupError, type BackupHeader, openBackup, writeBackup } from '../cluster/backup/backup-file.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface BackupOptions {

@@ -15,9 +15,9 @@ import type { Sight } from '../config/layers.ts';
 import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { machinePaths, setUpMachine } from '../config/machine/set-up-machine.ts';
 import { memberFile } from '../config/member-file.ts';
-import { installPaths } from '../install/places.ts';
-import { withWritableBootPartition } from '../updates/boot-partition.ts';
-import { readDevice } from '../updates/device.ts';
+import { installPaths } from '../machine/install/paths.ts';
+import { withWritableBootPartition } from '../machine/updates/boot-partition.ts';
+import { readDevice } from '../machine/updates/device.ts';
 import { formatExplained, valuesTree } from './config-lines.ts';
 import { isSettingsOperation, settingsCommand } from './settings.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -35,12 +35,13 @@ export interface ConfigOptions {
  * what the units use: the agent's unit has a directory of its own (`%d`), whereas this command reads the
  * system's credentials.
  */
-export const deviceConfigPaths: ConfigPaths & { readonly collected: string; readonly bootPartition: string } = {
-  image: '/etc/trivet/config.yaml',
-  bootPartition: existsSync(installPaths.record) ? installPaths.config : '/efi/trivet.yaml',
-  collected: '/run/trivet/config/platform.json',
-  credentials: '/run/credentials/@system',
-};
+export const deviceConfigPaths: ConfigPaths & { readonly collected: string; readonly bootPartition: string } =
+  {
+    image: '/etc/trivet/config.yaml',
+    bootPartition: existsSync(installPaths.record) ? installPaths.config : '/efi/trivet.yaml',
+    collected: '/run/trivet/config/platform.json',
+    credentials: '/run/credentials/@system',
+  };
 
 export async function configCommand(
   operation: string | undefined,

@@ -2,11 +2,11 @@
 import { hostname, networkInterfaces } from 'node:os';
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
-import { machineInterfaces } from '../cluster-network.ts';
-import { lineSize } from '../console/drawing.ts';
-import { type ConsoleFacts, usableAddresses } from '../console/facts.ts';
-import { renderScreen } from '../console/screen.ts';
-import { ConsoleTerminal, consoleDevices } from '../console/terminals.ts';
+import { machineInterfaces } from '../base/cluster-network.ts';
+import { lineSize } from '../machine/console/drawing.ts';
+import { type ConsoleFacts, usableAddresses } from '../machine/console/facts.ts';
+import { renderScreen } from '../machine/console/screen.ts';
+import { ConsoleTerminal, consoleDevices } from '../machine/console/terminals.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface ConsoleOptions {

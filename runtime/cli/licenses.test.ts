@@ -1,5 +1,5 @@
 import t from 'tap';
-import { joinNotices } from '../licenses/notices.ts';
+import { joinNotices } from '../machine/licenses/notices.ts';
 import { formatLicenses } from './licenses.ts';
 
 const notices = joinNotices([

@@ -1,7 +1,7 @@
 /** `trivet licenses`: lists the components of the executable with their licences, and prints the texts. */
 import { getAsset } from 'node:sea';
-import { decodeNotices, type Notice, type Notices, noticesFile } from '../licenses/notices.ts';
-import { linkage } from '../version.ts';
+import { linkage } from '../base/version.ts';
+import { decodeNotices, type Notice, type Notices, noticesFile } from '../machine/licenses/notices.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface LicensesOptions {

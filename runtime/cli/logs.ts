@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
 import type { LogsAnswer } from '../admin/protocol.ts';
 import { answerLogs } from '../agent/administration/device-log.ts';
-import { logUnits } from '../journal/read-journal.ts';
+import { logUnits } from '../machine/journal/read-journal.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface LogsOptions {

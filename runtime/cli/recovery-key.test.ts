@@ -6,7 +6,7 @@ import path from 'node:path';
 import t from 'tap';
 
 const golden = JSON.parse(
-  readFileSync(new URL('../recovery/testing/format-1.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../machine/recovery/testing/format-1.json', import.meta.url), 'utf8'),
 ) as { readonly privateKey: string; readonly file: object };
 const main = path.join(import.meta.dirname, '../main.ts');
 

@@ -5,10 +5,10 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import os from 'node:os';
-import { operatorDirectory, operatorFingerprint, readOperatorKey } from '../operator/operator-key.ts';
-import { makeRecoveryKey } from '../recovery/make-key.ts';
-import { openSealedKey } from '../recovery/sealed-key.ts';
-import { readDevice } from '../updates/device.ts';
+import { operatorDirectory, operatorFingerprint, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { makeRecoveryKey } from '../machine/recovery/make-key.ts';
+import { openSealedKey } from '../machine/recovery/sealed-key.ts';
+import { readDevice } from '../machine/updates/device.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface RecoveryKeyOptions {

@@ -1,6 +1,6 @@
 /** Reads the options that name a remote node and the operator's key, and explains failed requests. */
-import { operatorDirectory, readOperatorKey } from '../operator/operator-key.ts';
-import { type Answerer, askNode, describeKey, type SessionOptions } from '../operator/session.ts';
+import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
+import { type Answerer, askNode, describeKey, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
 import { CommandError, usageError } from './words/command-error.ts';

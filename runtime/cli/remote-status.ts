@@ -1,6 +1,6 @@
 /** `trivet status --server`: asks a remote node. It works with nodes of every version. */
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { type Answerer, askNode, type SessionOptions } from '../operator/session.ts';
+import { type Answerer, askNode, type SessionOptions } from '../cluster/operator/session.ts';
 import { ask, explain, isTemporary, openSession, type RemoteOptions } from './remote-session.ts';
 import { formatStatus } from './status.ts';
 import { CommandError } from './words/command-error.ts';

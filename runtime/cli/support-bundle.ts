@@ -4,11 +4,11 @@
  */
 import { existsSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
-import { encodeEntry } from '../../image/formats/tar/entry.ts';
-import { paddingBytes } from '../../image/formats/tar/tar.ts';
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus, LogsAnswer } from '../admin/protocol.ts';
-import { messageOf } from '../message-of.ts';
+import { encodeEntry } from '../base/formats/tar/entry.ts';
+import { paddingBytes } from '../base/formats/tar/tar.ts';
+import { messageOf } from '../base/message-of.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface SupportBundleOptions {

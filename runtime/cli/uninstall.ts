@@ -5,10 +5,10 @@
 import { existsSync } from 'node:fs';
 import { askAgent, connectAdmin } from '../admin/client.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { installPaths } from '../install/places.ts';
-import { readRecord } from '../install/record.ts';
-import { removeInstallation } from '../install/remove-installation.ts';
-import { thisMachine } from '../install/this-machine.ts';
+import { installPaths } from '../machine/install/paths.ts';
+import { readRecord } from '../machine/install/record.ts';
+import { removeInstallation } from '../machine/install/remove-installation.ts';
+import { thisMachine } from '../machine/install/this-machine.ts';
 import { canAsk, confirm } from './ask-person.ts';
 import { removeFromCluster } from './leave.ts';
 import { CommandError, usageError } from './words/command-error.ts';

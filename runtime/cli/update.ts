@@ -7,24 +7,24 @@ import { Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, askAgent as askAgentOnce, connectAdmin } from '../admin/client.ts';
 import type { RolloutAnswer, SystemStatus } from '../admin/protocol.ts';
-import { followRoots } from '../fleet/root-document.ts';
-import { type SignedDocument, toPem } from '../fleet/signed-document.ts';
-import { askAgent, askContainers } from '../updates/ask-agent.ts';
-import { updateBootLoader } from '../updates/boot-loader/update-loader.ts';
-import { confirmUpdate } from '../updates/confirm.ts';
+import { askAgent, askContainers } from '../machine/updates/ask-agent.ts';
+import { updateBootLoader } from '../machine/updates/boot-loader/update-loader.ts';
+import { confirmUpdate } from '../machine/updates/confirm.ts';
 import {
   type DevicePaths,
   devicePaths,
   type ImageFacts,
   readDevice,
   readImageFacts,
-} from '../updates/device.ts';
-import { updatePartitionName } from '../updates/format.ts';
-import { type InstallOutcome, installUpdate } from '../updates/install.ts';
-import { countNetworkDevices, noteBefore, noteOutcome } from '../updates/notes.ts';
-import { OfferedUpdate } from '../updates/offered-update.ts';
-import { readSystemStatus } from '../updates/status.ts';
-import type { UpdateSource } from '../updates/update-file.ts';
+} from '../machine/updates/device.ts';
+import { updatePartitionName } from '../machine/updates/format.ts';
+import { type InstallOutcome, installUpdate } from '../machine/updates/install.ts';
+import { countNetworkDevices, noteBefore, noteOutcome } from '../machine/updates/notes.ts';
+import { OfferedUpdate } from '../machine/updates/offered-update.ts';
+import { followRoots } from '../machine/updates/source/root-document.ts';
+import { type SignedDocument, toPem } from '../machine/updates/source/signed-document.ts';
+import { readSystemStatus } from '../machine/updates/status.ts';
+import type { UpdateSource } from '../machine/updates/update-file.ts';
 import { formatRollout } from './rollout.ts';
 import { formatSystem } from './system-lines.ts';
 import { CommandError, usageError } from './words/command-error.ts';

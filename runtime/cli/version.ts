@@ -1,6 +1,6 @@
 /** `trivet --version`: prints the versions of this program and its main parts. */
 import Database from 'better-sqlite3';
-import { commit, linkage, version } from '../version.ts';
+import { commit, linkage, version } from '../base/version.ts';
 
 interface Parts {
   readonly version: string;

@@ -5,7 +5,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { type AgentAddress, connectAdmin } from '../admin/client.ts';
 import type { VouchersAnswer } from '../admin/protocol.ts';
-import { voucherIdPattern } from '../vouchers/voucher-id.ts';
+import { voucherIdPattern } from '../cluster/vouchers/format/voucher-id.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface VouchersOptions {

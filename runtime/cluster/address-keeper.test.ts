@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { BackgroundFiles } from '../files/background-files.ts';
+import { BackgroundFiles } from '../base/files/background-files.ts';
 import type { NodeId } from '../raft/types.ts';
 import { openAddressKeeper } from './address-keeper.ts';
 

@@ -2,8 +2,8 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import type { BackgroundFiles } from '../files/background-files.ts';
-import { readTextIfPresent } from '../files/durable.ts';
+import type { BackgroundFiles } from '../base/files/background-files.ts';
+import { readTextIfPresent } from '../base/files/durable.ts';
 import { AddressBook, defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { formatEndpoint } from '../peers/endpoint.ts';
 import type { NodeId } from '../raft/types.ts';

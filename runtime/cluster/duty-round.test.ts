@@ -1,6 +1,6 @@
 import t from 'tap';
+import { createLog } from '../base/logging/log.ts';
 import { StoreError } from '../datastore/store.ts';
-import { createLog } from '../logging/log.ts';
 import { DutyRound } from './duty-round.ts';
 
 function makeRound(fail: (name: string) => Error | null) {

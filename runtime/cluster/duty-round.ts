@@ -2,8 +2,8 @@
  * Runs the leader's duties one after the other. If one fails, the others still run. The round ends early only
  * if the datastore cannot be written at the moment.
  */
-import type { Log } from '../logging/log.ts';
-import { messageOf } from '../message-of.ts';
+import type { Log } from '../base/logging/log.ts';
+import { messageOf } from '../base/message-of.ts';
 
 export interface Duty {
   /** Completes the sentence "The leader cannot …" for the operator. */

@@ -5,10 +5,10 @@
 import { createPrivateKey, createPublicKey, generateKeyPairSync } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { imageHostName } from '../config/machine/state-file.ts';
 import { memberFile, nodeNameFile } from '../config/member-file.ts';
 import { DamagedError } from '../datastore/recovery.ts';
-import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../files/durable.ts';
 import { nodeIdOf } from '../peers/trust.ts';
 import type { NodeId } from '../raft/types.ts';
 

@@ -17,7 +17,7 @@ import {
 } from './certificates/authority-rotation.ts';
 import { type Duty, DutyRound } from './duty-round.ts';
 import { foundingEdition, readEdition } from './edition-record.ts';
-import { closeInTime } from './enrolment/desk.ts';
+import { closeInTime } from './enrolment/handler.ts';
 import {
   type ApiKeysParams,
   advanceApiKeys,
@@ -43,7 +43,7 @@ import { RosterKeeper } from './members/roster-keeper.ts';
 import { StatusObserver } from './members/status-observer.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
 import { hearOwnSettings, readSettings, registriesFor } from './settings.ts';
-import { adoptKeys, foundingRecords } from './vouchers/desk.ts';
+import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
 import type { OwnCharter } from './vouchers/proof.ts';
 
 /** The time between two rounds. It is short, so that a lost voter is replaced soon. */

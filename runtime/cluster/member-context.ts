@@ -1,9 +1,9 @@
 /** The objects that all modules of a member node share. */
 
+import type { Log } from '../base/logging/log.ts';
 import type { Operator } from '../config/operators-schema.ts';
 import type { Replica } from '../datastore/replica.ts';
 import type { Store } from '../datastore/store.ts';
-import type { Log } from '../logging/log.ts';
 import type { RpcLinks } from '../peers/rpc-links.ts';
 import type { NodeId } from '../raft/types.ts';
 import type { AddressKeeper } from './address-keeper.ts';

@@ -4,21 +4,21 @@
  * once.
  */
 import { hash } from 'node:crypto';
+import type { BackgroundFiles } from '../base/files/background-files.ts';
+import { readTextIfPresent } from '../base/files/durable.ts';
+import type { Log } from '../base/logging/log.ts';
 import {
   type ConfigInForce,
   joinParts,
-  validateSettings,
   overlaySettings,
   parseSettings,
   type Settings,
   type SettingsPart,
+  validateSettings,
 } from '../config/cluster-settings.ts';
 import { type EditionSettings, editionSettings, parseEdition } from '../config/editions.ts';
 import { settingsFile } from '../config/member-file.ts';
 import type { Config } from '../config/schema.ts';
-import type { BackgroundFiles } from '../files/background-files.ts';
-import { readTextIfPresent } from '../files/durable.ts';
-import type { Log } from '../logging/log.ts';
 
 /** The sections with settings that can change while the node runs. */
 export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates' | 'scheduler' | 'registries'> &
@@ -88,7 +88,8 @@ export function openSettingsKeeper(
       apply();
       // The certificates of registries would fill the console.
       log.info(part === 'settings' ? { settings: heard } : {}, `the cluster’s ${part} have changed`);
-      for (const problem of validateSettings(heard).problems) log.warn(`a setting of the cluster: ${problem}`);
+      for (const problem of validateSettings(heard).problems)
+        log.warn(`a setting of the cluster: ${problem}`);
       save(part, text);
     },
     hearEdition: (heard) => {

@@ -3,11 +3,11 @@ import t from 'tap';
 import {
   encodeSettings,
   explainUnknown,
-  validateSettings,
   maxPartCharacters,
   overlaySettings,
   parseSettings,
   settableFields,
+  validateSettings,
 } from './cluster-settings.ts';
 import { configWarnings, explainConfig } from './explain.ts';
 import { readImageConfig, withSettings } from './layers.ts';

@@ -95,7 +95,11 @@ export interface ValidatedSettings {
 
 /** Checks each setting separately, so that an invalid or unknown one does not affect the others. */
 export function validateSettings(settings: Settings): ValidatedSettings {
-  const verdict = Object.entries(settings).map(([key, value]) => ({ key, value, problem: decide(key, value) }));
+  const verdict = Object.entries(settings).map(([key, value]) => ({
+    key,
+    value,
+    problem: decide(key, value),
+  }));
   const accepted = verdict.filter(({ problem }) => problem === null);
   return {
     accepted: Object.fromEntries(accepted.map(({ key, value }) => [key, value])),

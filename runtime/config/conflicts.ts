@@ -4,7 +4,7 @@
  * running with them. Pure.
  */
 import type * as z from 'zod';
-import { overlap, readAddressRange } from '../cluster-network.ts';
+import { overlap, readAddressRange } from '../base/cluster-network.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
 
@@ -64,8 +64,8 @@ function clusterConflicts({ cluster }: PartialConfig): Conflict[] {
 }
 
 /**
- * Reads the cluster's name from the second part of a voucher (`runtime/vouchers/voucher.ts`). The signature
- * is checked elsewhere.
+ * Reads the cluster's name from the second part of a voucher (`runtime/cluster/vouchers/format/voucher.ts`).
+ * The signature is checked elsewhere.
  */
 function clusterOfVoucher(voucher: string): string | null {
   try {

@@ -5,7 +5,7 @@
  */
 import type * as z from 'zod';
 import { hasOnlyComments, parseCheckedYaml } from './checked-yaml.ts';
-import { validateSettings, overlaySettings, type Settings } from './cluster-settings.ts';
+import { overlaySettings, type Settings, validateSettings } from './cluster-settings.ts';
 import { type Tags, tagNames } from './collect/tags.ts';
 import { findConflicts } from './conflicts.ts';
 import { type Config, configSchema, memberClusterSchema } from './schema.ts';

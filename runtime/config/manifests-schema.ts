@@ -1,4 +1,7 @@
-/** The archives and Git repositories from which the cluster fetches manifests (`runtime/manifests/`). */
+/**
+ * The archives and Git repositories from which the cluster fetches manifests
+ * (`runtime/components/manifests/`).
+ */
 import * as z from 'zod';
 
 const maxSources = 10;

@@ -1,6 +1,6 @@
 /** The ranges of addresses that a new cluster uses for pods and Services (`cluster.network`). */
 import * as z from 'zod';
-import { overlap, readAddressRange, usualRanges } from '../cluster-network.ts';
+import { overlap, readAddressRange, usualRanges } from '../base/cluster-network.ts';
 
 /** Ranges with a special meaning, whose addresses no machine can have. */
 const unusable = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'].map((text) => rangeOf(text));

@@ -1,5 +1,5 @@
 /**
- * The profiles of the scheduler (`runtime/scheduler/`). The fields are those of Kubernetes'
+ * The profiles of the scheduler (`runtime/kubernetes/scheduler/`). The fields are those of Kubernetes'
  * KubeSchedulerConfiguration, so that its `profiles` can be copied. The schema sets no defaults inside a
  * profile, because profiles from the cluster's settings are used as written, without defaults.
  */

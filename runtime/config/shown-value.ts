@@ -33,9 +33,7 @@ export function showValue(value: unknown, path: readonly PropertyKey[]): string 
  */
 export function showName(name: string, isNearKnown: boolean): string {
   const shown = name.replace(/[^\x20-\x7e\u00a1-\u024f]/g, '?');
-  return isNearKnown || name.length <= maxShown
-    ? shown
-    : `${shown.slice(0, 3)}… (${name.length} characters)`;
+  return isNearKnown || name.length <= maxShown ? shown : `${shown.slice(0, 3)}… (${name.length} characters)`;
 }
 
 function mayShow(text: string, path: readonly PropertyKey[]): boolean {

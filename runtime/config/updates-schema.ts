@@ -1,4 +1,4 @@
-/** When and how the cluster updates itself (`runtime/rollout/`). */
+/** When and how the cluster updates itself (`runtime/components/rollout/`). */
 import * as z from 'zod';
 
 const day = '(mon|tue|wed|thu|fri|sat|sun)';

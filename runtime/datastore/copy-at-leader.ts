@@ -2,7 +2,7 @@
  * Gets a copy of the state for a spare (a node that stores no state). The leader makes the copy and keeps it.
  */
 
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../base/message-of.ts';
 import type { LeaderClient, LeaderNetwork } from './leader-client.ts';
 import type { ReadableCopy } from './snapshot-readers.ts';
 import { StoreError } from './store.ts';

@@ -1,7 +1,7 @@
 /** A `StoreCore` on another thread: both ends of the message port between the threads. */
 import type { MessagePort } from 'node:worker_threads';
-import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
-import { messageOf } from '../message-of.ts';
+import type { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
+import { messageOf } from '../base/message-of.ts';
 import { OutcomeUnknownError } from './commands-in-flight.ts';
 import { readLive, readPage, readPageQuery, writeLive, writePage, writePageQuery } from './port-codec.ts';
 import { Outbox, type RecordType, receive } from './port-outbox.ts';

@@ -2,7 +2,7 @@
 
 import { existsSync, statfsSync } from 'node:fs';
 import path from 'node:path';
-import { readDiskSpace } from '../files/disk-space.ts';
+import { readDiskSpace } from '../base/files/disk-space.ts';
 import { type DiskBudget, planDiskBudget } from './disk-budget.ts';
 
 /** The budget for the directory's disk. The directory need not exist yet, but its parent must. */

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
 import { readLive, readPage, readPageQuery, writeLive, writePage, writePageQuery } from './port-codec.ts';
 import type { CorePage, CorePageQuery, LiveChanges } from './store-core.ts';
 

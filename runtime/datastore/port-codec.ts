@@ -3,7 +3,7 @@
  * share one buffer, which is transferred. Structured cloning would copy a whole buffer for each key, because
  * a key is often a view of a large buffer.
  */
-import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import type { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
 import { type Change, changeOf } from './state-machine/model.ts';
 import { readKeyValue, writeKeyValue } from './state-machine/result-codec.ts';
 import type { CorePage, CorePageQuery, LiveChanges } from './store-core.ts';

@@ -4,7 +4,7 @@
  * data is sent as objects.
  */
 import type { MessagePort } from 'node:worker_threads';
-import { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
 
 const recordTypes = ['execution', 'page', 'live'] as const;
 export type RecordType = (typeof recordTypes)[number];

@@ -4,8 +4,8 @@
  * send the messages that depend on these writes, apply entries. Entries are applied only after they are
  * durable in this node's own log. Only a snapshot can put the state ahead of the log.
  */
-import type { Log } from '../logging/log.ts';
-import { messageOf } from '../message-of.ts';
+import type { Log } from '../base/logging/log.ts';
+import { messageOf } from '../base/message-of.ts';
 import { Raft } from '../raft/raft.ts';
 import type {
   AppendRequest,

@@ -18,7 +18,7 @@ import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import * as z from 'zod';
-import { readTextIfPresent, syncDirectory, writeFileDurably } from '../files/durable.ts';
+import { readTextIfPresent, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
 import { dropBallast, takeBallast } from './ballast.ts';
 import type { DiskBudget } from './disk-budget.ts';
 import { freeBytes, readDiskBudget } from './free-space.ts';

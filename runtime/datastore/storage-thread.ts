@@ -5,8 +5,8 @@
 import { createHash } from 'node:crypto';
 import { closeSync, createReadStream, fsyncSync, openSync, rmSync, statSync } from 'node:fs';
 import type { MessagePort, Worker } from 'node:worker_threads';
-import { JobThread } from '../threads/job-thread.ts';
-import { runJobs } from '../threads/jobs.ts';
+import { JobThread } from '../base/threads/job-thread.ts';
+import { runJobs } from '../base/threads/jobs.ts';
 import { StateView } from './state-machine/reading.ts';
 import { openForCheckpoint, openForReading } from './state-machine/tables.ts';
 import type { SnapshotFacts } from './state-storage.ts';

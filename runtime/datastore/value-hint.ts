@@ -2,7 +2,7 @@
  * A reader's hint about the values that it wants. The core's thread drops the other items of a range, because
  * passing an item to the reader's thread costs more than searching it. Pure.
  */
-import type { ByteReader, ByteWriter } from '../encoding/bytes.ts';
+import type { ByteReader, ByteWriter } from '../base/encoding/bytes.ts';
 import type { KeyValue } from './state-machine/model.ts';
 import { maxSearchedTexts, type TextSearch } from './state-machine/text-search.ts';
 

@@ -17,7 +17,9 @@ export const alpn = {
   operator: 'trivet-operator/1',
   /** The administration protocol (`admin/protocol.ts`), for operators. */
   administration: 'trivet-admin/1',
-  /** An operator's update file, which the machine reads piece by piece (`updates/offered-update.ts`). */
+  /**
+   * An operator's update file, which the machine reads piece by piece (`machine/updates/offered-update.ts`).
+   */
   update: 'trivet-update/1',
 } as const;
 

@@ -12,7 +12,7 @@ import { FailureLimiter } from './failure-limiter.ts';
 import { explainAccepted } from './handshake-words.ts';
 import { refuseOperator } from './operators.ts';
 import { enrolmentCipher } from './secret.ts';
-import { type Credentials, validateCertificate, type ProvedPeer } from './trust.ts';
+import { type Credentials, type ProvedPeer, validateCertificate } from './trust.ts';
 
 export type RefusalKind = 'wrongSecret' | 'unknownKey' | 'untrusted' | 'garbage';
 

@@ -4,7 +4,7 @@
  */
 
 import type tls from 'node:tls';
-import { encodeEnvelope } from '../encoding/envelope.ts';
+import { encodeEnvelope } from '../base/encoding/envelope.ts';
 import { type AlpnProtocol, alpn } from './alpn.ts';
 import { connect } from './dial.ts';
 import type { Endpoint } from './endpoint.ts';

@@ -1,5 +1,5 @@
 import { networkInterfaces } from 'node:os';
-import { machineInterfaces } from '../cluster-network.ts';
+import { machineInterfaces } from '../base/cluster-network.ts';
 
 /**
  * All current addresses of this machine, including link-local ones and loopback, but without the addresses of

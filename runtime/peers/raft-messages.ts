@@ -2,7 +2,7 @@
  * Encodes consensus messages, and validates incoming ones as untrusted data. The encoded bytes do not name
  * the sender: the receiver knows the sender from the certificate of the connection.
  */
-import { ByteReader, BytesError, ByteWriter } from '../encoding/bytes.ts';
+import { ByteReader, BytesError, ByteWriter } from '../base/encoding/bytes.ts';
 import { decodeConfiguration, encodeConfiguration } from '../raft/configuration.ts';
 import type { Entry, EntryKind, LogIndex, Message, NodeId, SnapshotMeta, Term } from '../raft/types.ts';
 

@@ -1,6 +1,6 @@
 /** Keeps one connection to each peer for requests. A connection is opened when it is first needed. */
 
-import { messageOf } from '../message-of.ts';
+import { messageOf } from '../base/message-of.ts';
 import type { NodeId } from '../raft/types.ts';
 import type { AddressBook } from './address-book.ts';
 import { alpn } from './alpn.ts';

@@ -1,10 +1,10 @@
 /**
  * Requests and responses over one connection. Several requests can be in flight at once. Each message is one
- * frame that contains JSON and byte strings (`encoding/envelope.ts`).
+ * frame that contains JSON and byte strings (`base/encoding/envelope.ts`).
  */
 import type { Duplex } from 'node:stream';
-import { decodeEnvelope, encodeEnvelope } from '../encoding/envelope.ts';
-import { messageOf } from '../message-of.ts';
+import { decodeEnvelope, encodeEnvelope } from '../base/encoding/envelope.ts';
+import { messageOf } from '../base/message-of.ts';
 import type { AnswerTimes } from './answer-times.ts';
 import { readFrames, writeFrame, writeFrames } from './frames.ts';
 import { startPatientTimer } from './patient-timer.ts';

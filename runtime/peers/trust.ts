@@ -113,7 +113,10 @@ export function nodeIdOf(publicKey: KeyObject | string): NodeId {
  * Checks that a CA of this cluster has issued a peer's certificate. The certificate must also name this
  * cluster, and its node ID must match its key.
  */
-export function validateCertificate(certificate: X509Certificate | undefined, own: Credentials): TrustOutcome {
+export function validateCertificate(
+  certificate: X509Certificate | undefined,
+  own: Credentials,
+): TrustOutcome {
   if (certificate === undefined) return untrusted('it showed no certificate');
   const match = /(?:^|, )URI:trivet:\/\/([0-9a-f]{16})\/node\/([0-9a-f]{16})(?:$|, )/.exec(
     certificate.subjectAltName ?? '',

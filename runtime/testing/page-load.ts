@@ -55,7 +55,8 @@ export class PageLoad {
   /** Returns all completed requests to these machines that were sent at `startMilliseconds` or later. */
   since(sources: readonly string[], startMilliseconds = 0): readonly PageRequest[] {
     return this.#requests.filter(
-      ({ source, startedAtMilliseconds }) => sources.includes(source) && startedAtMilliseconds >= startMilliseconds,
+      ({ source, startedAtMilliseconds }) =>
+        sources.includes(source) && startedAtMilliseconds >= startMilliseconds,
     );
   }
 
@@ -71,14 +72,18 @@ export class PageLoad {
 }
 
 export function summarize(requests: readonly PageRequest[]): LoadSummary {
-  const failed = requests.filter(({ page }) => page === null).map(({ startedAtMilliseconds }) => startedAtMilliseconds);
+  const failed = requests
+    .filter(({ page }) => page === null)
+    .map(({ startedAtMilliseconds }) => startedAtMilliseconds);
   const outageMilliseconds = failed.length === 0 ? 0 : Math.max(...failed) - Math.min(...failed);
   return { requests: requests.length, failures: failed.length, outageSeconds: outageMilliseconds / 1_000 };
 }
 
 /** The longest time between two successful requests. Infinite if no request succeeded. */
 export function maxOutageSeconds(requests: readonly PageRequest[]): number {
-  const times = requests.filter(({ page }) => page !== null).map(({ startedAtMilliseconds }) => startedAtMilliseconds);
+  const times = requests
+    .filter(({ page }) => page !== null)
+    .map(({ startedAtMilliseconds }) => startedAtMilliseconds);
   if (times.length === 0) return Number.POSITIVE_INFINITY;
   const sorted = times.toSorted((a, b) => a - b);
   return Math.max(0, ...sorted.slice(1).map((time, i) => time - (sorted[i] as number))) / 1_000;

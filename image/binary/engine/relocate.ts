@@ -11,7 +11,7 @@ import type { Architecture } from '../../architecture.ts';
 import { BuildError } from '../../build-error.ts';
 import { readElf, segmentsOf } from '../../formats/elf/file.ts';
 
-/** `trivet install` makes links with these names (runtime/install/plan-files.ts). */
+/** `trivet install` makes links with these names (runtime/machine/install/plan-files.ts). */
 export const loaderPath = '/usr/local/lib/trivet/ld';
 const libraryDirectory = '/usr/local/lib/trivet/lib/';
 /**

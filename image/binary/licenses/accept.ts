@@ -2,7 +2,7 @@
  * The licences that are allowed in the executable. A dependency with another licence stops the build, so that
  * somebody reviews that licence before the executable is distributed.
  */
-import type { Component } from '../../../runtime/licenses/notices.ts';
+import type { Component } from '../../../runtime/machine/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 
 /**

@@ -5,7 +5,7 @@
  */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { type Component, joinNotices, type Notices } from '../../../runtime/licenses/notices.ts';
+import { type Component, joinNotices, type Notices } from '../../../runtime/machine/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 import { acceptComponents } from './accept.ts';
 import { readDebianPackages } from './debian-packages.ts';

@@ -3,7 +3,7 @@
  */
 import { readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
-import type { Component } from '../../../runtime/licenses/notices.ts';
+import type { Component } from '../../../runtime/machine/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 import { run } from '../../process/run.ts';
 

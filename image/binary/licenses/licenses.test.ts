@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import type { Component } from '../../../runtime/licenses/notices.ts';
+import type { Component } from '../../../runtime/machine/licenses/notices.ts';
 import { architectureNames, architectureOf } from '../../architecture.ts';
 import { openCache } from '../../cache/cache.ts';
 import { checkout, version } from '../../checkout.ts';

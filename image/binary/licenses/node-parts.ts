@@ -1,5 +1,5 @@
 /** Splits Node's file LICENSE into Node's own licence and those of the libraries in it. */
-import type { Component } from '../../../runtime/licenses/notices.ts';
+import type { Component } from '../../../runtime/machine/licenses/notices.ts';
 import { BuildError } from '../../build-error.ts';
 
 /**

@@ -3,7 +3,7 @@
  * executable's build: `mergeExecutable`.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { messageOf } from '../../../runtime/message-of.ts';
+import { messageOf } from '../../../runtime/base/message-of.ts';
 import { architectureOf, isArchitectureName } from '../../architecture.ts';
 import { mergeExecutable } from '../static/merge.ts';
 import { readNodeFacts } from '../static/node-facts.ts';

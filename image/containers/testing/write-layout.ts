@@ -1,8 +1,8 @@
 /** Writes container images in the OCI layout, for tests. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { encodeEntry, type TarEntry } from '../../formats/tar/entry.ts';
-import { paddingBytes } from '../../formats/tar/tar.ts';
+import { encodeEntry, type TarEntry } from '../../../runtime/base/formats/tar/entry.ts';
+import { paddingBytes } from '../../../runtime/base/formats/tar/tar.ts';
 import { digestOf } from '../write-image.ts';
 
 export interface TestLayer {

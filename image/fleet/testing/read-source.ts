@@ -1,14 +1,21 @@
 /** Reads an update source in the same way as a machine does, starting from the first root document. */
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { type ChannelIndex, indexPath, readIndex } from '../../../runtime/fleet/channel-index.ts';
+import {
+  type ChannelIndex,
+  indexPath,
+  readIndex,
+} from '../../../runtime/machine/updates/source/channel-index.ts';
 import {
   type RootContent,
   readFirstRoot,
   readNextRoot,
   rootPath,
-} from '../../../runtime/fleet/root-document.ts';
-import { parseSignedDocument, type SignedDocument } from '../../../runtime/fleet/signed-document.ts';
+} from '../../../runtime/machine/updates/source/root-document.ts';
+import {
+  parseSignedDocument,
+  type SignedDocument,
+} from '../../../runtime/machine/updates/source/signed-document.ts';
 import { openUpdate } from '../read-update.ts';
 
 export function followRoots(directory: string): RootContent {

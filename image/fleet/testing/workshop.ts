@@ -4,7 +4,7 @@ import path from 'node:path';
 import t, { type Test } from 'tap';
 import { createKeyDirectory } from '../../signing/key-directory.ts';
 import { readSourceKeys } from '../../signing/source-keys.ts';
-import { noIndexOptions, type IndexOptions } from '../change-index.ts';
+import { type IndexOptions, noIndexOptions } from '../change-index.ts';
 import { type Publication, publishUpdates } from '../publish.ts';
 import { makeBuild, type SmallBuild } from './make-build.ts';
 import { readSource } from './read-source.ts';

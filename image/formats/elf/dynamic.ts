@@ -2,7 +2,7 @@
  * Reads the parts of a dynamically linked ELF file that the loader uses: the dynamic table, the relocations,
  * and the symbols that the relocations refer to.
  */
-import { decodeRecord } from '../struct.ts';
+import { decodeRecord } from '../../../runtime/base/formats/struct.ts';
 import { type ElfFile, fileOffsetOf, segmentsOf } from './file.ts';
 import * as layout from './layout.ts';
 import { type ElfSymbol, symbolReader } from './symbols.ts';

@@ -2,7 +2,7 @@
  * Reads an ELF file: its header and segments, and its sections on request. The bytes are not copied, because
  * the files are around a hundred megabytes.
  */
-import { decodeRecord } from '../struct.ts';
+import { decodeRecord } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 export interface ElfFile {

@@ -1,5 +1,5 @@
 /** The records of 64-bit little-endian ELF (System V ABI, generic part), and the constants used in them. */
-import type { Layout } from '../struct.ts';
+import type { Layout } from '../../../runtime/base/formats/struct.ts';
 
 export const fileHeader = {
   magic: { offset: 0, type: 'bytes4' },

@@ -1,5 +1,5 @@
 /** Notes: named pieces of data that an ELF file carries in segments of their own. */
-import { decodeRecord, encodeRecord } from '../struct.ts';
+import { decodeRecord, encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import { type ElfFile, segmentsOf } from './file.ts';
 import * as layout from './layout.ts';
 

@@ -1,5 +1,5 @@
 /** Symbols of an ELF file. A table can have hundreds of thousands, so a symbol is decoded only on request. */
-import { decodeRecord } from '../struct.ts';
+import { decodeRecord } from '../../../runtime/base/formats/struct.ts';
 import { type ElfFile, readSections, stringAt } from './file.ts';
 import * as layout from './layout.ts';
 

@@ -2,7 +2,7 @@
  * Changes an ELF file in place: replaces the segment table and the entry point, and removes the section
  * table.
  */
-import { decodeRecord, encodeRecord } from '../struct.ts';
+import { decodeRecord, encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import type { Segment } from './file.ts';
 import * as layout from './layout.ts';
 

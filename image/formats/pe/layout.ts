@@ -1,5 +1,5 @@
 /** The parts of the PE format (Microsoft's "PE Format", PE32+) that are needed to add sections. */
-import type { Layout } from '../struct.ts';
+import type { Layout } from '../../../runtime/base/formats/struct.ts';
 
 /** Offset in the DOS header of the field that points to the PE header. */
 export const peOffsetField = { peOffset: { offset: 0x3c, type: 'u32' } } as const satisfies Layout;

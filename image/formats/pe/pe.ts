@@ -2,7 +2,7 @@
  * Reads the sections of a PE executable, and adds new sections. A unified kernel image is systemd's stub with
  * added sections.
  */
-import { decodeRecord, encodeRecord, type Field } from '../struct.ts';
+import { decodeRecord, encodeRecord, type Field } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 export interface NewSection {

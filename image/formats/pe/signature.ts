@@ -3,7 +3,7 @@
  * Signature Format"). The signature covers everything but the checksum, the entry that points to the
  * signature, and the signature itself.
  */
-import { decodeRecord, encodeRecord } from '../struct.ts';
+import { decodeRecord, encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 import { readSections } from './pe.ts';
 

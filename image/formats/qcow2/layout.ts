@@ -1,5 +1,5 @@
 /** The layout of a qcow2 disk image, version 3. Integers are big-endian. (QEMU, docs/interop/qcow2.txt) */
-import type { Layout } from '../struct.ts';
+import type { Layout } from '../../../runtime/base/formats/struct.ts';
 
 export const clusterBits = 16;
 export const clusterSize = 2 ** clusterBits;

@@ -4,7 +4,7 @@
  * `encodeTables` compute what to write where, and the caller writes it.
  */
 import type { ZlibOptions } from 'node:zlib';
-import { encodeRecord } from '../struct.ts';
+import { encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 /** Where one of the guest's clusters is stored in the file. */

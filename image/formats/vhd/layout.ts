@@ -2,7 +2,7 @@
  * The footer of a virtual hard disk: "Virtual Hard Disk Image Format Specification", 1.0. Integers are
  * big-endian.
  */
-import type { Layout } from '../struct.ts';
+import type { Layout } from '../../../runtime/base/formats/struct.ts';
 
 export const footerSize = 512;
 

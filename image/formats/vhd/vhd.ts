@@ -1,5 +1,5 @@
 /** Writes the footer that makes a raw disk a fixed VHD, and computes the disk size that Azure accepts. */
-import { encodeRecord } from '../struct.ts';
+import { encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 export interface VhdOptions {

@@ -3,7 +3,7 @@
  * "Stream-Optimized Compressed Sparse Extents". Integers are little-endian. Offsets and sizes in the header
  * are in sectors.
  */
-import type { Layout } from '../struct.ts';
+import type { Layout } from '../../../runtime/base/formats/struct.ts';
 
 export const sectorSize = 512;
 export const grainSectors = 128;

@@ -3,7 +3,7 @@
  * the grains, which are compressed 64 KiB pieces of the disk. Each group of 512 grains is followed by its
  * table. The directory, the footer and the end marker come last. Grains of zeros are left out.
  */
-import { encodeRecord } from '../struct.ts';
+import { encodeRecord } from '../../../runtime/base/formats/struct.ts';
 import * as layout from './layout.ts';
 
 export interface VmdkOptions {

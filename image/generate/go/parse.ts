@@ -69,7 +69,11 @@ interface Position {
   readonly firstLine: number;
 }
 
-function parseFields(lines: readonly string[], scope: Scope, { file, firstLine }: Position): readonly GoField[] {
+function parseFields(
+  lines: readonly string[],
+  scope: Scope,
+  { file, firstLine }: Position,
+): readonly GoField[] {
   const fields: GoField[] = [];
   let comment: string[] = [];
   for (const [index, line] of lines.entries()) {

@@ -1,6 +1,7 @@
 /**
  * Converts Go's types to "type words": short names such as `string` or `[]int32`, which
- * `runtime/apiserver/schemas/types-file.ts` defines. Aliases are resolved, and names include their package.
+ * `runtime/kubernetes/api/schemas/types-file.ts` defines. Aliases are resolved, and names include their
+ * package.
  */
 import { BuildError } from '../../build-error.ts';
 import { builtin, type GoAlias, type GoPackage, type GoStruct, type GoType } from './declarations.ts';

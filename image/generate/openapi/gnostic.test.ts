@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { openApiV2, unpacked } from '../../../runtime/apiserver/schemas/openapi.ts';
-import { encodeSwagger } from '../../../runtime/apiserver/schemas/openapi-protobuf.ts';
+import { openApiV2, unpacked } from '../../../runtime/kubernetes/api/schemas/openapi.ts';
+import { encodeSwagger } from '../../../runtime/kubernetes/api/schemas/openapi-protobuf.ts';
 import { openCache } from '../../cache/cache.ts';
 import { parseProtos } from '../protobuf/read.ts';
 import { provideSources } from '../sources.ts';

@@ -1,6 +1,6 @@
 /** Checks the parts of the OpenAPI v3 documents that clients read. */
 import t from 'tap';
-import { openApiV3, unpacked } from '../../../runtime/apiserver/schemas/openapi.ts';
+import { openApiV3, unpacked } from '../../../runtime/kubernetes/api/schemas/openapi.ts';
 
 interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Record<string, unknown>>> };

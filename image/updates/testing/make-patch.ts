@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { UpdateFile } from '../../../runtime/updates/update-file.ts';
+import { UpdateFile } from '../../../runtime/machine/updates/update-file.ts';
 import { writePatch } from '../write-patch.ts';
 
 /**

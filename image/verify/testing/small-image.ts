@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import type { Partition } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { architectureOf } from '../../architecture.ts';
 import { buildEsp } from '../../boot/esp.ts';
 import { uefiFiles } from '../../boot/uefi.ts';
@@ -12,7 +13,6 @@ import { buildUki } from '../../boot/uki.ts';
 import type { Cache } from '../../cache/cache.ts';
 import { layOutDisk } from '../../disk/partitions.ts';
 import { writeDisk } from '../../disk/write-disk.ts';
-import type { Partition } from '../../formats/gpt/gpt.ts';
 import { openApt, updateLists } from '../../packages/apt.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
 import { resolvePackages } from '../../packages/resolve.ts';

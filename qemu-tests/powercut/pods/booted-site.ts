@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import path from 'node:path';
+import { Lab } from '../../../image/qemu/lab/lab.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { openImage } from '../../../image/qemu/machine/image.ts';
 import { copyOperatorKey, writeKubeconfig } from '../../kubectl-command.ts';
-import { Lab } from '../../lab/lab.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import { openImage } from '../../machine/image.ts';
 import { buildRecipe } from '../../trivet-command.ts';
 import type { Site } from './site.ts';
 

@@ -9,10 +9,14 @@ import http from 'node:http';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { pagePath, pagePattern, shopManifest } from '../../../runtime/node/local-copy/testing/shop.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import {
+  pagePath,
+  pagePattern,
+  shopManifest,
+} from '../../../runtime/kubernetes/node/local-copy/testing/shop.ts';
 import { seededRandom } from '../../../runtime/raft/testing/seeded-random.ts';
 import { kubectl } from '../../kubectl-command.ts';
-import { waitUntil } from '../../lab/wait.ts';
 import { openBootedSite } from './booted-site.ts';
 import { openLocalSite } from './local-site.ts';
 import { openRegistry } from './registry.ts';
@@ -81,7 +85,8 @@ export async function cutPods({
     await cutWithin(roundMilliseconds, 'a rollout');
     while (done < cuts && returns.length > 0 && random() < repeatedShare)
       await cutWithin(Math.min(...returns) * 1000, 'the recovery');
-    if ((await untilInOrder(site, round, cutMilliseconds)) !== page) throw new Error('the claim has lost its data');
+    if ((await untilInOrder(site, round, cutMilliseconds)) !== page)
+      throw new Error('the claim has lost its data');
     returns.push((Date.now() - cutMilliseconds) / 1000);
     say(`  all applications ran after ${returns.at(-1)?.toFixed(1)} s`);
     if (damage !== undefined) await untilRepairEvent(site, sinceMilliseconds);
@@ -120,7 +125,8 @@ async function untilRepairEvent(site: Site, sinceMilliseconds: number): Promise<
     );
     return (
       events.find(
-        ({ message, lastTimestamp }) => message.includes('discarded') && Date.parse(lastTimestamp) > sinceMilliseconds,
+        ({ message, lastTimestamp }) =>
+          message.includes('discarded') && Date.parse(lastTimestamp) > sinceMilliseconds,
       ) ?? null
     );
   });

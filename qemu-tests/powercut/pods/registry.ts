@@ -9,7 +9,7 @@ import http from 'node:http';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { gzipSync } from 'node:zlib';
-import { writeImage } from '../../../runtime/node/engine/testing/write-image.ts';
+import { writeImage } from '../../../runtime/kubernetes/node/engine/testing/write-image.ts';
 
 export interface Registry extends Disposable {
   /** Does not listen yet. */

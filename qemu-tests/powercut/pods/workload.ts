@@ -1,5 +1,5 @@
 /** The pods that start and stop in each round, beside the shop that must stay. Pure. */
-import type { Pod } from '../../../runtime/apiserver/schemas/generated/types/api-core-v1.ts';
+import type { Pod } from '../../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
 
 /** The values of the label `app`: the shop's pods, and those of the round. */
 const lastingApps = ['db', 'till', 'web'];
@@ -79,14 +79,18 @@ spec:
 }
 
 /**
- * Returns what is not in order yet; '' if exactly the round's pods are ready, and all Jobs are gone.
- * @param objects all pods and Jobs
- * @param sinceMilliseconds containers must have started after this time, because older statuses are from before the cut
+ * Returns what is not in order yet; '' if exactly the round's pods are ready, and all Jobs are gone. @param
+ * objects all pods and Jobs @param sinceMilliseconds containers must have started after this time, because
+ * older statuses are from before the cut
  */
 export function whatIsMissing(objects: readonly Pod[], round: number, sinceMilliseconds: number): string {
   const waiting = objects.filter(({ metadata, status }) => {
     const { ready, state } = status?.containerStatuses?.[0] ?? {};
-    return metadata?.deletionTimestamp || !ready || !(Date.parse(state?.running?.startedAt ?? '') > sinceMilliseconds);
+    return (
+      metadata?.deletionTimestamp ||
+      !ready ||
+      !(Date.parse(state?.running?.startedAt ?? '') > sinceMilliseconds)
+    );
   });
   if (waiting.length > 0)
     return waiting

@@ -18,14 +18,14 @@ import {
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { readGeometry } from '../../../image/formats/fat/used.ts';
-import { decodeTable, primarySectors } from '../../../image/formats/gpt/gpt.ts';
 import { splitSignature } from '../../../image/formats/pe/signature.ts';
+import { Machine } from '../../../image/qemu/machine/machine.ts';
 import { developmentKeys } from '../../../image/signing/development-keys.ts';
 import { signerOf } from '../../../image/signing/signer.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
+import { readGeometry } from '../../../runtime/base/formats/fat/used.ts';
+import { decodeTable, primarySectors } from '../../../runtime/base/formats/gpt/gpt.ts';
 import { seededRandom } from '../../../runtime/raft/testing/seeded-random.ts';
-import { Machine } from '../../machine/machine.ts';
 import type { Piece } from '../../powercut/disk-after-cut.ts';
 import { selectionsOf } from '../../powercut/every-cut.ts';
 import { sectorBytes } from '../../powercut/layout.ts';

@@ -5,14 +5,14 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { freePorts } from '../../../image/qemu/lab/free-ports.ts';
+import { askInfo, askStatus } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import type { ClusterStatus } from '../../../runtime/admin/protocol.ts';
+import { provideOperatorKey } from '../../../runtime/cluster/operator/operator-key.ts';
 import type { ConfigReport } from '../../../runtime/config/explain.ts';
-import { provideOperatorKey } from '../../../runtime/operator/operator-key.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
-import { freePorts } from '../../lab/free-ports.ts';
-import { askInfo, askStatus } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import type { Machine } from '../../machine/machine.ts';
 import { trivet } from '../../trivet-command.ts';
 import { formingLimitSeconds, runMtools, stageImage, stageLab, withBootFiles } from '../testing/stage.ts';
 

@@ -5,9 +5,9 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { askInfo, waitForCluster } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import { askInfo, waitForCluster } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
 import {
   aloneRecipe,
   formingLimitSeconds,

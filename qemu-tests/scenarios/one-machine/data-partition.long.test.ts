@@ -1,12 +1,18 @@
 /** Tests the data partition after a factory reset, after damage, and on a larger disk. */
 import t from 'tap';
-import { sectorSize } from '../../../image/formats/gpt/layout.ts';
+import {
+  findPartition,
+  growDisk,
+  offsetOf,
+  readDisk,
+  wipeDisk,
+} from '../../../image/qemu/lab/disk-surgery.ts';
+import { askInfo, getKey, putKey, waitForCluster } from '../../../image/qemu/lab/observe.ts';
+import { startCluster } from '../../../image/qemu/lab/saved-machines.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import type { ResetAnswer } from '../../../runtime/admin/protocol.ts';
-import { findPartition, growDisk, offsetOf, readDisk, wipeDisk } from '../../lab/disk-surgery.ts';
-import { askInfo, getKey, putKey, waitForCluster } from '../../lab/observe.ts';
-import { startCluster } from '../../lab/saved-machines.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import type { Machine } from '../../machine/machine.ts';
+import { sectorSize } from '../../../runtime/base/formats/gpt/layout.ts';
 import {
   aloneRecipe,
   formingLimitSeconds,

@@ -7,10 +7,10 @@ import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { readStatus, waitForCluster } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { OwnTime } from '../../../image/qemu/machine/own-time.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import { readStatus, waitForCluster } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import { OwnTime } from '../../machine/own-time.ts';
 import { trivet } from '../../trivet-command.ts';
 import { fillDisk, greedyPod, smallClaim, webPage } from '../testing/greedy-pods.ts';
 import {

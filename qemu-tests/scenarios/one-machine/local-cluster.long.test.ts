@@ -7,8 +7,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { checkout } from '../../../image/checkout.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
 import { prepareCluster } from '../../../image/up/prepare-cluster.ts';
-import { waitUntil } from '../../lab/wait.ts';
 import { addStockDebian, runIn, waitForShell } from '../testing/foreign-machine.ts';
 import { aloneRecipe, formingLimitSeconds, stageImage, stageLab } from '../testing/stage.ts';
 
@@ -41,7 +41,7 @@ checkMachine('/mnt');
 await startCluster(${JSON.stringify({ ...plan, directory: '/mnt/cluster' })});`,
 );
 const archive = path.join(lab.directory, 'up.tar.gz');
-const sources = ['package.json', 'image', 'runtime/private-host', 'runtime/message-of.ts'];
+const sources = ['package.json', 'image', 'runtime/base/private-host', 'runtime/base/message-of.ts'];
 execFileSync('tar', [
   '-c',
   '-I',

@@ -1,9 +1,9 @@
 /** A machine with version 0.2.0 and a claim takes the current version, falls back, and takes it again. */
 import path from 'node:path';
 import t from 'tap';
-import { version } from '../../../runtime/version.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { version } from '../../../runtime/base/version.ts';
 import { copyOperatorKey } from '../../kubectl-command.ts';
-import { waitUntil } from '../../lab/wait.ts';
 import { waitForSystem } from '../../rollback/cell.ts';
 import { readBuildReport, trivet } from '../../trivet-command.ts';
 import { buildSecondRelease, needsHistory } from '../testing/released-image.ts';

@@ -10,11 +10,11 @@ import t, { type Test } from 'tap';
 import { openCache } from '../../../image/cache/cache.ts';
 import { splitSignature } from '../../../image/formats/pe/signature.ts';
 import { toolsFor } from '../../../image/inspect/boot-partition.ts';
+import { askInfo } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { openImage } from '../../../image/qemu/machine/image.ts';
+import { Machine } from '../../../image/qemu/machine/machine.ts';
 import { runTool } from '../../../image/tools/tools.ts';
-import { askInfo } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import { openImage } from '../../machine/image.ts';
-import { Machine } from '../../machine/machine.ts';
 import { buildRecipe, trivet } from '../../trivet-command.ts';
 import { recipe, stageImage, waitForConsole } from '../testing/stage.ts';
 

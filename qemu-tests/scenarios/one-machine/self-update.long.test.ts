@@ -4,11 +4,11 @@
  */
 import t from 'tap';
 import { version as ownVersion } from '../../../image/checkout.ts';
+import { getKey, putKey, waitForCluster } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { openImage } from '../../../image/qemu/machine/image.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import type { RolloutAnswer, SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { getKey, putKey, waitForCluster } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import { openImage } from '../../machine/image.ts';
-import type { Machine } from '../../machine/machine.ts';
 import { buildRecipe } from '../../trivet-command.ts';
 import { formingLimitSeconds, stageLab } from '../testing/stage.ts';
 import { openUpdateSource } from '../testing/update-source.ts';

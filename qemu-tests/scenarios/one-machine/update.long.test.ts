@@ -5,10 +5,10 @@
  */
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { askInfo, putKey, readStatus, waitForCluster } from '../../../image/qemu/lab/observe.ts';
+import { startCluster } from '../../../image/qemu/lab/saved-machines.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../../runtime/admin/protocol.ts';
-import { askInfo, putKey, readStatus, waitForCluster } from '../../lab/observe.ts';
-import { startCluster } from '../../lab/saved-machines.ts';
-import type { Machine } from '../../machine/machine.ts';
 import { copyDisk, runCell, waitForSystem } from '../../rollback/cell.ts';
 import { buildSubject, imageOf, installUpdate, makeMachine } from '../../rollback/subject.ts';
 import {

@@ -1,11 +1,11 @@
 /** Tests the Kubernetes API of the machines with kubectl on the host, as an operator does. */
 import path from 'node:path';
 import type { Test } from 'tap';
+import type { Gateway } from '../../../image/qemu/lab/gateway.ts';
+import type { Lab } from '../../../image/qemu/lab/lab.ts';
+import { waitForHa } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
-import type { Gateway } from '../../lab/gateway.ts';
-import type { Lab } from '../../lab/lab.ts';
-import { waitForHa } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
 import { repairLimitSeconds } from './stage.ts';
 
 /**

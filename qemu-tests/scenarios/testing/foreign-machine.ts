@@ -5,10 +5,10 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import type { Lab } from '../../../image/qemu/lab/lab.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import { makeStockDebian } from '../../bench/stock-debian.ts';
-import type { Lab } from '../../lab/lab.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import type { Machine } from '../../machine/machine.ts';
 
 const guest = (name: string): string => path.join(import.meta.dirname, 'guest', name);
 const unit = 'test-shell.service';

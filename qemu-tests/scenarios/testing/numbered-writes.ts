@@ -1,8 +1,9 @@
 /** Writes numbered keys to the datastore all the time, and finds acknowledged keys that are missing later. */
+
+import { putKey } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import type { KeyValue } from '../../../runtime/admin/protocol.ts';
-import { putKey } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import type { Machine } from '../../machine/machine.ts';
 import { RetryingClient } from './retrying-client.ts';
 
 const pauseMilliseconds = 3_000;

@@ -1,9 +1,9 @@
 /** Cuts the power of random machines at random moments. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { askStatus } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import { pick, type Random } from '../../../runtime/raft/testing/seeded-random.ts';
-import { askStatus } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import type { Machine } from '../../machine/machine.ts';
 
 export interface PowerLossOptions {
   readonly count: number;

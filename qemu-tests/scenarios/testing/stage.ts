@@ -4,11 +4,11 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
-import { Lab, type LabOptions } from '../../lab/lab.ts';
-import { getKey } from '../../lab/observe.ts';
-import { waitUntil } from '../../lab/wait.ts';
-import { type BootImage, openImage } from '../../machine/image.ts';
-import type { Machine } from '../../machine/machine.ts';
+import { Lab, type LabOptions } from '../../../image/qemu/lab/lab.ts';
+import { getKey } from '../../../image/qemu/lab/observe.ts';
+import { waitUntil } from '../../../image/qemu/lab/wait.ts';
+import { type BootImage, openImage } from '../../../image/qemu/machine/image.ts';
+import type { Machine } from '../../../image/qemu/machine/machine.ts';
 import { buildRecipe, readBuildReport } from '../../trivet-command.ts';
 
 export const recipe = 'recipes/cloud-x86_64.yaml';

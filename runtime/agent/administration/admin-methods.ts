@@ -7,14 +7,14 @@ import type { ClusterStatus, KeyValue } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { certificateParams } from '../../cluster/certificates/requests.ts';
-import { enrolmentActionParams } from '../../cluster/enrolment/desk.ts';
+import { enrolmentActionParams } from '../../cluster/enrolment/handler.ts';
 import { tokenParams } from '../../cluster/enrolment/tokens.ts';
 import type { Identity } from '../../cluster/identity.ts';
 import { apiKeysParams } from '../../cluster/keys/api-key-rotation.ts';
 import { type RemoveParams, removeParams } from '../../cluster/members/removal.ts';
 import { userKeys } from '../../cluster/members/roster.ts';
 import { settingsParams } from '../../cluster/settings.ts';
-import { voucherParams } from '../../cluster/vouchers/desk.ts';
+import { voucherParams } from '../../cluster/vouchers/handler.ts';
 import {
   type Change,
   prefixEnd,

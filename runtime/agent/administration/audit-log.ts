@@ -1,6 +1,6 @@
 /** Logs what operators do from other machines, without the values that they send. */
 import type { AdminCall } from '../../admin/server.ts';
-import type { Log } from '../../logging/log.ts';
+import type { Log } from '../../base/logging/log.ts';
 
 /** These requests are not logged, because one command sends many of them. */
 const repeated: readonly string[] = ['ping', 'backup.piece', 'restore.piece'];

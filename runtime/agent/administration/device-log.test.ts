@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { JournalOptions } from '../../journal/read-journal.ts';
+import type { JournalOptions } from '../../machine/journal/read-journal.ts';
 import { answerLogs, type DeviceLogOptions } from './device-log.ts';
 
 t.test('answerLogs reads the journal on a device, and elsewhere says where the log is', async (t) => {

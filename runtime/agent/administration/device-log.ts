@@ -7,19 +7,19 @@ import path from 'node:path';
 import * as z from 'zod';
 import type { LogsAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
-import { installPaths } from '../../install/places.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { installPaths } from '../../machine/install/paths.ts';
 import {
   cursorPattern,
   type LogUnit,
   logUnits,
   type ReadJournal,
   readJournal,
-} from '../../journal/read-journal.ts';
-import { type Saving, saveRegularly } from '../../journal/save-regularly.ts';
-import { presentBoot, SavedLog } from '../../journal/saved-log.ts';
-import type { Log } from '../../logging/log.ts';
-import { messageOf } from '../../message-of.ts';
-import { devicePaths } from '../../updates/device.ts';
+} from '../../machine/journal/read-journal.ts';
+import { type Saving, saveRegularly } from '../../machine/journal/save-regularly.ts';
+import { presentBoot, SavedLog } from '../../machine/journal/saved-log.ts';
+import { devicePaths } from '../../machine/updates/device.ts';
 
 const units = Object.keys(logUnits) as [LogUnit];
 const logsParams = z.object({

@@ -1,8 +1,8 @@
 /** Describes a node and its machine (`node.info`). */
 import { totalmem, uptime } from 'node:os';
 import type { NodeInfo } from '../../admin/protocol.ts';
+import { version } from '../../base/version.ts';
 import { readAvailableMemory } from '../../cluster/members/load.ts';
-import { version } from '../../version.ts';
 
 export function describeNode({ id, name }: { readonly id: string; readonly name: string }): NodeInfo {
   return {

@@ -2,7 +2,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { type ConfigReport, configWarnings } from '../../config/explain.ts';
-import { makeDevice } from '../../updates/testing/update.ts';
+import { makeDevice } from '../../machine/updates/testing/update.ts';
 import { SystemMethods } from './system-methods.ts';
 
 const status: ClusterStatus = {

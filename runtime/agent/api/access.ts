@@ -3,24 +3,32 @@
  * and the access rules in its store.
  */
 import { randomBytes, type X509Certificate } from 'node:crypto';
-import { readBoundObjects } from '../../apiserver/access/bound-reads.ts';
-import { refuseEscalation } from '../../apiserver/access/refuse-escalation.ts';
-import { accessHandlers } from '../../apiserver/access/special-handlers.ts';
-import { legacyClaims, legacyIssuer } from '../../apiserver/authentication/account-claims.ts';
+import type { Log } from '../../base/logging/log.ts';
+import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
+import type { Config } from '../../config/schema.ts';
+import type { Store } from '../../datastore/store.ts';
+import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { readBoundObjects } from '../../kubernetes/apiserver/access/bound-reads.ts';
+import { refuseEscalation } from '../../kubernetes/apiserver/access/refuse-escalation.ts';
+import { accessHandlers } from '../../kubernetes/apiserver/access/special-handlers.ts';
+import { legacyClaims, legacyIssuer } from '../../kubernetes/apiserver/authentication/account-claims.ts';
 import {
   type AuthenticationOptions,
   authenticate,
   authenticateToken,
   firstOf,
   type Identity,
-} from '../../apiserver/authentication/authenticate.ts';
-import { bootstrapTokens } from '../../apiserver/authentication/bootstrap-token.ts';
-import type { CertificateTrust } from '../../apiserver/authentication/client-certificate.ts';
-import { readProxyHeaders, usualProxyHeaders } from '../../apiserver/authentication/front-proxy.ts';
-import { readHeaders } from '../../apiserver/authentication/headers.ts';
-import { readToken, signToken } from '../../apiserver/authentication/jwt.ts';
-import { serviceAccountTokens } from '../../apiserver/authentication/service-account-token.ts';
-import { cachedTokens } from '../../apiserver/authentication/token-cache.ts';
+} from '../../kubernetes/apiserver/authentication/authenticate.ts';
+import { bootstrapTokens } from '../../kubernetes/apiserver/authentication/bootstrap-token.ts';
+import type { CertificateTrust } from '../../kubernetes/apiserver/authentication/client-certificate.ts';
+import {
+  readProxyHeaders,
+  usualProxyHeaders,
+} from '../../kubernetes/apiserver/authentication/front-proxy.ts';
+import { readHeaders } from '../../kubernetes/apiserver/authentication/headers.ts';
+import { readToken, signToken } from '../../kubernetes/apiserver/authentication/jwt.ts';
+import { serviceAccountTokens } from '../../kubernetes/apiserver/authentication/service-account-token.ts';
+import { cachedTokens } from '../../kubernetes/apiserver/authentication/token-cache.ts';
 import {
   type IssuerDocument,
   issuerDocuments,
@@ -29,25 +37,20 @@ import {
   readVerificationKeys,
   type SigningKey,
   type VerificationKey,
-} from '../../apiserver/authentication/token-keys.ts';
-import { type Authorizer, allowMasters, anyOf } from '../../apiserver/authorization/authorizer.ts';
-import { nodeRole } from '../../apiserver/authorization/default-roles/component-roles.ts';
-import { nodeAuthorizer } from '../../apiserver/authorization/node-authorizer.ts';
-import { createNodeGraph } from '../../apiserver/authorization/node-graph.ts';
-import { rbacAuthorizer } from '../../apiserver/authorization/rbac.ts';
-import { createRbacIndex, type RbacKind } from '../../apiserver/authorization/rbac-index.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import type { SpecialHandlers } from '../../apiserver/handlers/special.ts';
-import type { WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
-import type { Access } from '../../apiserver/http/api-server.ts';
-import type { HttpRequest } from '../../apiserver/http/exchange.ts';
-import type { Registry } from '../../apiserver/schemas/registry.ts';
-import { type MirrorHandlers, mirrorObjects } from '../../apiserver/storage/mirror.ts';
-import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
-import type { Config } from '../../config/schema.ts';
-import type { AccountTokens } from '../../controllers/service-accounts/token-secrets.ts';
-import type { Store } from '../../datastore/store.ts';
-import type { Log } from '../../logging/log.ts';
+} from '../../kubernetes/apiserver/authentication/token-keys.ts';
+import { type Authorizer, allowMasters, anyOf } from '../../kubernetes/apiserver/authorization/authorizer.ts';
+import { nodeRole } from '../../kubernetes/apiserver/authorization/default-roles/component-roles.ts';
+import { nodeAuthorizer } from '../../kubernetes/apiserver/authorization/node-authorizer.ts';
+import { createNodeGraph } from '../../kubernetes/apiserver/authorization/node-graph.ts';
+import { rbacAuthorizer } from '../../kubernetes/apiserver/authorization/rbac.ts';
+import { createRbacIndex, type RbacKind } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
+import type { WriteDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import type { SpecialHandlers } from '../../kubernetes/apiserver/handlers/special.ts';
+import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
+import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
+import { type MirrorHandlers, mirrorObjects } from '../../kubernetes/apiserver/storage/mirror.ts';
+import type { AccountTokens } from '../../kubernetes/controllers/service-accounts/token-secrets.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { openApiAdmission } from './admission.ts';
 import { clientTrust, nodeIdOfClient, nodeUser } from './clients.ts';

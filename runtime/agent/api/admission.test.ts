@@ -5,19 +5,19 @@ import {
   patching,
   type Review,
   serveHooks,
-} from '../../apiserver/admission/testing/serve-hooks.ts';
-import { allowMasters } from '../../apiserver/authorization/authorizer.ts';
-import { noAdmission } from '../../apiserver/handlers/admission.ts';
-import { openKinds } from '../../apiserver/handlers/kinds.ts';
-import { realDependencies } from '../../apiserver/handlers/surroundings.ts';
-import { registry } from '../../apiserver/handlers/testing/open-kind.ts';
-import type { Access } from '../../apiserver/http/api-server.ts';
-import { openServer } from '../../apiserver/http/testing/open-server.ts';
-import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
-import { podConnections } from '../../node/connections/pod-connections.ts';
-import { convertStored } from '../../resources/convert.ts';
-import { strategyOf } from '../../resources/strategies.ts';
-import { subresources } from '../../subresources/all.ts';
+} from '../../kubernetes/apiserver/admission/testing/serve-hooks.ts';
+import { allowMasters } from '../../kubernetes/apiserver/authorization/authorizer.ts';
+import { noAdmission } from '../../kubernetes/apiserver/handlers/admission.ts';
+import { realDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
+import { openKinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { registry } from '../../kubernetes/apiserver/handlers/testing/open-kind.ts';
+import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
+import { openServer } from '../../kubernetes/apiserver/http/testing/open-server.ts';
+import { convertStored } from '../../kubernetes/apiserver/kinds/convert.ts';
+import { strategyOf } from '../../kubernetes/apiserver/kinds/strategies.ts';
+import { builtInGroupVersions } from '../../kubernetes/apiserver/resources/built-in.ts';
+import { subresources } from '../../kubernetes/apiserver/subresources/all.ts';
+import { podConnections } from '../../kubernetes/node/connections/pod-connections.ts';
 import { openApiAdmission } from './admission.ts';
 
 const me = { name: 'me', uid: '', groups: ['system:masters'], extra: {} };

@@ -3,19 +3,23 @@
  * services.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { openAdmission } from '../../apiserver/admission/open-admission.ts';
-import type { Plugin } from '../../apiserver/admission/plugin.ts';
-import type { FindParams } from '../../apiserver/admission/policies/params.ts';
-import type { QuotaStore } from '../../apiserver/admission/resource-quota.ts';
-import type { Authorizer } from '../../apiserver/authorization/authorizer.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { normalized, normalizeObject, storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
-import type { WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
-import type { Access } from '../../apiserver/http/api-server.ts';
-import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import type { Resource } from '../../apiserver/resources/resource.ts';
-import type { Registry } from '../../apiserver/schemas/registry.ts';
 import type { Store } from '../../datastore/store.ts';
+import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { openAdmission } from '../../kubernetes/apiserver/admission/open-admission.ts';
+import type { Plugin } from '../../kubernetes/apiserver/admission/plugin.ts';
+import type { FindParams } from '../../kubernetes/apiserver/admission/policies/params.ts';
+import type { QuotaStore } from '../../kubernetes/apiserver/admission/resource-quota.ts';
+import type { Authorizer } from '../../kubernetes/apiserver/authorization/authorizer.ts';
+import type { WriteDependencies } from '../../kubernetes/apiserver/handlers/dependencies.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import {
+  normalized,
+  normalizeObject,
+  storageKeyOf,
+} from '../../kubernetes/apiserver/handlers/served-kind.ts';
+import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
+import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
 

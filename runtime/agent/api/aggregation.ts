@@ -2,14 +2,18 @@
  * Connects this node to the extension API servers, which serve other API groups. Also provides the
  * certificates with which these servers can verify requests from this node.
  */
-import { checkService } from '../../apiserver/aggregation/check-service.ts';
-import { type Aggregation, openAggregation } from '../../apiserver/aggregation/open-aggregation.ts';
-import { readRemoteService } from '../../apiserver/aggregation/remote-services.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
+
 import { type ApiKeys, proxyName } from '../../cluster/keys/api-keys.ts';
-import type { ControllersOptions } from '../../controllers/start-controllers.ts';
 import type { Store } from '../../datastore/store.ts';
+import { checkService } from '../../kubernetes/apiserver/aggregation/check-service.ts';
+import {
+  type Aggregation,
+  openAggregation,
+} from '../../kubernetes/apiserver/aggregation/open-aggregation.ts';
+import { readRemoteService } from '../../kubernetes/apiserver/aggregation/remote-services.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { builtInGroupVersions } from '../../kubernetes/apiserver/resources/built-in.ts';
+import type { ControllersOptions } from '../../kubernetes/controllers/start-controllers.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { resolveServices } from './service-addresses.ts';
 

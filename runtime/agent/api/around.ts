@@ -1,26 +1,26 @@
 /** Wraps each request from the network in metrics, the audit (if it is configured) and flow control. */
 import { statfsSync } from 'node:fs';
 import path from 'node:path';
-import { type Audit, openAudit } from '../../apiserver/audit/open-audit.ts';
-import { aroundRequests } from '../../apiserver/flow-control/around-requests.ts';
-import { type FlowControl, openFlowControl } from '../../apiserver/flow-control/flow-control.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { type Around, nested } from '../../apiserver/http/around.ts';
-import { measureFlows } from '../../apiserver/metrics/flow-measures.ts';
-import { type Metric, openCounter } from '../../apiserver/metrics/measures.ts';
-import { measureRequests } from '../../apiserver/metrics/request-measures.ts';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import type { RequestInfo } from '../../apiserver/request/request-info.ts';
-import type {
-  FlowSchema,
-  PriorityLevelConfiguration,
-} from '../../apiserver/schemas/generated/types/api-flowcontrol-v1.ts';
-import type { Registry } from '../../apiserver/schemas/registry.ts';
-import { type MirrorHandlers, mirrorObjects } from '../../apiserver/storage/mirror.ts';
+import type { Log } from '../../base/logging/log.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Log } from '../../logging/log.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type {
+  FlowSchema,
+  PriorityLevelConfiguration,
+} from '../../kubernetes/api/schemas/generated/types/api-flowcontrol-v1.ts';
+import type { Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { type Audit, openAudit } from '../../kubernetes/apiserver/audit/open-audit.ts';
+import { aroundRequests } from '../../kubernetes/apiserver/flow-control/around-requests.ts';
+import { type FlowControl, openFlowControl } from '../../kubernetes/apiserver/flow-control/flow-control.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { type Around, nested } from '../../kubernetes/apiserver/http/around.ts';
+import { measureFlows } from '../../kubernetes/apiserver/metrics/flow-metrics.ts';
+import { type Metric, openCounter } from '../../kubernetes/apiserver/metrics/metric-types.ts';
+import { measureRequests } from '../../kubernetes/apiserver/metrics/request-metrics.ts';
+import type { RequestInfo } from '../../kubernetes/apiserver/request/request-info.ts';
+import { type MirrorHandlers, mirrorObjects } from '../../kubernetes/apiserver/storage/mirror.ts';
 import { limitAuditSize } from './audit-size.ts';
 
 export interface ApiMiddlewareOptions {
@@ -77,7 +77,10 @@ export function openApiMiddleware(options: ApiMiddlewareOptions): {
   };
 }
 
-function auditOf({ config, registry, log, nowMilliseconds }: ApiMiddlewareOptions, onEvent: () => void): Audit | null {
+function auditOf(
+  { config, registry, log, nowMilliseconds }: ApiMiddlewareOptions,
+  onEvent: () => void,
+): Audit | null {
   const { audit } = config.api;
   if (audit === undefined) return null;
   const { policy } = audit;
@@ -145,7 +148,8 @@ function countObjects(store: Store, kinds: Kinds): (info: RequestInfo) => number
     const prefix = kinds.resource(info)?.storage?.prefix;
     if (prefix === undefined) return null;
     const last = known.get(prefix);
-    if (last !== undefined && performance.now() - last.atMilliseconds < recountMilliseconds) return last.count;
+    if (last !== undefined && performance.now() - last.atMilliseconds < recountMilliseconds)
+      return last.count;
     const next = { count: last?.count ?? null, atMilliseconds: performance.now() };
     known.set(prefix, next);
     const key = Buffer.from(prefix);

@@ -2,7 +2,7 @@
  * The identities of the processes in the leader election of the controllers. Each identity contains the
  * node's ID.
  */
-import type { Member } from '../../controllers/nodes/watch-nodes.ts';
+import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 
 /** @param uid differs after each start of the process */
 export function candidateIdentity(nodeId: string, uid: string): string {

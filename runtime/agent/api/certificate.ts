@@ -8,12 +8,12 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import path from 'node:path';
-import type { ServerCertificate } from '../../apiserver/http/listener.ts';
+import { writeFileDurably } from '../../base/files/durable.ts';
+import type { Log } from '../../base/logging/log.ts';
 import { apiAddresses } from '../../cluster/certificates/api-names.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
-import { type CertificateSigner, SigningRefused } from '../../controllers/certificates/signer.ts';
-import { writeFileDurably } from '../../files/durable.ts';
-import type { Log } from '../../logging/log.ts';
+import type { ServerCertificate } from '../../kubernetes/apiserver/http/listener.ts';
+import { type CertificateSigner, SigningRefused } from '../../kubernetes/controllers/certificates/signer.ts';
 import { type Credentials, isIssuedBy, nodeIdOf, splitBundle } from '../../peers/trust.ts';
 
 export interface OwnNames {

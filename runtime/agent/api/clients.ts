@@ -3,9 +3,9 @@
  * are in the configuration, nodes of the cluster, and others with a certificate from the cluster's CA.
  */
 import { X509Certificate } from 'node:crypto';
-import type { CertificateTrust } from '../../apiserver/authentication/client-certificate.ts';
-import { groups, type UserInfo } from '../../apiserver/authentication/user.ts';
-import { type Credentials, validateCertificate, splitBundle } from '../../peers/trust.ts';
+import { groups, type UserInfo } from '../../kubernetes/api/user.ts';
+import type { CertificateTrust } from '../../kubernetes/apiserver/authentication/client-certificate.ts';
+import { type Credentials, splitBundle, validateCertificate } from '../../peers/trust.ts';
 
 /** @param operatorKeys in DER (SPKI) as Base64 */
 export function clientTrust(

@@ -3,14 +3,14 @@
  * scheduler with the controllers of workloads.
  */
 import { setTimeout as pause } from 'node:timers/promises';
-import { serveComponentStatuses } from '../../apiserver/component-statuses/component-statuses.ts';
-import { checkLease } from '../../apiserver/component-statuses/lease-check.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
-import type { SpecialHandlers } from '../../apiserver/handlers/special.ts';
-import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import type { Resource } from '../../apiserver/resources/resource.ts';
 import type { ExclusiveLease } from '../../datastore/exclusive-lease.ts';
+import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import { serveComponentStatuses } from '../../kubernetes/apiserver/component-statuses/component-statuses.ts';
+import { checkLease } from '../../kubernetes/apiserver/component-statuses/lease-check.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { storageKeyOf } from '../../kubernetes/apiserver/handlers/served-kind.ts';
+import type { SpecialHandlers } from '../../kubernetes/apiserver/handlers/special.ts';
+import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 
 export interface ComponentsOptions {
   readonly kinds: Kinds;

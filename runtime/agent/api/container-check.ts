@@ -3,9 +3,9 @@
  * containers.
  */
 import type { Config } from '../../config/schema.ts';
-import { openCriClient } from '../../node/engine/cri-client.ts';
-import type { RunningNode } from '../../node/start-node.ts';
-import { tryContainer } from '../../node/try-container.ts';
+import { openCriClient } from '../../kubernetes/node/engine/cri-client.ts';
+import type { RunningNode } from '../../kubernetes/node/start-node.ts';
+import { tryContainer } from '../../kubernetes/node/try-container.ts';
 
 export interface CheckedNode {
   readonly node: RunningNode | null;

@@ -1,6 +1,6 @@
 import t from 'tap';
-import type { HttpRequest } from '../../apiserver/http/exchange.ts';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
+import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import { logRefusedCredentials } from './credential-log.ts';
 
 function open() {

@@ -2,8 +2,9 @@
  * Logs why the Kubernetes API refuses a credential, for example because a certificate has expired. The client
  * only gets the status 401, so this log is the only place with the reason.
  */
-import type { Access } from '../../apiserver/http/api-server.ts';
-import type { Log } from '../../logging/log.ts';
+
+import type { Log } from '../../base/logging/log.ts';
+import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
 
 /** Each reason is logged at most once in this interval. */
 const repeatMilliseconds = 60_000;
@@ -28,7 +29,8 @@ export function logRefusedCredentials(
   return async (request) => {
     const identity = await authenticate(request);
     if (identity.kind !== 'refused') return identity;
-    for (const [key, atMilliseconds] of logged) if (now() - atMilliseconds >= repeatMilliseconds) logged.delete(key);
+    for (const [key, atMilliseconds] of logged)
+      if (now() - atMilliseconds >= repeatMilliseconds) logged.delete(key);
     const reason = identity.why.slice(0, maxReasonCharacters);
     // Reasons that differ only in numbers, such as times, count as the same.
     const key = reason.replace(/\d+/g, '0');

@@ -2,20 +2,24 @@
  * Passes requests on to the API server of another member, for example for the log of a pod that runs there.
  * This node presents its own certificate, and passes the user's name in headers, as a front proxy does.
  */
-import { passRequest } from '../../apiserver/aggregation/proxy.ts';
-import type { RemoteService } from '../../apiserver/aggregation/remote-services.ts';
-import { openServiceCaller, type ServiceCaller } from '../../apiserver/aggregation/service-caller.ts';
-import type { UserInfo } from '../../apiserver/authentication/user.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
-import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
-import { decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import { numberAt } from '../../apiserver/objects/read-path.ts';
-import { forwardedHeaders, headersToPassOn } from '../../apiserver/outgoing/pass-on.ts';
-import type { Resource } from '../../apiserver/resources/resource.ts';
-import { ApiError } from '../../apiserver/status.ts';
-import { messageOf } from '../../message-of.ts';
-import { endpointHeader } from '../../node/connections/choose-endpoint.ts';
+
+import { messageOf } from '../../base/message-of.ts';
+import { decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import { numberAt } from '../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import type { UserInfo } from '../../kubernetes/api/user.ts';
+import { passRequest } from '../../kubernetes/apiserver/aggregation/proxy.ts';
+import type { RemoteService } from '../../kubernetes/apiserver/aggregation/remote-services.ts';
+import {
+  openServiceCaller,
+  type ServiceCaller,
+} from '../../kubernetes/apiserver/aggregation/service-caller.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { storageKeyOf } from '../../kubernetes/apiserver/handlers/served-kind.ts';
+import type { HttpAnswer, HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
+import { forwardedHeaders, headersToPassOn } from '../../kubernetes/apiserver/outgoing/pass-on.ts';
+import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { endpointHeader } from '../../kubernetes/node/connections/choose-endpoint.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
 export interface Forwarding {

@@ -2,7 +2,7 @@
  * The answer to `/version`. Clients use the minor version to decide which features they can use.
  * (k8s.io/apimachinery/pkg/version)
  */
-import { commit, version } from '../../version.ts';
+import { commit, version } from '../../base/version.ts';
 
 /** The version of the definitions from which the schemas are generated. */
 const kubernetes = '1.32.3';

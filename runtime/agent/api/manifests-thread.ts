@@ -2,10 +2,11 @@
  * Fetches sources of manifests on a thread that ends after each fetch. So a large source does not block the
  * API, and its memory is freed. Only one thread runs at a time.
  */
-import type * as fetching from '../../manifests/fetch/fetch-source.ts';
-import type { FetchOutcome, FetchRequest, FetchSource } from '../../manifests/fetch/fetched.ts';
-import { messageOf } from '../../message-of.ts';
-import { JobThread } from '../../threads/job-thread.ts';
+
+import { messageOf } from '../../base/message-of.ts';
+import { JobThread } from '../../base/threads/job-thread.ts';
+import type * as fetching from '../../components/manifests/fetch/fetch-source.ts';
+import type { FetchOutcome, FetchRequest, FetchSource } from '../../components/manifests/fetch/fetched.ts';
 import { startWorker } from '../core/start-worker.ts';
 
 /** A fetch that takes longer than this is aborted, because the other sources wait for it. */

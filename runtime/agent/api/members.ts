@@ -4,13 +4,13 @@
  */
 import { isIP } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
 import { correctionOf } from '../../cluster/agreed-time.ts';
-import { addressIn, serviceNumbers } from '../../cluster-network.ts';
-import type { KubernetesService } from '../../controllers/bootstrap/kubernetes-service.ts';
-import type { Member } from '../../controllers/nodes/watch-nodes.ts';
+import type { RolloutCluster } from '../../components/rollout/run-rollout.ts';
+import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
+import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 import { nodeAddresses } from '../../peers/node-addresses.ts';
-import type { RolloutCluster } from '../../rollout/run-rollout.ts';
 import type { ObservedMember } from './node-observation.ts';
 
 /**

@@ -2,11 +2,12 @@
  * Collects the metrics that `/metrics` of this node shows: the counters of the API server, the number of
  * stored objects, and the state of the store.
  */
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import type { Metric } from '../../apiserver/metrics/measures.ts';
-import { measureObjects, measureStore } from '../../apiserver/metrics/store-measures.ts';
-import { type WriteMetrics, writeMetrics } from '../../apiserver/metrics/write-measures.ts';
+
 import type { Store } from '../../datastore/store.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import type { Metric } from '../../kubernetes/apiserver/metrics/metric-types.ts';
+import { measureObjects, measureStore } from '../../kubernetes/apiserver/metrics/store-metrics.ts';
+import { type WriteMetrics, writeMetrics } from '../../kubernetes/apiserver/metrics/write-metrics.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 
 export function openApiMetrics(store: Store, kinds: Kinds, counted: readonly Metric[]): WriteMetrics {

@@ -11,9 +11,9 @@ import type {
   CountedResources,
   NodeObservation,
   ObservedCondition,
-} from '../../controllers/nodes/node-object.ts';
-import { type MachineState, readMachineState } from '../../node/pressure/machine-state.ts';
-import { diskShortage, memoryShortage, processShortage } from '../../node/pressure/shortage.ts';
+} from '../../kubernetes/controllers/nodes/node-object.ts';
+import { type MachineState, readMachineState } from '../../kubernetes/node/pressure/machine-state.ts';
+import { diskShortage, memoryShortage, processShortage } from '../../kubernetes/node/pressure/shortage.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 import { measureCapacity, planAllocatable } from './node-resources.ts';
 

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { quantitiesOf } from '../../controllers/nodes/node-object.ts';
+import { quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
 import { measureCapacity, planAllocatable, readHugePages } from './node-resources.ts';
 
 const capacity = { cpus: 4, memoryBytes: 4 * 2 ** 30, storageBytes: 10 * 2 ** 30, pods: 110 };

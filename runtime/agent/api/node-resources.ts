@@ -2,10 +2,10 @@
 import { existsSync, readdirSync, readFileSync, statfsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { canonicalQuantity } from '../../apiserver/schemas/quantity.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
-import type { NodeCapacity } from '../../controllers/nodes/node-object.ts';
-import { bytesOf, milliOf } from '../../node/container/resources.ts';
+import { canonicalQuantity } from '../../kubernetes/api/schemas/quantity.ts';
+import type { NodeCapacity } from '../../kubernetes/controllers/nodes/node-object.ts';
+import { bytesOf, milliOf } from '../../kubernetes/node/container/resources.ts';
 
 /** As in a kubelet's default configuration. */
 const defaultMaxPods = 110;

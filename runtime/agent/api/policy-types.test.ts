@@ -1,8 +1,8 @@
 /** Tests the type errors in the status of a policy, with the controller and a real store. */
 import t from 'tap';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import { resources } from '../../controllers/client/places.ts';
-import { openCluster, runControllers } from '../../controllers/testing/open-cluster.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { openCluster, runControllers } from '../../kubernetes/controllers/testing/open-cluster.ts';
 import { until } from '../../testing/until.ts';
 import { policyChecker } from './policy-types.ts';
 

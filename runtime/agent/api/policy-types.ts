@@ -2,22 +2,23 @@
  * Checks the expressions of a policy against the types of the kinds that the policy is for. The types of
  * built-in kinds come from the registry. The types of custom kinds come from the schema in their definition.
  */
-import { typeOfApiType } from '../../apiserver/admission/expressions/kind-type.ts';
-import type { Type } from '../../apiserver/cel/types.ts';
-import { typeOfSchema } from '../../apiserver/custom-resources/rules/schema-type.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import type { Resource } from '../../apiserver/resources/resource.ts';
-import type { ValidatingAdmissionPolicy } from '../../apiserver/schemas/generated/types/api-admissionregistration-v1.ts';
-import type { CustomResourceDefinition } from '../../apiserver/schemas/generated/types/apiextensions-v1.ts';
-import type { ApiType, GroupVersionKind, Registry } from '../../apiserver/schemas/registry.ts';
-import type { CheckPolicy } from '../../controllers/admission-policies/check-policies.ts';
+
+import { decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ValidatingAdmissionPolicy } from '../../kubernetes/api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type { CustomResourceDefinition } from '../../kubernetes/api/schemas/generated/types/apiextensions-v1.ts';
+import type { ApiType, GroupVersionKind, Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { typeOfApiType } from '../../kubernetes/apiserver/admission/expressions/kind-type.ts';
+import type { Type } from '../../kubernetes/apiserver/cel/types.ts';
+import { typeOfSchema } from '../../kubernetes/apiserver/custom-resources/rules/schema-type.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
 import {
   checkPolicyTypes,
   type KindsOf,
   kindsOfPolicy,
   type SeenKind,
-} from '../../resources/admissionregistration/policy-types.ts';
+} from '../../kubernetes/apiserver/kinds/admissionregistration/policy-types.ts';
+import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import type { CheckPolicy } from '../../kubernetes/controllers/admission-policies/check-policies.ts';
 
 /**
  * The returned function rejects if the CustomResourceDefinition of a custom kind cannot be read. A definition

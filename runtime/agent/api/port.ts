@@ -6,8 +6,8 @@ import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
-import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
-import type { Listener, ServerCertificate } from '../../apiserver/http/listener.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
@@ -16,11 +16,11 @@ import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { editionSettings } from '../../config/editions.ts';
 import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Log } from '../../logging/log.ts';
-import { messageOf } from '../../message-of.ts';
+import type { HttpAnswer, HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
+import type { Listener, ServerCertificate } from '../../kubernetes/apiserver/http/listener.ts';
+import type { ContainerCheck } from '../../machine/updates/health.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { Credentials } from '../../peers/trust.ts';
-import type { ContainerCheck } from '../../updates/health.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
@@ -164,7 +164,7 @@ export class ApiPort {
 
   /** Answers an operator's request about the updates of the cluster. Rejects with `AdminRefusal`. */
   async serveRollout(params: Readonly<Record<string, unknown>>): Promise<RolloutAnswer> {
-    const { rolloutParams } = await import('../../rollout/requests.ts');
+    const { rolloutParams } = await import('../../components/rollout/requests.ts');
     const checked = rolloutParams.safeParse(params);
     if (!checked.success) throw new AdminRefusal('invalid', 'action: this version does not know the request');
     if (this.#running === null)
@@ -225,7 +225,7 @@ export class ApiPort {
   }
 
   async #open(certificate: ServerCertificate): Promise<Listener | null> {
-    const { openListener } = await import('../../apiserver/http/listener.ts');
+    const { openListener } = await import('../../kubernetes/apiserver/http/listener.ts');
     const { address, port } = this.#config.api;
     let quietUntil = 0;
     const onEvicted = (client: string): void => {

@@ -2,11 +2,11 @@
  * The external sources of API users that the configuration names: OpenID Connect providers and front proxies.
  */
 import { X509Certificate } from 'node:crypto';
-import type { FrontProxyTrust } from '../../apiserver/authentication/authenticate.ts';
-import { oidcTokens } from '../../apiserver/authentication/oidc.ts';
-import { fetchFrom, providerKeys } from '../../apiserver/authentication/oidc-provider.ts';
-import type { TokenAuthenticator } from '../../apiserver/authentication/token-authenticator.ts';
 import type { Config } from '../../config/schema.ts';
+import type { FrontProxyTrust } from '../../kubernetes/apiserver/authentication/authenticate.ts';
+import { oidcTokens } from '../../kubernetes/apiserver/authentication/oidc.ts';
+import { fetchFrom, providerKeys } from '../../kubernetes/apiserver/authentication/oidc-provider.ts';
+import type { TokenAuthenticator } from '../../kubernetes/apiserver/authentication/token-authenticator.ts';
 import { splitBundle } from '../../peers/trust.ts';
 
 /** @param ownAudiences the audiences for which this server accepts tokens */

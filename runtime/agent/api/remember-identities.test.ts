@@ -1,6 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import t from 'tap';
-import type { HttpRequest, RequestHeaders } from '../../apiserver/http/exchange.ts';
+import type { HttpRequest, RequestHeaders } from '../../kubernetes/apiserver/http/exchange.ts';
 import { rememberIdentities } from './remember-identities.ts';
 
 function open() {

@@ -3,8 +3,8 @@
  * longer than the rest of a request. Requests that carry another credential are always checked.
  */
 import type { X509Certificate } from 'node:crypto';
-import type { Identity } from '../../apiserver/authentication/authenticate.ts';
-import type { HttpRequest } from '../../apiserver/http/exchange.ts';
+import type { Identity } from '../../kubernetes/apiserver/authentication/authenticate.ts';
+import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 
 export type Identify = (request: HttpRequest) => Promise<Identity>;
 
@@ -30,9 +30,14 @@ export function rememberIdentities(identify: Identify, options: RememberOptions)
     if (certificates.length === 0 || hasOtherCredential(request)) return identify(request);
     const [authorities, nowMilliseconds] = [options.authorities(), options.nowMilliseconds()];
     const known = remembered.get(certificates);
-    if (known?.authorities === authorities && nowMilliseconds < known.untilMilliseconds) return known.identity;
+    if (known?.authorities === authorities && nowMilliseconds < known.untilMilliseconds)
+      return known.identity;
     const identity = identify(request);
-    remembered.set(certificates, { identity, authorities, untilMilliseconds: nowMilliseconds + rememberedMilliseconds });
+    remembered.set(certificates, {
+      identity,
+      authorities,
+      untilMilliseconds: nowMilliseconds + rememberedMilliseconds,
+    });
     identity.catch(() => remembered.delete(certificates));
     return identity;
   };

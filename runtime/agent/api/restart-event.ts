@@ -1,8 +1,9 @@
 /** Gives the Node an event after an unplanned restart. The API may be away for long after a power cut. */
-import { ApiError } from '../../apiserver/status.ts';
-import type { ApiClient } from '../../controllers/client/api-client.ts';
-import { resources } from '../../controllers/client/places.ts';
-import { type Clock, pause, timeOf } from '../../controllers/machinery/clock.ts';
+
+import { type Clock, pause, timeOf } from '../../base/clock.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 
 export interface RestartEventOptions {
   readonly client: Pick<ApiClient, 'create'>;

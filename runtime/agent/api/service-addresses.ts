@@ -3,12 +3,12 @@
  * because not every node can route to the service's own address. (k8s.io/apiserver/pkg/util/proxy)
  */
 
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { storageKeyOf } from '../../apiserver/handlers/served-kind.ts';
-import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import { listAt, numberAt, objectAt, stringAt, stringsAt } from '../../apiserver/objects/read-path.ts';
-import type { ResolveService } from '../../apiserver/outgoing/ask-webhook.ts';
-import type { Resource } from '../../apiserver/resources/resource.ts';
+import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, numberAt, objectAt, stringAt, stringsAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { storageKeyOf } from '../../kubernetes/apiserver/handlers/served-kind.ts';
+import type { ResolveService } from '../../kubernetes/apiserver/outgoing/ask-webhook.ts';
+import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 
 const services = { group: '', version: 'v1', resource: 'services' };
 const slices = { group: 'discovery.k8s.io', version: 'v1', resource: 'endpointslices' };

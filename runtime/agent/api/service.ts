@@ -4,53 +4,59 @@
  */
 
 import type { RolloutAnswer } from '../../admin/protocol.ts';
-import { webhookCaller } from '../../apiserver/custom-resources/conversion/call-webhook.ts';
-import { openCustomKinds } from '../../apiserver/custom-resources/custom-kinds.ts';
-import { settleDefinitions } from '../../apiserver/custom-resources/settle-definitions.ts';
-import { openKinds } from '../../apiserver/handlers/kinds.ts';
-import { realDependencies, type WriteDependencies } from '../../apiserver/handlers/surroundings.ts';
-import { type ApiServer, apiServer } from '../../apiserver/http/api-server.ts';
-import type { HealthCheck } from '../../apiserver/http/health-routes.ts';
-import { measureAccess } from '../../apiserver/metrics/access-measures.ts';
-import { measureHealth } from '../../apiserver/metrics/health-measures.ts';
-import { measureQueues } from '../../apiserver/metrics/queue-measures.ts';
-import { writeMetrics } from '../../apiserver/metrics/write-measures.ts';
-import { builtInGroupVersions } from '../../apiserver/resources/built-in.ts';
-import { readGenerated, typesFile } from '../../apiserver/schemas/generated-files.ts';
-import { Registry } from '../../apiserver/schemas/registry.ts';
-import { ApiError } from '../../apiserver/status.ts';
-import { encryptingStore } from '../../apiserver/storage/encryption/encrypting-store.ts';
-import { keepEncrypted } from '../../apiserver/storage/encryption/keep-encrypted.ts';
+import { realClock, timeOf } from '../../base/clock.ts';
+import { type AddressRange, readAddressRange } from '../../base/cluster-network.ts';
+import type { Log } from '../../base/logging/log.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { leaderLeases } from '../../cluster/members/features.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
-import { type AddressRange, readAddressRange } from '../../cluster-network.ts';
+import { openManifests } from '../../components/manifests/open-manifests.ts';
+import type { RolloutParams } from '../../components/rollout/requests.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import { reportUnreachable } from '../../controllers/api-services/report-unreachable.ts';
-import type { CertificateSigner } from '../../controllers/certificates/signer.ts';
-import { apiClient } from '../../controllers/client/api-client.ts';
-import { realClock, timeOf } from '../../controllers/machinery/clock.ts';
-import { startNodeAgentApi } from '../../controllers/nodes/own-node.ts';
-import { masterUser } from '../../controllers/open-context.ts';
-import { startControllers } from '../../controllers/start-controllers.ts';
-import { startWorkloads } from '../../controllers/start-workloads.ts';
 import { realClock as storeClock } from '../../datastore/clock.ts';
 import { compactHistory } from '../../datastore/etcd/compact-history.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
 import { openExclusiveLease } from '../../datastore/exclusive-lease.ts';
 import type { Store } from '../../datastore/store.ts';
-import { logUnits } from '../../journal/read-journal.ts';
-import type { Log } from '../../logging/log.ts';
-import { openManifests } from '../../manifests/open-manifests.ts';
-import { type AgentPagesOptions, answerAgentPage } from '../../node/connections/agent-pages.ts';
-import { type PodConnectionsOptions, podConnections } from '../../node/connections/pod-connections.ts';
-import { proxies } from '../../node/connections/proxies.ts';
+import { readGenerated, typesFile } from '../../kubernetes/api/schemas/generated-files.ts';
+import { Registry } from '../../kubernetes/api/schemas/registry.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import { webhookCaller } from '../../kubernetes/apiserver/custom-resources/conversion/call-webhook.ts';
+import { openCustomKinds } from '../../kubernetes/apiserver/custom-resources/custom-kinds.ts';
+import { settleDefinitions } from '../../kubernetes/apiserver/custom-resources/settle-definitions.ts';
+import {
+  realDependencies,
+  type WriteDependencies,
+} from '../../kubernetes/apiserver/handlers/dependencies.ts';
+import { openKinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { type ApiServer, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import type { HealthCheck } from '../../kubernetes/apiserver/http/health-routes.ts';
+import { convertStored } from '../../kubernetes/apiserver/kinds/convert.ts';
+import { strategiesIn } from '../../kubernetes/apiserver/kinds/strategies.ts';
+import { measureAccess } from '../../kubernetes/apiserver/metrics/access-metrics.ts';
+import { measureHealth } from '../../kubernetes/apiserver/metrics/health-metrics.ts';
+import { measureQueues } from '../../kubernetes/apiserver/metrics/queue-metrics.ts';
+import { writeMetrics } from '../../kubernetes/apiserver/metrics/write-metrics.ts';
+import { builtInGroupVersions } from '../../kubernetes/apiserver/resources/built-in.ts';
+import { encryptingStore } from '../../kubernetes/apiserver/storage/encryption/encrypting-store.ts';
+import { keepEncrypted } from '../../kubernetes/apiserver/storage/encryption/keep-encrypted.ts';
+import { subresources } from '../../kubernetes/apiserver/subresources/all.ts';
+import { apiClient } from '../../kubernetes/client/api-client.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
+import { reportUnreachable } from '../../kubernetes/controllers/api-services/report-unreachable.ts';
+import type { CertificateSigner } from '../../kubernetes/controllers/certificates/signer.ts';
+import { startNodeAgentApi } from '../../kubernetes/controllers/nodes/own-node.ts';
+import { startControllers } from '../../kubernetes/controllers/start-controllers.ts';
+import { startWorkloads } from '../../kubernetes/controllers/start-workloads.ts';
+import { type AgentPagesOptions, answerAgentPage } from '../../kubernetes/node/connections/agent-pages.ts';
+import {
+  type PodConnectionsOptions,
+  podConnections,
+} from '../../kubernetes/node/connections/pod-connections.ts';
+import { proxies } from '../../kubernetes/node/connections/proxies.ts';
+import { runScheduler } from '../../kubernetes/scheduler/run-scheduler.ts';
+import { logUnits } from '../../machine/journal/read-journal.ts';
 import type { Credentials } from '../../peers/trust.ts';
-import { convertStored } from '../../resources/convert.ts';
-import { strategiesIn } from '../../resources/strategies.ts';
-import type { RolloutParams } from '../../rollout/requests.ts';
-import { runScheduler } from '../../scheduler/run-scheduler.ts';
-import { subresources } from '../../subresources/all.ts';
 import { answerLogs } from '../administration/device-log.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 import { explainRestart, readBoot } from '../unplanned-restart.ts';

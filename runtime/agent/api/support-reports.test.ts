@@ -1,5 +1,5 @@
 import t from 'tap';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import { supportReport } from './support-reports.ts';
 
 function report(part: string, items: readonly object[], next = ''): Promise<string> {

@@ -1,15 +1,15 @@
 /** Writes the parts of the support bundle about workloads: pods, nodes, events, disk use and memory use. */
 import { AdminRefusal } from '../../admin/server.ts';
-import type { ApiObject } from '../../apiserver/objects/object-bytes.ts';
-import type { Event, Node, Pod } from '../../apiserver/schemas/generated/types/api-core-v1.ts';
-import { stringifyJson } from '../../apiserver/schemas/json-text.ts';
-import type { ApiClient } from '../../controllers/client/api-client.ts';
-import { type ResourceName, resources } from '../../controllers/client/places.ts';
-import { readDiskSpace } from '../../files/disk-space.ts';
-import { messageOf } from '../../message-of.ts';
-import { readKernelFile } from '../../node/pressure/kernel-files.ts';
-import type { UseReports } from '../../node/pressure/resource-use.ts';
-import { mebibytes } from '../../node/pressure/shortage.ts';
+import { readDiskSpace } from '../../base/files/disk-space.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Event, Node, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { type ResourceName, resources } from '../../kubernetes/client/object-ref.ts';
+import { readKernelFile } from '../../kubernetes/node/pressure/kernel-files.ts';
+import type { UseReports } from '../../kubernetes/node/pressure/resource-use.ts';
+import { mebibytes } from '../../kubernetes/node/pressure/shortage.ts';
 import { within } from './within.ts';
 
 export interface SupportSources {

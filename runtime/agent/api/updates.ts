@@ -1,24 +1,28 @@
-/** This node's part in the updates of the cluster (`runtime/rollout/`). */
+/** This node's part in the updates of the cluster (`runtime/components/rollout/`). */
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
-import type { ApiServer } from '../../apiserver/http/api-server.ts';
-import type { HttpAnswer } from '../../apiserver/http/exchange.ts';
+import type { Clock } from '../../base/clock.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { openInstaller } from '../../components/rollout/install-turn.ts';
+import { startOwnMachine } from '../../components/rollout/own-machine.ts';
+import { type RolloutParams, readWarnings, serveRollout } from '../../components/rollout/requests.ts';
+import {
+  type RolloutCluster,
+  type RolloutSettings,
+  runRollout,
+} from '../../components/rollout/run-rollout.ts';
+import { openSharedUpdate, serveSharedUpdate } from '../../components/rollout/shared-update.ts';
+import { readSource } from '../../components/rollout/source.ts';
+import { factsIn, type SourceFacts } from '../../components/rollout/system-facts.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import { resources } from '../../controllers/client/places.ts';
-import type { ControllerContext } from '../../controllers/controller-context.ts';
-import type { Clock } from '../../controllers/machinery/clock.ts';
-import { type ClientOptions, clientAs, masterUser } from '../../controllers/open-context.ts';
-import type { Log } from '../../logging/log.ts';
-import { openInstaller } from '../../rollout/install-turn.ts';
-import { startOwnMachine } from '../../rollout/own-machine.ts';
-import { type RolloutParams, readWarnings, serveRollout } from '../../rollout/requests.ts';
-import { type RolloutCluster, type RolloutSettings, runRollout } from '../../rollout/run-rollout.ts';
-import { openSharedUpdate, serveSharedUpdate } from '../../rollout/shared-update.ts';
-import { readSource } from '../../rollout/source.ts';
-import { factsIn, type SourceFacts } from '../../rollout/system-facts.ts';
-import { devicePaths, type ImageFacts, readImageFacts } from '../../updates/device.ts';
-import { readSystemStatus } from '../../updates/status.ts';
+import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import type { HttpAnswer } from '../../kubernetes/apiserver/http/exchange.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { type ClientOptions, clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { devicePaths, type ImageFacts, readImageFacts } from '../../machine/updates/device.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
 import type { ApiSettings } from '../core/core-protocol.ts';
 
 export interface UpdatesOptions {

@@ -20,8 +20,8 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
   },
   manifests: async (port) => {
     resetPriority();
-    const { runJobs } = await import('../../threads/jobs.ts');
-    runJobs(port, () => import('../../manifests/fetch/fetch-source.ts'));
+    const { runJobs } = await import('../../base/threads/jobs.ts');
+    runJobs(port, () => import('../../components/manifests/fetch/fetch-source.ts'));
   },
   core: async (port) => {
     raisePriority();

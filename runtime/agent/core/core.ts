@@ -6,6 +6,9 @@
 
 import type { ClusterStatus, OperatorHello } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
+import { makeDirectoryDurably } from '../../base/files/durable.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { version } from '../../base/version.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import { type DataDirectoryLock, lockDataDirectory } from '../../cluster/data-directory-lock.ts';
 import { Candidates } from '../../cluster/discovery/candidates.ts';
@@ -27,8 +30,6 @@ import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
 import { type Store, StoreError } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
-import { makeDirectoryDurably } from '../../files/durable.ts';
-import type { Log } from '../../logging/log.ts';
 import { addressForOthers, plainAddress } from '../../peers/address-book.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { openPeerPort, type PeerPort } from '../../peers/listener.ts';
@@ -36,9 +37,8 @@ import { RpcError, serveRpc } from '../../peers/rpc.ts';
 import { deriveSecretKeys, type SecretKeys } from '../../peers/secret.ts';
 import { parseToken, tokenIdOf } from '../../peers/token.ts';
 import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
-import { version } from '../../version.ts';
 import type { AdminTarget, Formation } from '../administration/admin-methods.ts';
-import { openOperatorListener } from '../administration/operator-door.ts';
+import { openOperatorListener } from '../administration/operator-listener.ts';
 import { followSuccessor, startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
 import type { ClusterRequest } from '../member/member-requests.ts';
@@ -247,7 +247,8 @@ export class Core implements AdminTarget {
     this.#peerPort = await openPeerPort(config.peers, (name) => this.#findKey(name), {
       onRaft: (socket, peer) =>
         this.#member ? this.#member.listener.acceptRaft(socket, peer) : socket.destroy(),
-      onRpc: (socket, peer) => (this.#member ? this.#member.listener.acceptRpc(socket, peer) : socket.destroy()),
+      onRpc: (socket, peer) =>
+        this.#member ? this.#member.listener.acceptRpc(socket, peer) : socket.destroy(),
       onEnrolment: (socket, name) => {
         const from = { remoteAddress: socket.remoteAddress ?? '', tokenId: tokenIdOf(name) };
         serveRpc(socket, strangerFrameLimitBytes, (method, params) =>

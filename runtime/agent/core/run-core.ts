@@ -1,10 +1,10 @@
 /** Starts the core on its thread, and passes it the requests of the main thread. */
 import type { MessagePort } from 'node:worker_threads';
 import { AdminRefusal } from '../../admin/server.ts';
+import { createLog } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
 import { serveCore } from '../../datastore/core-port.ts';
-import { createLog } from '../../logging/log.ts';
-import { messageOf } from '../../message-of.ts';
 import { answerAdmin } from '../administration/admin-methods.ts';
 import { Core } from './core.ts';
 import type { FromCore, ToCore } from './core-protocol.ts';

@@ -4,7 +4,7 @@
  */
 import path from 'node:path';
 import { type MessagePort, Worker } from 'node:worker_threads';
-import { isPackaged } from '../../version.ts';
+import { isPackaged } from '../../base/version.ts';
 
 /** The entry points of worker threads. Each has its own bundle (`image/binary/bundle.ts`). */
 const sources = { 'core-thread': './core-thread.ts', 'watchdog-thread': '../watchdog-thread.ts' } as const;

@@ -3,12 +3,12 @@
  * because the plugins read the same objects again and again.
  */
 
-import { type ReadResource, type Reads, readResources } from '../../apiserver/admission/reads.ts';
-import type { Kinds } from '../../apiserver/handlers/kinds.ts';
-import { type ApiObject, decodeFromStore } from '../../apiserver/objects/object-bytes.ts';
-import { type Mirror, mirrorObjects } from '../../apiserver/storage/mirror.ts';
-import { ObjectStore } from '../../apiserver/storage/object-store.ts';
 import type { Store } from '../../datastore/store.ts';
+import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
+import { type ReadResource, type Reads, readResources } from '../../kubernetes/apiserver/admission/reads.ts';
+import type { Kinds } from '../../kubernetes/apiserver/handlers/kinds.ts';
+import { type Mirror, mirrorObjects } from '../../kubernetes/apiserver/storage/mirror.ts';
+import { ObjectStore } from '../../kubernetes/apiserver/storage/object-store.ts';
 
 export interface StoredReads extends Reads {
   readonly close: () => void;

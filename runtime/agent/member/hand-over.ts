@@ -3,11 +3,12 @@
  * caught up. (A standby is a member that copies the data without voting.) The time for the hand-over is
  * limited, because a node that was told to stop must stop.
  */
+
+import type { Log } from '../../base/logging/log.ts';
 import { chooseHeir } from '../../cluster/heir.ts';
 import type { LeaderDuties } from '../../cluster/leader-duties.ts';
 import type { Reporter } from '../../cluster/members/reporter.ts';
 import type { Replica } from '../../datastore/replica.ts';
-import type { Log } from '../../logging/log.ts';
 import type { NodeId, RaftStatus } from '../../raft/types.ts';
 
 export interface HandOverParts {

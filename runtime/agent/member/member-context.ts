@@ -1,8 +1,11 @@
 /** Creates the objects that all modules of a member node share. */
+
+import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { version } from '../../base/version.ts';
 import type { AddressKeeper } from '../../cluster/address-keeper.ts';
 import type { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
 import { ClusterClock } from '../../cluster/cluster-clock.ts';
-import { whyClosed } from '../../cluster/enrolment/desk.ts';
+import { whyClosed } from '../../cluster/enrolment/handler.ts';
 import { EnrolmentKeeper } from '../../cluster/enrolment/key.ts';
 import { hasLiveTokens } from '../../cluster/enrolment/tokens.ts';
 import { SealingKeeper } from '../../cluster/keys/sealing-key.ts';
@@ -16,11 +19,9 @@ import type { Replica } from '../../datastore/replica.ts';
 import type { ReplicatedCore } from '../../datastore/replicated-core.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { StorageThread } from '../../datastore/storage-thread.ts';
-import type { BackgroundFiles } from '../../files/background-files.ts';
 import type { PeerGate } from '../../peers/gate.ts';
 import type { RaftLinks } from '../../peers/raft-links.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
-import { version } from '../../version.ts';
 import type { MemberNodeOptions } from './member-options.ts';
 import { watchTrial } from './trial.ts';
 

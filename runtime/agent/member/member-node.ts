@@ -4,6 +4,9 @@
  */
 
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { BackgroundFiles } from '../../base/files/background-files.ts';
+import { makeDirectoryDurably } from '../../base/files/durable.ts';
+import { version } from '../../base/version.ts';
 import { openAddressKeeper } from '../../cluster/address-keeper.ts';
 import { RenewableCredentials } from '../../cluster/certificates/renewable-credentials.ts';
 import { Renewer } from '../../cluster/certificates/renewer.ts';
@@ -30,19 +33,16 @@ import type { StateView } from '../../datastore/state-machine/reading.ts';
 import { StorageThread } from '../../datastore/storage-thread.ts';
 import type { Store, StoreMember } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
-import { BackgroundFiles } from '../../files/background-files.ts';
-import { makeDirectoryDurably } from '../../files/durable.ts';
 import { type Copy, InstanceGuard } from '../../peers/instances.ts';
 import { RaftLinks } from '../../peers/raft-links.ts';
 import { RpcLinks } from '../../peers/rpc-links.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
 import type { NodeId } from '../../raft/types.ts';
-import { version } from '../../version.ts';
 import { type LogEnd, planRecovery, type RecoveryPlan } from '../administration/recovery-plan.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { handOver } from './hand-over.ts';
 import { type MemberParts, openMemberContext } from './member-context.ts';
-import { MemberListener } from './member-door.ts';
+import { MemberListener } from './member-listener.ts';
 import type { MemberNodeOptions } from './member-options.ts';
 import { logEndOf, MemberRequests } from './member-requests.ts';
 import { OwnAddress } from './own-address.ts';

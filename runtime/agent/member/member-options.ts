@@ -1,5 +1,6 @@
 /** The options of a member node. */
 
+import type { Log } from '../../base/logging/log.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
 import type { Candidates } from '../../cluster/discovery/candidates.ts';
 import type { EnrolAnswer } from '../../cluster/enrolment/enrolment.ts';
@@ -10,7 +11,6 @@ import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { LiveSettings } from '../../cluster/settings-keeper.ts';
 import type { ConfigInForce, Settings } from '../../config/cluster-settings.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Log } from '../../logging/log.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
 import type { Credentials } from '../../peers/trust.ts';
 

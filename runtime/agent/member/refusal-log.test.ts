@@ -1,5 +1,5 @@
 import t from 'tap';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
 import { RefusalLog } from './refusal-log.ts';
 
 t.test('RefusalLog counts wrong secrets, and logs each address at most once a minute', async (t) => {

@@ -2,7 +2,7 @@
  * Logs refused connections to the peer port. Each kind of refusal is logged at most once a minute for each
  * address. The number of remembered addresses is limited.
  */
-import type { Log } from '../../logging/log.ts';
+import type { Log } from '../../base/logging/log.ts';
 import type { RefusalKind } from '../../peers/listener.ts';
 
 const repeatMilliseconds = 60_000;

@@ -5,7 +5,7 @@
  */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
-import { encryptedMarker } from '../../apiserver/storage/encryption/value-cipher.ts';
+import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
 import { sealText } from '../../cluster/certificates/authority.ts';
 import type { CertificateThread } from '../../cluster/certificates/thread.ts';
 import { editionToKeep } from '../../cluster/edition-record.ts';
@@ -16,6 +16,7 @@ import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
 import { rangesToKeep } from '../../cluster/network/ranges-record.ts';
+import type { Voucher } from '../../cluster/vouchers/format/voucher.ts';
 import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
 import { realDependencies } from '../../datastore/clock.ts';
 import { openLogStorage } from '../../datastore/log/log-storage.ts';
@@ -23,10 +24,9 @@ import { storagePaths } from '../../datastore/state-files.ts';
 import { countValues, renewState } from '../../datastore/state-machine/renewal.ts';
 import { openStateMachine } from '../../datastore/state-machine/state-machine.ts';
 import { openForReading } from '../../datastore/state-machine/tables.ts';
-import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../files/durable.ts';
+import { encryptedMarker } from '../../kubernetes/apiserver/storage/encryption/value-cipher.ts';
 import { decodeConfiguration } from '../../raft/configuration.ts';
 import type { NodeId } from '../../raft/types.ts';
-import type { Voucher } from '../../vouchers/voucher.ts';
 import { setAside } from '../data-directory.ts';
 
 const files = (dataDirectory: string) => {

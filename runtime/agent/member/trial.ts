@@ -2,7 +2,7 @@
  * Finds out whether this machine's version is on trial. After an update, the new version is on trial until it
  * has proved its health. If the trial fails, the previous version runs again.
  */
-import { readSystemStatus } from '../../updates/status.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
 
 const lookEveryMilliseconds = 10_000;
 

@@ -6,14 +6,14 @@ import { createHash, type Hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import * as z from 'zod';
 import { AdminRefusal } from '../../admin/server.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { version } from '../../base/version.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { openFromBackup, sealForBackup } from '../../cluster/keys/backup-keys.ts';
 import { readPredecessors } from '../../cluster/members/roster.ts';
 import { StoreError } from '../../datastore/store.ts';
 import type { OpenedSnapshot } from '../../datastore/store-core.ts';
-import { messageOf } from '../../message-of.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
-import { version } from '../../version.ts';
 import type { MemberNode } from './member-node.ts';
 import { beginRenewal, copyOwnState, countEncrypted, prepareRenewal } from './renewal.ts';
 

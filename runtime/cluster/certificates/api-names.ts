@@ -1,5 +1,5 @@
 /** The names and addresses that every node's certificate for the Kubernetes API has. */
-import { addressIn, serviceNumbers, usualRanges } from '../../cluster-network.ts';
+import { addressIn, serviceNumbers, usualRanges } from '../../base/cluster-network.ts';
 
 /**
  * Every node's certificate has these names, because addresses alone are unreliable: a node's addresses may

@@ -43,7 +43,9 @@ t.test(
       reason: /another cluster/,
     });
     const stranger = await createCertificateAuthority('shop', clusterId);
-    t.match(validateCertificate(x509, { ...own, caCertificate: stranger.certificate }), { kind: 'untrusted' });
+    t.match(validateCertificate(x509, { ...own, caCertificate: stranger.certificate }), {
+      kind: 'untrusted',
+    });
     t.match(validateCertificate(undefined, own), { kind: 'untrusted', reason: /no certificate/ });
   },
 );

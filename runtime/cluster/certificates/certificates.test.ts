@@ -3,7 +3,7 @@ import { generateKeyPairSync, webcrypto, X509Certificate } from 'node:crypto';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import t, { type Test } from 'tap';
-import { validateCertificate, nodeIdOf, nodeUri } from '../../peers/trust.ts';
+import { nodeIdOf, nodeUri, validateCertificate } from '../../peers/trust.ts';
 import {
   createCertificateAuthority,
   createServingRequest,

@@ -4,8 +4,8 @@
  * the process.
  */
 import type { MessagePort, Worker } from 'node:worker_threads';
-import { JobThread } from '../../threads/job-thread.ts';
-import { runJobs } from '../../threads/jobs.ts';
+import { JobThread } from '../../base/threads/job-thread.ts';
+import { runJobs } from '../../base/threads/jobs.ts';
 import type * as certificates from './certificates.ts';
 
 /** Runs the functions of `certificates.ts` on the other thread, by their names. */

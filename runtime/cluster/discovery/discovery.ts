@@ -4,8 +4,8 @@
  */
 
 import net from 'node:net';
+import type { Log } from '../../base/logging/log.ts';
 import type { Config } from '../../config/schema.ts';
-import type { Log } from '../../logging/log.ts';
 import { defaultPeerPort, parseEndpoint } from '../../peers/address-book.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { Announcement } from './announcement.ts';

@@ -1,5 +1,6 @@
 /**
- * Tests multicast DNS with real sockets on loopback. For IPv6, see `runtime/process-faults/moves.test.ts`.
+ * Tests multicast DNS with real sockets on loopback. For IPv6, see
+ * `runtime/tests/process-faults/moves.test.ts`.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { decode, encode, type Packet } from 'dns-packet';

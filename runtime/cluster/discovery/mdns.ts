@@ -5,7 +5,7 @@
  * packet instead. The links are checked every second, so a new address is announced at once.
  */
 import { networkInterfaces } from 'node:os';
-import { machineInterfaces } from '../../cluster-network.ts';
+import { machineInterfaces } from '../../base/cluster-network.ts';
 import {
   type Announcement,
   encodeAnnouncement,

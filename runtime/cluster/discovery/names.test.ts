@@ -1,6 +1,6 @@
 import type { Answer } from 'dns-packet';
 import t, { type Test } from 'tap';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
 import { until } from '../../testing/until.ts';
 import type { HintSource } from './hints.ts';

@@ -4,7 +4,7 @@
  * changed.
  */
 
-import type { Log } from '../../logging/log.ts';
+import type { Log } from '../../base/logging/log.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import type { Hint, HintSource } from './hints.ts';
 import type { LookupAnswer, NameLookup, ServiceTarget } from './name-lookup.ts';

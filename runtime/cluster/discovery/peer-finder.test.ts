@@ -3,7 +3,7 @@
 import { once } from 'node:events';
 import net from 'node:net';
 import t, { type Test } from 'tap';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
 import { AddressBook } from '../../peers/address-book.ts';
 import type { Endpoint } from '../../peers/endpoint.ts';
 import { createInstance } from '../../peers/instances.ts';

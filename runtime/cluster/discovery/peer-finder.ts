@@ -4,7 +4,7 @@
  * identity with its certificate. So a wrong or hostile endpoint costs only an attempt.
  */
 
-import type { Log } from '../../logging/log.ts';
+import type { Log } from '../../base/logging/log.ts';
 import type { AddressBook } from '../../peers/address-book.ts';
 import { alpn } from '../../peers/alpn.ts';
 import { dialMember } from '../../peers/dial.ts';

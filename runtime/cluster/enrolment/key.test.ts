@@ -2,10 +2,10 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { createLog } from '../../base/logging/log.ts';
 import { enrolmentKeyFile } from '../../config/member-file.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
-import { createLog } from '../../logging/log.ts';
 import { deriveSecretKeys, type SecretKeys } from '../../peers/secret.ts';
 import { EnrolmentKeeper, loadEnrolmentKey } from './key.ts';
 

@@ -5,11 +5,11 @@
  * membership because of damaged data can then enrol again.
  */
 import * as z from 'zod';
+import { readTextIfPresent, wipeFile, writeFileDurably } from '../../base/files/durable.ts';
+import type { Log } from '../../base/logging/log.ts';
 import { enrolmentKeyFile } from '../../config/member-file.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
-import { readTextIfPresent, wipeFile, writeFileDurably } from '../../files/durable.ts';
-import type { Log } from '../../logging/log.ts';
 import { type SecretKeys, secretIdentity } from '../../peers/secret.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import type { SealingKeeper } from '../keys/sealing-key.ts';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { cleanSerial } from '../../vouchers/clean-serial.ts';
+import { cleanSerial } from '../vouchers/format/clean-serial.ts';
 
 t.test('cleanSerial accepts serial numbers, and removes zero bytes and line breaks', async (t) => {
   t.equal(

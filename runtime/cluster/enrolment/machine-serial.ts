@@ -3,7 +3,7 @@
  * number is genuine.
  */
 import { readFileSync } from 'node:fs';
-import { cleanSerial } from '../../vouchers/clean-serial.ts';
+import { cleanSerial } from '../vouchers/format/clean-serial.ts';
 
 /** The first file with a usable serial number counts. */
 const sources = ['/sys/class/dmi/id/product_serial', '/proc/device-tree/serial-number'] as const;

@@ -5,8 +5,8 @@
  * name.
  */
 
-import type { Log } from '../../logging/log.ts';
-import { messageOf } from '../../message-of.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { plainAddress } from '../../peers/address-book.ts';
 import { DialError } from '../../peers/dial.ts';
 import { type Endpoint, formatEndpoint } from '../../peers/endpoint.ts';

@@ -1,11 +1,11 @@
 /** Creates the membership of a blank machine when it starts a cluster, or when a member admits it. */
 import { randomBytes } from 'node:crypto';
-import type { Voucher } from '../../vouchers/voucher.ts';
 import type { CertificateThread } from '../certificates/thread.ts';
 import type { EnrolAnswer } from '../enrolment/enrolment.ts';
 import type { Identity } from '../identity.ts';
 import { createSealingKey } from '../keys/sealing-key.ts';
 import type { Membership } from '../members/membership.ts';
+import type { Voucher } from '../vouchers/format/voucher.ts';
 import { createCharter, type OwnCharter, signCharter } from '../vouchers/proof.ts';
 
 /**

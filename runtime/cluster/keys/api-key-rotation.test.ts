@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import t from 'tap';
+import { createLog } from '../../base/logging/log.ts';
 import { openSoloStore } from '../../datastore/testing/solo-store.ts';
-import { createLog } from '../../logging/log.ts';
 import { createProxyIdentity } from '../certificates/certificates.ts';
 import type { MemberContext } from '../member-context.ts';
 import { ReportBook } from '../members/reports.ts';

@@ -7,9 +7,9 @@
 import { createHash, generateKeyPair, randomBytes } from 'node:crypto';
 import { promisify } from 'node:util';
 import * as z from 'zod';
+import type { Log } from '../../base/logging/log.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { Log } from '../../logging/log.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
@@ -20,7 +20,8 @@ export const apiKeysSchema = z.object({
   /** PKCS #8 in PEM. The first key signs tokens. A token is accepted if any of the keys has signed it. */
   serviceAccounts: z.array(z.string().includes('PRIVATE KEY')).min(1),
   /**
-   * The keys with which `runtime/apiserver` encrypts secrets. The first one encrypts, and all can decrypt.
+   * The keys with which `runtime/kubernetes/apiserver` encrypts secrets. The first one encrypts, and all can
+   * decrypt.
    */
   secrets: z
     .array(z.object({ id: z.string().regex(/^[0-9a-f]{8}$/), key: z.string().regex(/^[0-9a-f]{64}$/) }))

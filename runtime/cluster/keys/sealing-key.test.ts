@@ -1,7 +1,7 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { BackgroundFiles } from '../../files/background-files.ts';
-import { createLog } from '../../logging/log.ts';
+import { BackgroundFiles } from '../../base/files/background-files.ts';
+import { createLog } from '../../base/logging/log.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';
 import { until } from '../../testing/until.ts';
 import { SealingKeeper } from './sealing-key.ts';

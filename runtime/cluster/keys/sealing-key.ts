@@ -7,9 +7,9 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
 import * as z from 'zod';
-import type { BackgroundFiles } from '../../files/background-files.ts';
-import { readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
-import type { Log } from '../../logging/log.ts';
+import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import type { Log } from '../../base/logging/log.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { RpcLinks } from '../../peers/rpc-links.ts';
 import type { Configuration, NodeId } from '../../raft/types.ts';

@@ -5,10 +5,10 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
+import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
 import { memberFile } from '../../config/member-file.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
-import type { BackgroundFiles } from '../../files/background-files.ts';
-import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../files/durable.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import { type CertificateAuthority, openSealedText, sealText } from '../certificates/authority.ts';
 import { DataDirectoryError, type Identity } from '../identity.ts';

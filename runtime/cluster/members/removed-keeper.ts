@@ -4,8 +4,8 @@
  */
 import path from 'node:path';
 import * as z from 'zod';
-import type { BackgroundFiles } from '../../files/background-files.ts';
-import { readTextIfPresent } from '../../files/durable.ts';
+import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
 import { DenyList } from '../../peers/deny-list.ts';
 import type { NodeId } from '../../raft/types.ts';
 

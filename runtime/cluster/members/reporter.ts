@@ -3,7 +3,7 @@
  * which role it has.
  */
 import type { NodeRole } from '../../admin/protocol.ts';
-import { messageOf } from '../../message-of.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';

@@ -3,7 +3,7 @@
  * network to which a machine of the cluster is connected, because the nodes could no longer reach that
  * network. Pure.
  */
-import { type AddressRange, overlap, readAddressRange, usualRanges } from '../../cluster-network.ts';
+import { type AddressRange, overlap, readAddressRange, usualRanges } from '../../base/cluster-network.ts';
 import type { WantedRanges } from '../../config/ranges-schema.ts';
 
 /** A member, and the networks to which its machine is connected. */

@@ -7,7 +7,7 @@ import {
   machineInterfaces,
   readAddressRange,
   tunnelNames,
-} from '../../cluster-network.ts';
+} from '../../base/cluster-network.ts';
 
 const routesFile = '/proc/net/route';
 const loopback = 'lo';

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { type Report, ReportBook, reportSchema } from '../members/reports.ts';

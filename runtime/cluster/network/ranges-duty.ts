@@ -2,7 +2,7 @@
  * The leader's duty to choose the cluster's ranges of addresses, and to store them. It waits until all
  * initial machines of the cluster have reported their networks, because the ranges never change afterwards.
  */
-import { usualRanges } from '../../cluster-network.ts';
+import { usualRanges } from '../../base/cluster-network.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';

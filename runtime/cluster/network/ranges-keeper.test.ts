@@ -1,8 +1,8 @@
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
-import { BackgroundFiles } from '../../files/background-files.ts';
-import { createLog } from '../../logging/log.ts';
+import { BackgroundFiles } from '../../base/files/background-files.ts';
+import { createLog } from '../../base/logging/log.ts';
 import { openRangesKeeper } from './ranges-keeper.ts';
 import type { ClusterRanges } from './ranges-record.ts';
 

@@ -3,10 +3,10 @@
  * disk, because a member must be able to run its pods and Services without the others.
  */
 import path from 'node:path';
-import { usualRanges } from '../../cluster-network.ts';
-import type { BackgroundFiles } from '../../files/background-files.ts';
-import { readTextIfPresent } from '../../files/durable.ts';
-import type { Log } from '../../logging/log.ts';
+import { usualRanges } from '../../base/cluster-network.ts';
+import type { BackgroundFiles } from '../../base/files/background-files.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
+import type { Log } from '../../base/logging/log.ts';
 import { parseJson } from '../members/roster.ts';
 import { type ClusterRanges, clusterRangesSchema } from './ranges-record.ts';
 

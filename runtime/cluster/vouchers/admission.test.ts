@@ -1,9 +1,9 @@
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import type { NodeId } from '../../raft/types.ts';
-import { formatBatchKey } from '../../vouchers/batch-key.ts';
-import { issueVoucher, parsePublicVoucher } from '../../vouchers/voucher.ts';
-import { validateTicket, spendTicket } from './admission.ts';
+import { spendTicket, validateTicket } from './admission.ts';
+import { formatBatchKey } from './format/batch-key.ts';
+import { issueVoucher, parsePublicVoucher } from './format/voucher.ts';
 
 const batch = generateKeyPairSync('ed25519').privateKey;
 const voucher = parsePublicVoucher(
@@ -22,13 +22,16 @@ const known = {
 };
 const record = { id: voucher.id, name: 'pos-1', serial: null, usedBy: null, refused: false };
 
-t.test('validateTicket admits a machine with an unused voucher, and spendTicket marks it as used', async (t) => {
-  const ticket = validateTicket(entrant, voucher, known);
-  t.match(ticket, { objection: null, refused: null, admits: true, use: { revision: 0 } });
-  const { compare, success } = spendTicket(ticket, self);
-  t.match(compare, [{ target: 'modifyRevision', is: 0 }]);
-  t.same(JSON.parse(Buffer.from(success[0]!.value).toString()), { ...record, usedBy: self });
-});
+t.test(
+  'validateTicket admits a machine with an unused voucher, and spendTicket marks it as used',
+  async (t) => {
+    const ticket = validateTicket(entrant, voucher, known);
+    t.match(ticket, { objection: null, refused: null, admits: true, use: { revision: 0 } });
+    const { compare, success } = spendTicket(ticket, self);
+    t.match(compare, [{ target: 'modifyRevision', is: 0 }]);
+    t.same(JSON.parse(Buffer.from(success[0]!.value).toString()), { ...record, usedBy: self });
+  },
+);
 
 t.test(
   'validateTicket lets a node enrol again with the voucher that it has used, but no other node',
@@ -51,7 +54,10 @@ t.test('validateTicket refuses a voucher that is missing, stolen, refused or of 
   const refused = { ...known, record: { ...record, refused: true }, revision: 3 };
   t.match(validateTicket(entrant, voucher, refused), { refused: voucher.id, admits: false, use: null });
   const foreign = { ...known, keys: [formatBatchKey(generateKeyPairSync('ed25519').privateKey)] };
-  t.match(validateTicket(entrant, voucher, foreign), { objection: /belongs to another batch/, admits: false });
+  t.match(validateTicket(entrant, voucher, foreign), {
+    objection: /belongs to another batch/,
+    admits: false,
+  });
 });
 
 t.test(

@@ -4,9 +4,9 @@
  */
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
-import type { PublicVoucher } from '../../vouchers/voucher.ts';
 import type { MemberContext } from '../member-context.ts';
 import { readMember } from '../members/roster.ts';
+import type { PublicVoucher } from './format/voucher.ts';
 import { objectToVoucher, readProof, type VoucherProof } from './proof.ts';
 import { encodeVoucher, readTrusted, readVoucher, type VoucherRecord, voucherKey } from './records.ts';
 

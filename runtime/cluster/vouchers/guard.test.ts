@@ -1,12 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto';
 import t from 'tap';
 import { nodeIdOf } from '../../peers/trust.ts';
-import { formatBatchKey } from '../../vouchers/batch-key.ts';
-import { issueVoucher, type Voucher } from '../../vouchers/voucher.ts';
 import { createCertificateAuthority, issueNodeCertificate } from '../certificates/certificates.ts';
 import { enrolAnswerSchema, helloSchema } from '../enrolment/enrolment.ts';
 import { Strangers } from '../enrolment/strangers.ts';
 import type { Identity } from '../identity.ts';
+import { formatBatchKey } from './format/batch-key.ts';
+import { issueVoucher, type Voucher } from './format/voucher.ts';
 import { VoucherGuard } from './guard.ts';
 import { createCharter, proveVoucher, signCharter } from './proof.ts';
 

@@ -7,9 +7,9 @@
 import { X509Certificate } from 'node:crypto';
 import type { Credentials } from '../../peers/trust.ts';
 import { validateCertificate } from '../../peers/trust.ts';
-import { parseVoucher, type Voucher } from '../../vouchers/voucher.ts';
 import type { EnrolAnswer, Hello } from '../enrolment/enrolment.ts';
 import type { Identity } from '../identity.ts';
+import { parseVoucher, type Voucher } from './format/voucher.ts';
 import {
   type Charter,
   objectToCharter,

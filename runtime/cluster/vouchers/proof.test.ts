@@ -3,10 +3,10 @@ import fc from 'fast-check';
 import t from 'tap';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
-import { formatBatchKey } from '../../vouchers/batch-key.ts';
-import { issueVoucher } from '../../vouchers/voucher.ts';
 import { createCertificateAuthority } from '../certificates/certificates.ts';
 import { helloSchema } from '../enrolment/enrolment.ts';
+import { formatBatchKey } from './format/batch-key.ts';
+import { issueVoucher } from './format/voucher.ts';
 import {
   createCharter,
   objectToCharter,

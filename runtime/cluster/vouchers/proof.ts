@@ -14,14 +14,14 @@ import {
   publicKeyOf,
   rawPublicKey,
   seedOf,
-} from '../../vouchers/batch-key.ts';
+} from './format/batch-key.ts';
 import {
   isStatementSigned,
   type PublicVoucher,
   parsePublicVoucher,
   signStatement,
   type Voucher,
-} from '../../vouchers/voucher.ts';
+} from './format/voucher.ts';
 
 /**
  * Maximum number of signatures in a charter. It limits how many batches a cluster can claim, because each

@@ -6,10 +6,10 @@ import * as z from 'zod';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import type { StateView } from '../../datastore/state-machine/reading.ts';
 import type { NodeId } from '../../raft/types.ts';
-import type { BatchDevice } from '../../vouchers/manifest.ts';
-import { voucherIdPattern } from '../../vouchers/voucher-id.ts';
 import { openSealedText, sealText } from '../certificates/authority.ts';
 import { ownPrefix, parseJson, readMember } from '../members/roster.ts';
+import type { BatchDevice } from './format/manifest.ts';
+import { voucherIdPattern } from './format/voucher-id.ts';
 import { type Charter, charterSchema, type OwnCharter } from './proof.ts';
 
 const text = new TextEncoder();

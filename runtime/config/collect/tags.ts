@@ -50,9 +50,7 @@ export function readTags(raw: RawTags, place: string): Tags {
       ...wrong
         .slice(0, maxNamedProblems)
         .map((word) => `"${shown(word)}" in ${tagNames.peers} is no address`),
-      ...(peers.length > maxAddresses
-        ? [`${tagNames.peers} names more than ${maxAddresses} addresses`]
-        : []),
+      ...(peers.length > maxAddresses ? [`${tagNames.peers} names more than ${maxAddresses} addresses`] : []),
       ...(isNamed && !cluster.success
         ? [`"${shown(raw.cluster ?? '')}" in ${tagNames.cluster} is no name`]
         : []),

@@ -1,7 +1,7 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
-import { shortDirectory, dependencies } from '../testing/etcd-face.ts';
+import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { compactHistory } from './compact-history.ts';
 import { EtcdStore } from './etcd-store.ts';

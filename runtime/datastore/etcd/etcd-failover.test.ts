@@ -2,7 +2,7 @@
 import t, { type Test } from 'tap';
 import { until } from '../../testing/until.ts';
 import type { Change } from '../state-machine/model.ts';
-import { shortDirectory, dependencies } from '../testing/etcd-face.ts';
+import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { errorOf, makeSubject, text } from '../testing/suite/subject.ts';
 import { EtcdStore } from './etcd-store.ts';

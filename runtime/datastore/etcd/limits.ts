@@ -2,12 +2,7 @@
  * Refuses requests with invalid values before they are sent to an external etcd, because etcd ignores some of
  * these values without an error.
  */
-import {
-  maxRequestBytes,
-  maxKeyBytes,
-  type Operation,
-  type RangeQuery,
-} from '../state-machine/model.ts';
+import { maxKeyBytes, maxRequestBytes, type Operation, type RangeQuery } from '../state-machine/model.ts';
 import { StoreError, type Transaction, type WatchRequest } from '../store.ts';
 
 function number(value: number | undefined, name: string): void {

@@ -1,8 +1,8 @@
 /**
- * etcd v3's messages (rpc.proto and kv.proto of etcd 3.5). `encoding/message-table.ts` derives the codecs and
- * the TypeScript types from this table. The names are etcd's, in camel case.
+ * etcd v3's messages (rpc.proto and kv.proto of etcd 3.5). `base/encoding/message-table.ts` derives the
+ * codecs and the TypeScript types from this table. The names are etcd's, in camel case.
  */
-import * as messages from '../../encoding/message-table.ts';
+import * as messages from '../../base/encoding/message-table.ts';
 import type { Long } from './numbers.ts';
 
 const table = {

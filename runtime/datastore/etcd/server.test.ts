@@ -1,6 +1,6 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import { shortDirectory, startFace, dependencies } from '../testing/etcd-face.ts';
+import { dependencies, shortDirectory, startFace } from '../testing/etcd-face.ts';
 import { testEtcdctl } from '../testing/etcdctl-transcript.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { testStore } from '../testing/store-suite.ts';

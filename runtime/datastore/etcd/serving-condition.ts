@@ -5,7 +5,7 @@
  * rest of the cluster continues.
  */
 
-import { messageOf } from '../../message-of.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { Cancel, Clock } from '../clock.ts';
 import type { Store } from '../store.ts';
 

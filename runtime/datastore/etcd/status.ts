@@ -3,7 +3,7 @@
  * etcd back. The texts must be exact, because etcd clients compare them.
  */
 
-import { messageOf } from '../../message-of.ts';
+import { messageOf } from '../../base/message-of.ts';
 import { StoreError, type StoreErrorCode } from '../store.ts';
 
 export const grpcCode = {

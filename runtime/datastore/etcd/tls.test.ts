@@ -4,7 +4,7 @@ import https from 'node:https';
 import path from 'node:path';
 import t, { type Test } from 'tap';
 import { Authority } from '../testing/certificates.ts';
-import { shortDirectory, dependencies } from '../testing/etcd-face.ts';
+import { dependencies, shortDirectory } from '../testing/etcd-face.ts';
 import { startEtcd } from '../testing/etcd-process.ts';
 import { openSoloStore } from '../testing/solo-store.ts';
 import { errorOf, makeSubject } from '../testing/suite/subject.ts';

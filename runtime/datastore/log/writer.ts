@@ -4,7 +4,7 @@
  * are deleted.
  */
 import { join } from 'node:path';
-import { messageOf } from '../../message-of.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { StoreDependencies } from '../clock.ts';
 import { isDiskFull, LogStorageError } from './errors.ts';
 import type { FileLayer, LogFile } from './files.ts';

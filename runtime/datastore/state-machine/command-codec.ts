@@ -2,7 +2,7 @@
  * Encodes commands for the log and for forwarding to the leader. The first byte is the format. All replicas
  * refuse commands of another format in the same way.
  */
-import { ByteReader, BytesError, ByteWriter } from '../../encoding/bytes.ts';
+import { ByteReader, BytesError, ByteWriter } from '../../base/encoding/bytes.ts';
 import type { AlarmKind, Command, CommandBody, CommandId, TransactionBody } from './commands.ts';
 import type {
   Comparison,

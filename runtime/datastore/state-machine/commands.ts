@@ -3,9 +3,9 @@ import {
   after,
   type Comparison,
   type KeyRange,
-  maxRequestBytes,
   maxKeyBytes,
   maxOperations,
+  maxRequestBytes,
   type Operation,
   type OperationResult,
   type RangeQuery,
@@ -185,8 +185,7 @@ export function findQueryProblem(query: RangeQuery): ReturnType<typeof findProbl
 }
 
 function findRangeProblem({ key, end }: KeyRange): ReturnType<typeof findProblem> {
-  if (end !== undefined && end.length > maxKeyBytes + 1)
-    return invalid('the end of the range is too long');
+  if (end !== undefined && end.length > maxKeyBytes + 1) return invalid('the end of the range is too long');
   return findKeyProblem(key);
 }
 

@@ -2,7 +2,7 @@
  * Encodes the results of commands. A result is stored in the state, in case its command is repeated. It is
  * also sent back to the node that forwarded the command.
  */
-import { ByteReader, BytesError, ByteWriter } from '../../encoding/bytes.ts';
+import { ByteReader, BytesError, ByteWriter } from '../../base/encoding/bytes.ts';
 import type { CommandResult, RefusalCode } from './commands.ts';
 import type { KeyValue, OperationResult } from './model.ts';
 

@@ -3,7 +3,7 @@
 import { mkdirSync } from 'node:fs';
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import type { Test } from 'tap';
-import { createLog } from '../../logging/log.ts';
+import { createLog } from '../../base/logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { filesWithBallast } from '../ballast.ts';
 import { type Clock, realDependencies } from '../clock.ts';

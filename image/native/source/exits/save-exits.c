@@ -1,4 +1,4 @@
-/* Shims speak ttrpc. runtime/node/pods/shim-wait.ts has the messages, and reads the saved answers. */
+/* Shims speak ttrpc. runtime/kubernetes/node/pods/shim-wait.ts has the messages, and reads the saved answers. */
 #include "save-exits.h"
 
 #include <dirent.h>

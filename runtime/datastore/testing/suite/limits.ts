@@ -1,11 +1,6 @@
 /** Requests that are too large or contain invalid numbers are refused, and the store continues to work. */
 import type { Test } from 'tap';
-import {
-  maxRequestBytes,
-  maxKeyBytes,
-  maxOperations,
-  type Operation,
-} from '../../state-machine/model.ts';
+import { maxKeyBytes, maxOperations, maxRequestBytes, type Operation } from '../../state-machine/model.ts';
 import { bytes, codeOf, type Subject } from './subject.ts';
 
 export function testLimits(t: Test, { store, key, all, put, get }: Subject): void {

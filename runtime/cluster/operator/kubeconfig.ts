@@ -1,0 +1,66 @@
+/** Writes an operator's certificate as a kubeconfig (kubernetes client-go, `clientcmd/api/v1`). */
+import { stringify } from 'yaml';
+import type { OperatorCertificate } from '../../admin/protocol.ts';
+
+export interface KubeconfigParts
+  extends Pick<OperatorCertificate, 'operator' | 'certificate' | 'caCertificate'> {
+  /** The name of the cluster on this workstation. */
+  readonly cluster: string;
+  /** At least one node. The first one is used by default. */
+  readonly nodes: readonly KubeconfigNode[];
+  /** PKCS #8 in PEM. */
+  readonly privateKey: string;
+}
+
+export interface KubeconfigNode {
+  readonly name: string;
+  /** An IPv6 address has no brackets here. */
+  readonly host: string;
+  /** The port of the Kubernetes API. */
+  readonly port: number;
+}
+
+/** Every node's certificate is valid for this name, so kubectl can use any address of a node. */
+const serverName = 'kubernetes';
+
+/**
+ * Returns YAML that contains the private key. The context with the cluster's name uses the first node. Each
+ * node also has a context of its own, `CLUSTER-NODE`, because kubectl does not try a second server by itself.
+ */
+export function formatKubeconfig(parts: KubeconfigParts): string {
+  const { cluster, nodes, operator, certificate, caCertificate, privateKey } = parts;
+  const user = `${operator}@${cluster}`;
+  const authority = base64(caCertificate);
+  const [first] = nodes as [KubeconfigNode];
+  const named = [
+    { name: cluster, node: first },
+    ...nodes.map((node) => ({ name: `${cluster}-${node.name}`, node })),
+  ];
+  return stringify(
+    {
+      apiVersion: 'v1',
+      kind: 'Config',
+      clusters: named.map(({ name, node }) => ({
+        name,
+        cluster: {
+          server: `https://${node.host.includes(':') ? `[${node.host}]` : node.host}:${node.port}`,
+          'tls-server-name': serverName,
+          'certificate-authority-data': authority,
+        },
+      })),
+      users: [
+        {
+          name: user,
+          user: { 'client-certificate-data': base64(certificate), 'client-key-data': base64(privateKey) },
+        },
+      ],
+      contexts: named.map(({ name }) => ({ name, context: { cluster: name, user } })),
+      'current-context': cluster,
+    },
+    { lineWidth: 0 },
+  );
+}
+
+function base64(text: string): string {
+  return Buffer.from(text, 'utf8').toString('base64');
+}

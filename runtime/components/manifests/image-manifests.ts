@@ -1,0 +1,132 @@
+/**
+ * Lets every node read the manifests and the configured sources of the newest image. The controllers may run
+ * on a machine that has a different image. So a machine with the newest image stores a copy in the cluster.
+ */
+import { existsSync } from 'node:fs';
+import { gzipSync } from 'node:zlib';
+import * as z from 'zod';
+import { type Clock, pause } from '../../base/clock.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { type ManifestSource, sourcesSchema } from '../../config/manifests-schema.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { factsIn, type SystemFacts } from '../rollout/system-facts.ts';
+import { chooseList } from './choose-list.ts';
+import { limits } from './fetch/limits.ts';
+import { imageInventory } from './inventory.ts';
+import { type ManifestList, objectsIn, readListText } from './manifest-list.ts';
+import { openStoredList } from './stored-list.ts';
+
+export interface OwnManifests {
+  /** The file with the image's manifests. It may be missing. */
+  readonly file: string;
+  /** The sources in this machine's configuration. */
+  readonly sources: readonly ManifestSource[];
+  /** Whether this machine runs an image of Trivet. */
+  readonly isImage: boolean;
+  /**
+   * The hash of the manifests and sources, which this machine publishes on its Node; null if there is none.
+   */
+  readonly hash: string | null;
+}
+
+export interface ImageManifests {
+  /** Null if no image has manifests. */
+  readonly list: ManifestList | null;
+  readonly sources: readonly ManifestSource[];
+}
+
+const aboutSchema = z.object({ hash: z.string(), sources: sourcesSchema });
+const firstPauseMilliseconds = 2_000;
+const maxPauseMilliseconds = 120_000;
+
+/**
+ * Returns a function that takes the cluster's Nodes, and finds the manifests that must be applied. If those
+ * manifests are in another machine's image, the function resolves with null until that machine has stored a
+ * copy.
+ */
+export function imageManifestsReader(
+  client: ApiClient,
+  own: OwnManifests,
+  log: Log,
+): (nodes: readonly ApiObject[]) => Promise<ImageManifests | null> {
+  const copy = openStoredList(client, imageInventory, aboutSchema);
+  let known: {
+    readonly hash: string;
+    readonly objects: readonly ApiObject[];
+    readonly sources: readonly ManifestSource[];
+  } | null = null;
+  // The nodes of `trivet up` run no image, but all have the manifests of the same recipe.
+  const ofRecipe =
+    !own.isImage && existsSync(own.file)
+      ? { origin: 'the recipe', objects: readOrReport(own.file, log) }
+      : null;
+  return async (nodes) => {
+    const { name, version, manifests: hash } = chooseList(factsOf(nodes)) ?? {};
+    if (hash === undefined) return { list: ofRecipe, sources: own.isImage ? [] : own.sources };
+    if (known?.hash !== hash && hash === own.hash)
+      known = { hash, objects: readOrReport(own.file, log), sources: own.sources };
+    if (known?.hash !== hash) {
+      const stored = await copy.read();
+      if (stored?.about.hash !== hash) return null;
+      known = { ...stored.about, objects: stored.objects };
+    }
+    return { list: { origin: `${name} ${version}`, objects: known.objects }, sources: known.sources };
+  };
+}
+
+/** A cache, so that each Node is parsed only once: the leader needs the facts every few seconds. */
+const parsedFacts = new WeakMap<ApiObject, SystemFacts | null>();
+
+function factsOf(nodes: readonly ApiObject[]): readonly SystemFacts[] {
+  return nodes.flatMap((node) => {
+    if (!parsedFacts.has(node)) parsedFacts.set(node, factsIn(node));
+    return parsedFacts.get(node) ?? [];
+  });
+}
+
+function readOrReport(file: string, log: Log): readonly ApiObject[] {
+  try {
+    return objectsIn(readListText(file));
+  } catch (error) {
+    log.error(
+      `The manifests in ${file} are damaged, so they are not applied: build the image again. ${messageOf(error)}`,
+    );
+    return [];
+  }
+}
+
+/**
+ * Stores a copy of this machine's manifests in the cluster, whenever `chooseList` chooses them and the
+ * cluster has no copy. Runs until `signal` aborts.
+ */
+export async function shareImageManifests(
+  client: ApiClient,
+  { file, sources, hash }: OwnManifests,
+  { clock, log, signal }: { readonly clock: Clock; readonly log: Log; readonly signal: AbortSignal },
+): Promise<void> {
+  if (hash === null) return;
+  const copy = openStoredList(client, imageInventory, aboutSchema);
+  /** Returns false if the manifests can never be stored. */
+  const share = async (): Promise<boolean> => {
+    if ((await copy.about())?.hash === hash) return true;
+    const { items } = await client.list({ ...resources.nodes, namespace: '', metadataOnly: true });
+    if (chooseList(factsOf(items))?.manifests !== hash) return true;
+    const packed = gzipSync(readListText(file));
+    if (packed.length > limits.packedBytes.max) return false;
+    await copy.write({ hash, sources: [...sources] }, packed);
+    return true;
+  };
+  for (let waitMilliseconds = firstPauseMilliseconds; !signal.aborted; ) {
+    const isPossible = await share().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the manifests of the image cannot be stored now');
+      return true;
+    });
+    if (!isPossible)
+      return log.warn(`${limits.packedBytes.excess}, so only machines with this image can apply them.`);
+    await pause(clock, waitMilliseconds, signal);
+    waitMilliseconds = Math.min(2 * waitMilliseconds, maxPauseMilliseconds);
+  }
+}

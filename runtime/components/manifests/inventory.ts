@@ -1,0 +1,96 @@
+/**
+ * An inventory is a ConfigMap that records the objects applied from the image or from one source, and says
+ * which objects could not be applied. It is the parent of an ApplySet (KEP-3659). The objects that the
+ * controller has created carry the ApplySet's label, so `kubectl get all -A -l LABEL` shows them. Pure.
+ */
+import { createHash } from 'node:crypto';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { type ObjectRef, resources } from '../../kubernetes/client/object-ref.ts';
+import { parseKey } from './object-key.ts';
+
+const prefix = 'applyset.kubernetes.io';
+/** The label of the objects that the controller has created. Its value is the ApplySet's id. */
+export const partOfLabel = `${prefix}/part-of`;
+
+/** The namespace of the inventories, and of the Secrets that store manifests (`stored-list.ts`). */
+export const namespace = 'kube-system';
+
+/** The inventory of the objects from the image. */
+export const imageInventory = 'trivet-manifests';
+
+export function inventoryOf(sourceName: string): string {
+  return `${imageInventory}-${sourceName}`;
+}
+
+export function inventoryRef(name: string): ObjectRef {
+  return { ...resources.configMaps, namespace, name };
+}
+
+/** Derives the ApplySet's id from the inventory's name, as the KEP demands. */
+export function setIdOf(name: string): string {
+  const hash = createHash('sha256').update(`${name}.${namespace}.ConfigMap.`).digest('base64url');
+  return `applyset-${hash}-v1`;
+}
+
+export interface Problem {
+  /** The object's key. */
+  readonly what: string;
+  readonly reason: string;
+}
+
+export interface InventoryContent {
+  readonly origin: string;
+  /** The keys of the objects that the controller is responsible for. */
+  readonly keys: readonly string[];
+  /** The number of objects in the manifests. */
+  readonly count: number;
+  /** Null while the objects are being applied. */
+  readonly problems: readonly Problem[] | null;
+}
+
+export function makeInventory(name: string, content: InventoryContent): ApiObject {
+  const { origin, count, problems } = content;
+  const keys = content.keys.toSorted();
+  const names = keys.map(parseKey);
+  const kinds = names.map(({ kind, group }) => (group === '' ? kind : `${kind}.${group}`));
+  const others = names.map((one) => one.namespace).filter((one) => one !== '' && one !== namespace);
+  return {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: {
+      name,
+      namespace,
+      labels: { [`${prefix}/id`]: setIdOf(name) },
+      annotations: {
+        [`${prefix}/tooling`]: 'trivet/v1',
+        [`${prefix}/contains-group-kinds`]: listOf(kinds),
+        [`${prefix}/additional-namespaces`]: listOf(others),
+      },
+    },
+    data: { origin, objects: keys.join('\n'), status: statusOf(count, problems) },
+  };
+}
+
+function statusOf(count: number, problems: readonly Problem[] | null): string {
+  if (problems === null) return 'The objects are being applied.';
+  if (problems.length === 0) return `All ${count} objects are applied.`;
+  const lines = problems.map(({ what, reason }) => `${what}: ${reason}`);
+  return [`Not everything is applied. The manifests have ${count} objects. Problems:`, ...lines].join('\n');
+}
+
+function listOf(words: readonly string[]): string {
+  return [...new Set(words)].sort().join(',');
+}
+
+/** @param inventory null if there is none yet */
+export function keysIn(inventory: ApiObject | null): readonly string[] {
+  return stringAt(inventory, 'data', 'objects')
+    .split('\n')
+    .filter((key) => key !== '');
+}
+
+/** Returns a line for each object that is not applied. */
+export function problemsIn(inventory: ApiObject | null): readonly string[] {
+  return stringAt(inventory, 'data', 'status').split('\n').slice(1);
+}

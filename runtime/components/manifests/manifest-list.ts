@@ -1,0 +1,38 @@
+/**
+ * A list of manifests: all objects from the image, or from one source. The build writes the image's list
+ * (image/recipe/read-manifests.ts).
+ */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import type { ManifestSource } from '../../config/manifests-schema.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt } from '../../kubernetes/api/objects/read-path.ts';
+import { parseJson } from '../../kubernetes/api/schemas/json-text.ts';
+
+export interface ManifestList {
+  /** Tells users where the objects come from, such as `kitchen 1.2`. */
+  readonly origin: string;
+  readonly objects: readonly ApiObject[];
+}
+
+/** The path of the list in the image. */
+export const manifestsFile = '/usr/lib/trivet/manifests.json';
+
+const hashLength = 16;
+
+/** Returns the image's list as JSON. If the image has no manifests, the list has no items. */
+export function readListText(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '{"items":[]}';
+}
+
+/** @throws SyntaxError if the text is damaged */
+export function objectsIn(text: string): readonly ApiObject[] {
+  return listAt(parseJson(text), 'items') as readonly ApiObject[];
+}
+
+/** Returns a hash of a machine's list and configured sources; null if it has neither. */
+export function hashOfManifests(file: string, sources: readonly ManifestSource[]): string | null {
+  if (sources.length === 0 && !existsSync(file)) return null;
+  const hash = createHash('sha256').update(readListText(file)).update(JSON.stringify(sources));
+  return hash.digest('hex').slice(0, hashLength);
+}

@@ -1,0 +1,206 @@
+import t, { type Test } from 'tap';
+import { createLog } from '../../base/logging/log.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { openInformers } from '../../kubernetes/client/machinery/informers.ts';
+import { type ResourceName, resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
+import { openCluster } from '../../kubernetes/controllers/testing/open-cluster.ts';
+import { until } from '../../testing/until.ts';
+import { fastClock } from '../rollout/testing/fast-clock.ts';
+import { imageInventory, inventoryRef, partOfLabel, setIdOf } from './inventory.ts';
+import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
+import { runManifests } from './run-manifests.ts';
+
+const object = (kind: string, name: string, more: object = {}, apiVersion = 'v1'): ApiObject => {
+  return { apiVersion, kind, metadata: { name }, ...more };
+};
+const map = (name: string, data: object = {}): ApiObject => object('ConfigMap', name, { data });
+
+/**
+ * A cluster whose controller applies the list that the test passes to `apply`. Time passes 200 times faster.
+ */
+async function openSite(t: Test) {
+  const { client, server } = await openCluster(t);
+  for (const name of ['default', 'kube-system'])
+    await client.create(resources.namespaces, object('Namespace', name));
+  let objects: readonly ApiObject[] | null = null;
+  let checks = 0;
+  const log = createLog(() => {});
+  const lead = (): AbortController => {
+    const term = new AbortController();
+    const dependencies = { clock: fastClock(200), random: Math.random, log, signal: term.signal };
+    const informers = openInformers({ client, ...dependencies });
+    void runManifests(
+      { ...openContext({ server, ...dependencies }), informers },
+      {
+        inventory: imageInventory,
+        inventories: async () => [imageInventory],
+        list: async () => {
+          checks += 1;
+          return objects === null ? null : { origin: 'kitchen 1', objects };
+        },
+        client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
+      },
+    );
+    t.teardown(() => term.abort());
+    return term;
+  };
+  const status = async (): Promise<string> =>
+    stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'status');
+  const find = (of: ResourceName, name: string, namespace = 'default') =>
+    client.find({ ...of, namespace, name });
+  return {
+    client,
+    lead,
+    status,
+    find,
+    /** Resolves when the controller has completed one full check of the current list. */
+    checked: async () => {
+      const before = checks;
+      await until('the controller has checked the list', () => checks >= before + 2);
+    },
+    apply: (...next: readonly ApiObject[]): void => {
+      objects = next;
+    },
+    allApplied: (count: number) =>
+      until(
+        `${count} objects are applied`,
+        async () => (await status()) === `All ${count} objects are applied.`,
+      ),
+  };
+}
+
+t.test('the controller applies a list, repairs its objects, and then writes nothing', async (t) => {
+  const { client, lead, apply, allApplied, find, checked } = await openSite(t);
+  apply(
+    { ...map('web', { a: '1' }), metadata: { name: 'web', namespace: 'shop' } },
+    object('Namespace', 'shop'),
+    map('b'),
+  );
+  lead();
+  await allApplied(3);
+  const inventory = await find(resources.configMaps, imageInventory, 'kube-system');
+  t.match(inventory?.metadata, {
+    labels: { 'applyset.kubernetes.io/id': setIdOf(imageInventory) },
+    annotations: {
+      'applyset.kubernetes.io/contains-group-kinds': 'ConfigMap,Namespace',
+      'applyset.kubernetes.io/additional-namespaces': 'default,shop',
+    },
+  });
+  const created = await find(resources.configMaps, 'web', 'shop');
+  t.equal(created?.metadata.labels?.[partOfLabel], setIdOf(imageInventory));
+  const ref = { ...resources.configMaps, namespace: 'shop', name: 'web' };
+  await client.patch(ref, { kind: 'merge', body: { data: { a: '2', mine: 'x' } } });
+  const repaired = await until('the change is undone', async () => {
+    const now = await client.get(ref);
+    return stringAt(now, 'data', 'a') === '1' && now;
+  });
+  t.equal(stringAt(repaired, 'data', 'mine'), 'x', 'fields that are not in the manifest stay');
+  const revision = async (): Promise<string> =>
+    (await client.list({ ...resources.configMaps, namespace: '' })).resourceVersion;
+  const before = await revision();
+  // Another node that begins to lead applies all objects again.
+  lead();
+  await checked();
+  await checked();
+  t.equal(await revision(), before, 'an idle cluster gets no writes');
+});
+
+t.test('removed objects are deleted, unless they hold user data or belong to others', async (t) => {
+  const { client, lead, apply, allApplied, find, checked } = await openSite(t);
+  await client.create(resources.configMaps, {
+    ...map('foreign', { a: 'theirs', b: 'theirs' }),
+    metadata: { name: 'foreign', namespace: 'default' },
+  });
+  const claim = (name: string, annotations = {}): ApiObject => ({
+    ...object('PersistentVolumeClaim', name),
+    metadata: { name, annotations },
+    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+  });
+  const disposable = claim('disposable', { [pruneAnnotation]: 'true' });
+  apply(
+    map('old'),
+    map('kept'),
+    map('foreign', { a: 'ours' }),
+    claim('data'),
+    disposable,
+    object('Namespace', 'n'),
+  );
+  const term = lead();
+  await allApplied(6);
+  t.same((await find(resources.configMaps, 'foreign'))?.data, { a: 'ours', b: 'theirs' });
+  apply();
+  await checked();
+  await checked();
+  t.ok(await find(resources.configMaps, 'old'), 'an empty list deletes nothing');
+  term.abort();
+  apply(map('kept'));
+  lead();
+  await until('the old object is deleted', async () => (await find(resources.configMaps, 'old')) === null);
+  await until('the disposable claim is deleted', async () => {
+    const found = await find(resources.persistentVolumeClaims, 'disposable');
+    return found === null || isTerminating(found);
+  });
+  await allApplied(1);
+  t.ok(await find(resources.configMaps, 'foreign'));
+  for (const [of, name, namespace] of [
+    [resources.persistentVolumeClaims, 'data', 'default'],
+    [resources.namespaces, 'n', ''],
+  ] as const) {
+    const found = await find(of, name, namespace);
+    t.ok(found !== null && !isTerminating(found), `${name} stays`);
+  }
+});
+
+t.test('a refused object does not stop the others, and the inventory says why', async (t) => {
+  const { client, lead, apply, allApplied, find, status } = await openSite(t);
+  apply(map('old'));
+  lead();
+  await allApplied(1);
+  apply(map('bad', { 'a/b': 'x' }), map('good'));
+  await until('the reason is visible', async () => /ConfigMap default\/bad: .*a\/b/.test(await status()));
+  t.ok(await find(resources.configMaps, 'good'));
+  t.ok(await find(resources.configMaps, 'old'), 'old objects stay until all new ones are applied');
+  const { items } = await client.list({ ...resources.events, namespace: '' });
+  t.match(items, [{ reason: 'NotApplied', message: /bad is not applied/ }]);
+  apply(map('bad', { ab: 'x' }), map('good'));
+  await allApplied(2);
+  await until('the old object is deleted', async () => (await find(resources.configMaps, 'old')) === null);
+});
+
+t.test(
+  'custom objects wait for their CRD, and the CRD is not deleted while objects of its kind exist',
+  async (t) => {
+    const { client, lead, apply, allApplied, find, status, checked } = await openSite(t);
+    const [group, names] = ['example.com', { plural: 'widgets', singular: 'widget', kind: 'Widget' }];
+    const schema = { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } };
+    const versions = [{ name: 'v1', served: true, storage: true, schema }];
+    const definition = object(
+      'CustomResourceDefinition',
+      'widgets.example.com',
+      { spec: { group, names: { ...names, listKind: 'WidgetList' }, scope: 'Namespaced', versions } },
+      'apiextensions.k8s.io/v1',
+    );
+    const widgets = { group, version: 'v1', resource: 'widgets' };
+    const widget = (name: string): ApiObject => object('Widget', name, {}, 'example.com/v1');
+    apply(widget('a'), map('b'));
+    lead();
+    await until('the missing kind is reported', async () =>
+      /Widget.example.com a: .* no kind/.test(await status()),
+    );
+    apply(widget('a'), map('b'), definition);
+    await allApplied(3);
+    const mine = { ...widget('mine'), metadata: { name: 'mine', namespace: 'default' } };
+    await client.create(widgets, mine);
+    apply(map('b'));
+    await until('the object is deleted', async () => (await find(widgets, 'a')) === null);
+    await checked();
+    await checked();
+    t.ok(await find(widgets, 'mine'));
+    await client.remove({ ...widgets, namespace: 'default', name: 'mine' });
+    await until('the definition is deleted', async () => {
+      return (await find(resources.customResourceDefinitions, 'widgets.example.com', '')) === null;
+    });
+  },
+);

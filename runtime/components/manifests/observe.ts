@@ -1,0 +1,75 @@
+/**
+ * Reads from the API what `planManifests` needs: the objects that the manifests contain (`wanted`), and the
+ * objects that were removed from the manifests (`left`).
+ */
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { type DiscoveredResource, discoverResources } from '../../kubernetes/client/discover.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { formatKey, parseKey, refOf, resourceOf } from './object-key.ts';
+import type { LeftObject, WantedObject } from './plan-manifests.ts';
+
+export interface Observation {
+  readonly wanted: readonly WantedObject[];
+  readonly left: readonly LeftObject[];
+}
+
+/**
+ * @param keys the keys of the objects that the inventory records
+ * @param appliedVersions for each manifest, the resource version after this node last applied it
+ * @throws ApiError
+ */
+export async function observe(
+  client: ApiClient,
+  manifests: readonly ApiObject[],
+  keys: readonly string[],
+  appliedVersions: WeakMap<ApiObject, string>,
+): Promise<Observation> {
+  const { resources: served } = await discoverResources(client);
+  const wanted: WantedObject[] = [];
+  for (const manifest of manifests) {
+    const resource = resourceOf(manifest, served);
+    const place = resource === null ? null : refOf(resource, manifest.metadata);
+    const key = keyOf(manifest, place?.namespace ?? manifest.metadata.namespace ?? '');
+    const live = place === null ? null : await client.find(place);
+    wanted.push({ key, manifest, place, live, appliedVersion: appliedVersions.get(manifest) ?? null });
+  }
+  const known = new Set(wanted.map(({ key }) => key));
+  const left: LeftObject[] = [];
+  for (const key of keys) if (!known.has(key)) left.push(await observeLeft(client, key, served));
+  return { wanted, left };
+}
+
+function keyOf({ apiVersion, kind, metadata: { name = '' } }: ApiObject, namespace: string): string {
+  const group = apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '';
+  return formatKey({ group, kind, namespace, name });
+}
+
+async function observeLeft(
+  client: ApiClient,
+  key: string,
+  served: readonly DiscoveredResource[],
+): Promise<LeftObject> {
+  const { group, kind, namespace, name } = parseKey(key);
+  const resource = served.find((one) => one.group === group && one.kind === kind && one.isPreferred);
+  if (resource === undefined) return { key, place: null, live: null, isInUse: false };
+  const place = refOf(resource, { namespace, name });
+  const live = await client.find(place);
+  const isDefinition = resource.resource === resources.customResourceDefinitions.resource;
+  return { key, place, live, isInUse: isDefinition && live !== null && (await hasObjects(client, live)) };
+}
+
+/** Whether objects of a custom kind exist. Deleting the kind's definition would delete them too. */
+async function hasObjects(client: ApiClient, definition: ApiObject): Promise<boolean> {
+  const version = listAt(definition, 'spec', 'versions').find(
+    (one) => (one as { readonly served?: boolean }).served === true,
+  );
+  const of = {
+    group: stringAt(definition, 'spec', 'group'),
+    version: stringAt(version, 'name'),
+    resource: stringAt(definition, 'spec', 'names', 'plural'),
+    namespace: '',
+  };
+  return (await client.list(of, { limit: 1 })).items.length > 0;
+}

@@ -1,0 +1,120 @@
+import t from 'tap';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { until } from '../../testing/until.ts';
+import { mapOf, openSourceServer } from './fetch/testing/source-server.ts';
+import { imageInventory, inventoryOf, inventoryRef } from './inventory.ts';
+import { openSite } from './testing/open-site.ts';
+
+t.setTimeout(200_000);
+
+const { root, state: web, publish, makeKey, makeRepository } = await openSourceServer(t);
+const key = makeKey('ada');
+const pinned = (name: string, file: string, text: string) => ({ name, ...publish(file, { 'a.yaml': text }) });
+
+t.test('the manifests and sources of the highest version apply, whichever machine leads', async (t) => {
+  const { client, openMachine, has, set } = await openSite(t, root);
+  const sourcesOf = (value: string) => [pinned('shop', value, mapOf('shop', value))];
+  const old = await openMachine('n1', { version: '1', maps: ['v1'], sources: sourcesOf('old') });
+  const term = old.lead();
+  await has('shop=old v1');
+  const updated = await openMachine('n2', { version: '2', maps: ['v2'], sources: sourcesOf('new') });
+  await has('shop=new v2');
+  t.equal(stringAt(await client.find(inventoryRef(imageInventory)), 'data', 'origin'), 'kitchen 2');
+  term.abort();
+  const linux = await openMachine('n3', null);
+  linux.lead();
+  // The updated machine falls back to the old version.
+  await updated.publish('1', old.hash);
+  await has('shop=old v1');
+  set(...sourcesOf('set'));
+  await has('shop=set v1');
+  await old.isQuiet();
+  // The API refuses a name with a capital letter.
+  await openMachine('n4', { version: '3', maps: ['v3X'] });
+  await old.warns(/^Not applied from the manifests: ConfigMap default\/v3X: .*lowercase/);
+});
+
+t.test('the cluster follows a private branch, and a failure changes nothing', async (t) => {
+  const { client, state, openMachine, has, maps, set, revision, polled } = await openSite(t, root);
+  const { url, commit, git } = makeRepository('shop');
+  const first = commit({ 'a.yaml': mapOf('a'), 'b.yaml': mapOf('b') }, key);
+  const [one, two] = [await openMachine('l1', null), await openMachine('l2', null)];
+  web.login = 'ada:hidden';
+  t.teardown(() => void Object.assign(web, { login: null, instead: null }));
+  set({ name: 'shop', git: url, branch: 'main', signers: [key.line], login: 'login', pollSeconds: 5 });
+  const term = one.lead();
+  await two.warns(/"shop" stay as they are: There is no Secret kube-system\/login/);
+  const metadata = { name: 'login', namespace: 'kube-system' };
+  const login = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata,
+    stringData: { username: 'ada', password: 'hidden\n' },
+  };
+  await client.create(resources.secrets, login);
+  await has('a=1 b=1');
+  const inventory = () => client.find(inventoryRef(inventoryOf('shop')));
+  await until('all is applied', async () => /^All 2/.test(stringAt(await inventory(), 'data', 'status')));
+  await two.isQuiet();
+  const idle = await revision();
+  await polled(3);
+  t.equal(await revision(), idle, 'a poll without a change writes nothing');
+
+  commit({ 'a.yaml': 'kind: [', 'b.yaml': null }, key);
+  await two.warns(/a\.yaml, line 1: this is not YAML/);
+  const failed = await revision();
+  await polled(2);
+  t.equal(await revision(), failed, 'a failure that repeats writes nothing');
+  state.isFull = true;
+  const second = commit({ 'a.yaml': mapOf('a', '2') }, key);
+  await one.warns(/cannot read or store its copy of the manifests.*no space/);
+  t.equal(await maps(), 'a=1 b=1');
+  state.isFull = false;
+  await has('a=2');
+  // The inventory is written after the objects.
+  const origin = async () => stringAt(await inventory(), 'data', 'origin');
+  await until('the inventory names the new commit', async () => (await origin()) === `commit ${second}`);
+
+  // The next leader first has no network. Later the server offers it an old copy of the repository.
+  term.abort();
+  web.instead = (request) => request.destroy();
+  await client.remove({ ...resources.configMaps, namespace: 'default', name: 'a' });
+  two.lead();
+  await one.warns(/The connection to .* fails/);
+  await has('a=2');
+  git('reset', '--hard', first);
+  web.instead = null;
+  await one.warns(/does not descend from the accepted commit/);
+  t.equal(await maps(), 'a=2');
+  await client.remove({ ...resources.secrets, namespace: 'kube-system', name: inventoryOf('shop') });
+  await has('a=1 b=1');
+  t.notMatch(state.log.join(), /hidden/);
+});
+
+t.test('each source prunes only its own objects, and two sources do not overwrite each other', async (t) => {
+  const { client, state, openMachine, has, maps, set } = await openSite(t, root);
+  const machine = await openMachine('l3', null);
+  const first = pinned('first', 'first', [mapOf('a'), mapOf('both'), mapOf('gone')].join('---\n'));
+  const second = pinned('second', 'second', [mapOf('b'), mapOf('both', '2')].join('---\n'));
+  set(first);
+  machine.lead();
+  await has('a=1 both=1 gone=1');
+  set(first, second);
+  await machine.warns(/"second": ConfigMap default\/both: Another source has this object/);
+  t.equal(await maps(), 'a=1 b=1 both=1 gone=1');
+  t.equal(state.fetches, 2, 'a pinned source is fetched once');
+  const { uid } = (await client.get({ ...resources.configMaps, namespace: 'default', name: 'both' }))
+    .metadata;
+  set(pinned('first', 'third', mapOf('a')), second);
+  await has('a=1 b=1 both=2');
+  t.match(await client.get({ ...resources.configMaps, namespace: 'default', name: 'both' }), {
+    metadata: { uid },
+  });
+  set(pinned('first', 'empty', '# nothing'), pinned('second', 'bad', mapOf('a/b')));
+  await machine.warns(/"first" stay as they are: There are no objects/);
+  await machine.warns(/Not applied from the manifests "second": .*a\/b/);
+  set();
+  await machine.isQuiet();
+  t.equal(await maps(), 'a=1 b=1 both=2', 'the objects of a removed source stay');
+});

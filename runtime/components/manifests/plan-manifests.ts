@@ -1,0 +1,143 @@
+/**
+ * Decides which objects are applied, and which are deleted because the manifests no longer have them. Pure.
+ */
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
+import { compareKinds } from './apply-order.ts';
+import { type Problem, partOfLabel } from './inventory.ts';
+import { parseKey } from './object-key.ts';
+
+/** With the value `true`, this annotation allows the deletion of an object of `protectedKinds`. */
+export const pruneAnnotation = 'trivet/prune';
+
+/** An object that the manifests contain. */
+export interface WantedObject {
+  readonly key: string;
+  readonly manifest: ApiObject;
+  /** Null if the API does not serve this kind. */
+  readonly place: ObjectRef | null;
+  /** The object in the API; null if there is none. */
+  readonly live: ApiObject | null;
+  /** The resource version that the last apply has returned; null if this node has not applied the object. */
+  readonly appliedVersion: string | null;
+}
+
+/** An object that was removed from the manifests, but is still recorded in the inventory. */
+export interface LeftObject {
+  readonly key: string;
+  /** Null if the API does not serve this kind. */
+  readonly place: ObjectRef | null;
+  readonly live: ApiObject | null;
+  /** Whether this is a custom resource definition, and objects of its kind exist. */
+  readonly isInUse: boolean;
+}
+
+export interface Apply {
+  readonly key: string;
+  readonly manifest: ApiObject;
+  readonly place: ObjectRef;
+  /** The manifest to send. It has `partOfLabel` if the object belongs to the controller. */
+  readonly body: ApiObject;
+  /** The object as it was observed. */
+  readonly live: ApiObject | null;
+  /** Whether to take over fields that others have set. */
+  readonly force: boolean;
+}
+
+export interface Removal {
+  readonly key: string;
+  readonly place: ObjectRef;
+  readonly uid: string;
+}
+
+export interface ManifestsPlan {
+  readonly applies: readonly Apply[];
+  /** Delete these objects only after all objects of the manifests are applied. */
+  readonly removals: readonly Removal[];
+  /** Objects that cannot be applied now. */
+  readonly problems: readonly Problem[];
+  /** The keys of the objects that the inventory must record. */
+  readonly keys: readonly string[];
+}
+
+/**
+ * @param setId the value of the label for objects that the controller creates
+ * @param shared the keys in the inventories of the other sources
+ */
+export function planManifests(
+  setId: string,
+  wanted: readonly WantedObject[],
+  left: readonly LeftObject[],
+  shared: ReadonlySet<string> = new Set(),
+): ManifestsPlan {
+  const verdict = left.map((object) => ({
+    object,
+    fate: wanted.length === 0 ? 'keep' : fateOf(object, setId, shared),
+  }));
+  const removals = verdict.flatMap(({ object: { key, place, live }, fate }) =>
+    fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
+  );
+  return {
+    applies: wanted.flatMap((object) => applyOf(object, setId, shared)).sort(byKind),
+    removals: removals.sort((a, b) => byKind(b, a)),
+    problems: wanted.flatMap(problemOf),
+    keys: [
+      ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
+      ...verdict.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
+    ],
+  };
+}
+
+function applyOf(
+  { key, manifest, place, live, appliedVersion }: WantedObject,
+  setId: string,
+  shared: ReadonlySet<string>,
+): Apply[] {
+  const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
+  if (place === null || isUnchanged || isTerminating(live)) return [];
+  // An object that somebody else created does not get the label, so the controller never deletes it.
+  const isOwn = live === null || isPartOf(live, setId);
+  // Two sources that both force different values would overwrite each other forever.
+  const force = isOwn || !shared.has(key);
+  return [{ key, manifest, place, live, force, body: isOwn ? withLabel(manifest, setId) : manifest }];
+}
+
+function problemOf({ key, manifest, place, live }: WantedObject): Problem[] {
+  const { apiVersion, kind } = manifest;
+  if (place === null) return [{ what: key, reason: `The API has no kind ${kind} in ${apiVersion} yet.` }];
+  return isTerminating(live) ? [{ what: key, reason: 'The old object is still being deleted.' }] : [];
+}
+
+/** `keep`: the object stays, and the inventory still lists it. `forget`: the inventory drops it. */
+function fateOf(
+  { key, place, live, isInUse }: LeftObject,
+  setId: string,
+  shared: ReadonlySet<string>,
+): 'remove' | 'keep' | 'forget' {
+  if (place === null) return 'keep';
+  if (live === null || !isPartOf(live, setId) || shared.has(key)) return 'forget';
+  const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
+  const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
+  return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';
+}
+
+/** These kinds contain data of users. */
+const protectedKinds = ['Namespace', 'PersistentVolumeClaim', 'PersistentVolume'];
+
+export function isTerminating(object: ApiObject | null): boolean {
+  return isSet(object, 'metadata', 'deletionTimestamp');
+}
+
+function isPartOf({ metadata }: ApiObject, setId: string): boolean {
+  return metadata.labels?.[partOfLabel] === setId;
+}
+
+function withLabel(manifest: ApiObject, setId: string): ApiObject {
+  const { metadata } = manifest;
+  return { ...manifest, metadata: { ...metadata, labels: { ...metadata.labels, [partOfLabel]: setId } } };
+}
+
+function byKind(a: { readonly key: string }, b: { readonly key: string }): number {
+  return compareKinds(parseKey(a.key).kind, parseKey(b.key).kind);
+}

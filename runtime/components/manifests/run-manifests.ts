@@ -1,0 +1,224 @@
+/**
+ * Applies the objects of one list of manifests, and reverts changes that others make to them. This controller
+ * runs only on the node that runs the scheduler. `plan-manifests.ts` decides what to apply and delete. An
+ * object is applied only if it has changed since the last apply, so nothing is written to an idle cluster.
+ */
+
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
+import {
+  type InventoryContent,
+  inventoryRef,
+  keysIn,
+  makeInventory,
+  type Problem,
+  partOfLabel,
+  setIdOf,
+} from './inventory.ts';
+import type { ManifestList } from './manifest-list.ts';
+import { observe } from './observe.ts';
+import { type Apply, type ManifestsPlan, planManifests, type Removal } from './plan-manifests.ts';
+
+export interface ManifestsOptions {
+  /** The name of the inventory. Each source of manifests needs its own. */
+  readonly inventory: string;
+  /** Returns the names of the inventories of the image and of all current sources. */
+  readonly inventories: () => Promise<readonly string[]>;
+  /** Returns the manifests to apply now; null if this node must not apply any. */
+  readonly list: () => Promise<ManifestList | null>;
+  /**
+   * A client with all permissions, because manifests can contain objects of any kind. The first part of its
+   * user agent must be the name of the inventory, so that this name becomes the manager of the applied
+   * fields.
+   */
+  readonly client: ApiClient;
+}
+
+/** The pause between two checks if everything is applied. It is also the longest pause after an error. */
+const restMilliseconds = 120_000;
+const firstRetryMilliseconds = 1_000;
+/** A reason longer than this is truncated, because an API error can quote the whole object. */
+const maxReasonLength = 300;
+/**
+ * The inventory shows an error of the API only after this many attempts, because most errors are temporary.
+ */
+const maxSilentFaults = 3;
+const contested = 'Another source has this object with other values: keep it in only one source. ';
+
+/** Runs until `context.signal` aborts. */
+export async function runManifests(context: ControllerContext, options: ManifestsOptions): Promise<void> {
+  const { signal, clock, log } = context;
+  const keeper = new ManifestsKeeper(context, options);
+  for (let failures = 0; !signal.aborted; ) {
+    const isDone = await keeper.step().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the manifests wait for the next attempt');
+      return false;
+    });
+    const retryMilliseconds = Math.min(firstRetryMilliseconds * 2 ** failures, restMilliseconds);
+    failures = isDone ? 0 : failures + 1;
+    await pause(clock, isDone ? restMilliseconds : retryMilliseconds, signal);
+  }
+}
+
+class ManifestsKeeper {
+  readonly #context: ControllerContext;
+  readonly #options: ManifestsOptions;
+  readonly #record: RecordEvent;
+  /**
+   * For each manifest, the resource version after its last apply. The map's keys are compared by object
+   * identity, so all manifests of a new list are applied again.
+   */
+  readonly #appliedVersions = new WeakMap<ApiObject, string>();
+  /** The last reason why an object was refused, by key, so that each event is written only once. */
+  readonly #reported = new Map<string, string>();
+  /** The number of steps in a row that have ended with an error. */
+  #faults = 0;
+
+  constructor(context: ControllerContext, options: ManifestsOptions) {
+    this.#context = context;
+    this.#options = options;
+    const { clock, log } = context;
+    this.#record = eventRecorder({ client: options.client, component: options.inventory, clock, log });
+  }
+
+  /** Returns whether nothing is left to do. */
+  async step(): Promise<boolean> {
+    const list = await this.#options.list();
+    // Ask again soon: after a start, the machine has not published its version yet.
+    if (list === null) return false;
+    if (list.objects.length === 0) return true;
+    try {
+      const isDone = await this.#keep(list);
+      this.#faults = 0;
+      return isDone;
+    } catch (error) {
+      this.#faults += 1;
+      if (this.#faults >= maxSilentFaults) await this.#reportFault(list, error);
+      throw error;
+    }
+  }
+
+  async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
+    const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
+    const problems = [{ what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) }];
+    await this.#write(before, { origin, keys: keysIn(before), count: objects.length, problems });
+  }
+
+  async #keep({ origin, objects }: ManifestList): Promise<boolean> {
+    const { client, inventory } = this.#options;
+    const before = await client.find(inventoryRef(inventory));
+    const knownKeys = keysIn(before);
+    const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
+    const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys());
+    const content = { origin, keys: plan.keys, count: objects.length };
+    // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
+    // steps would leave objects that nobody deletes later.
+    const isListed = plan.keys.every((key) => knownKeys.includes(key));
+    const problems = [...plan.problems];
+    const listed = isListed ? before : await this.#write(before, { ...content, problems: null });
+    for (const apply of plan.applies) {
+      // Stop early, because newer manifests may be waiting for this loop to end.
+      if (this.#context.signal.aborted) return false;
+      problems.push(...(await this.#apply(apply, listed)));
+    }
+    // Until the new objects are applied, the old ones may still be needed.
+    if (problems.length === 0) problems.push(...(await this.#remove(plan)));
+    await this.#write(listed, { ...content, problems });
+    return problems.length === 0 && plan.removals.length === 0;
+  }
+
+  async #sharedKeys(): Promise<ReadonlySet<string>> {
+    const { client, inventory, inventories } = this.#options;
+    const others = (await inventories()).filter((name) => name !== inventory);
+    return new Set(
+      (await Promise.all(others.map((name) => client.find(inventoryRef(name))))).flatMap(keysIn),
+    );
+  }
+
+  async #apply(
+    { key, manifest, place, body, live, force }: Apply,
+    inventory: ApiObject | null,
+  ): Promise<readonly Problem[]> {
+    const { client } = this.#options;
+    const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
+    try {
+      let applied = await patch(body);
+      // If somebody else has created the object since it was observed, remove the label: the object is
+      // theirs.
+      if (live === null && hasOtherManagers(applied, this.#options.inventory))
+        applied = await patch(withoutLabel(body));
+      this.#appliedVersions.set(manifest, applied.metadata.resourceVersion ?? '');
+      this.#reported.delete(key);
+      return [];
+    } catch (error) {
+      const isContested = !force && error instanceof ApiError && error.reason === 'Conflict';
+      const reason = (isContested ? contested : '') + reasonOf(error);
+      if (this.#reported.get(key) !== reason) {
+        this.#reported.set(key, reason);
+        this.#context.log.warn({ object: key }, `an object of the manifests is not applied: ${reason}`);
+        const message = `${key} is not applied: ${reason}`;
+        await this.#record(live ?? inventory ?? body, { type: 'Warning', reason: 'NotApplied', message });
+      }
+      return [{ what: key, reason }];
+    }
+  }
+
+  async #remove({ removals }: ManifestsPlan): Promise<readonly Problem[]> {
+    const problems: Problem[] = [];
+    for (const removal of removals) {
+      const problem = await this.#removeOne(removal);
+      if (problem !== null) problems.push(problem);
+    }
+    return problems;
+  }
+
+  async #removeOne({ key, place, uid }: Removal): Promise<Problem | null> {
+    try {
+      await this.#options.client.remove(place, { uid, propagation: 'Background' });
+      this.#context.log.info({ object: key }, 'deleted an object that is no longer in the manifests');
+      return null;
+    } catch (error) {
+      if (error instanceof ApiError && error.reason === 'NotFound') return null;
+      return {
+        what: key,
+        reason: `It was removed from the manifests, but cannot be deleted: ${reasonOf(error)}`,
+      };
+    }
+  }
+
+  /** Writes the inventory if its content has changed. Returns the stored inventory. */
+  async #write(before: ApiObject | null, content: InventoryContent): Promise<ApiObject> {
+    const { client, inventory } = this.#options;
+    const body = makeInventory(inventory, content);
+    if (before !== null && hasSameTexts(before, body)) return before;
+    return client.patch(inventoryRef(inventory), { kind: 'apply', body, force: true });
+  }
+}
+
+function hasSameTexts(live: ApiObject, body: ApiObject): boolean {
+  const paths = [['data'], ['metadata', 'labels'], ['metadata', 'annotations']];
+  return paths.every((path) => {
+    const texts = path.reduce<unknown>((at, name) => (at as Record<string, unknown>)[name], body);
+    return Object.entries(texts as object).every(([name, text]) => stringAt(live, ...path, name) === text);
+  });
+}
+
+function hasOtherManagers({ metadata }: ApiObject, own: string): boolean {
+  return listAt(metadata, 'managedFields').some((entry) => stringAt(entry, 'manager') !== own);
+}
+
+function withoutLabel(body: ApiObject): ApiObject {
+  const { [partOfLabel]: _, ...labels } = body.metadata.labels ?? {};
+  return { ...body, metadata: { ...body.metadata, labels } };
+}
+
+function reasonOf(error: unknown): string {
+  const line = messageOf(error).replace(/\s+/g, ' ');
+  return line.length > maxReasonLength ? `${line.slice(0, maxReasonLength)}…` : line;
+}

@@ -1,0 +1,108 @@
+/**
+ * Downloads an update into the data directory, and checks its hash. An interrupted download continues where
+ * it ended.
+ */
+import { createHash } from 'node:crypto';
+import { createReadStream, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
+import { open, statfs } from 'node:fs/promises';
+import path from 'node:path';
+import type { FileEntry } from '../../machine/updates/source/channel-index.ts';
+import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
+
+/** Opens the file as a stream of bytes that starts at `offset`. */
+export type OpenBytes = (offset: number) => Promise<AsyncIterable<Uint8Array>>;
+
+/** The download leaves this fraction of the disk free, for the datastore and for pods. */
+const minFreeShare = 0.15;
+
+/** @returns the path of the complete file. Rejects with `FleetError`. */
+export async function downloadUpdate(
+  directory: string,
+  { sha256, sizeBytes }: FileEntry,
+  openBytes: OpenBytes,
+): Promise<string> {
+  mkdirSync(directory, { recursive: true, mode: 0o700 });
+  const complete = path.join(directory, sha256);
+  if (existsSync(complete)) return complete;
+  const unfinished = `${complete}.part`;
+  keepOnly(directory, sha256);
+  const present = existsSync(unfinished) ? statSync(unfinished).size : 0;
+  await requireRoom(directory, sizeBytes - present);
+  if (present < sizeBytes) await append(unfinished, present, sizeBytes, await openBytes(present));
+  if ((await hashOf(unfinished)) !== sha256) {
+    rmSync(unfinished);
+    throw new FleetError('The downloaded update is damaged, and will be downloaded again.');
+  }
+  renameSync(unfinished, complete);
+  return complete;
+}
+
+/** Removes all downloads except the one with this hash. */
+function keepOnly(directory: string, sha256: string): void {
+  for (const name of readdirSync(directory))
+    if (name.replace(/\.part$/, '') !== sha256) rmSync(path.join(directory, name), { force: true });
+}
+
+/** Returns the hash of a complete download; null if there is none. */
+export function completeDownload(directory: string): string | null {
+  if (!existsSync(directory)) return null;
+  return readdirSync(directory).find((name) => /^[0-9a-f]{64}$/.test(name)) ?? null;
+}
+
+/** Removes downloads that are older than `milliseconds`. Until then, other machines may copy them. */
+export function removeOldDownloads(directory: string, milliseconds: number): void {
+  if (!existsSync(directory)) return;
+  for (const name of readdirSync(directory)) {
+    const file = path.join(directory, name);
+    if (Math.abs(Date.now() - statSync(file).mtimeMs) > milliseconds) rmSync(file, { force: true });
+  }
+}
+
+async function requireRoom(directory: string, neededBytes: number): Promise<void> {
+  const { bavail, blocks, bsize } = await statfs(directory);
+  const freeBytes = (bavail - blocks * minFreeShare) * bsize;
+  if (neededBytes <= freeBytes) return;
+  const megabytes = (bytes: number): number => Math.max(0, Math.ceil(bytes / 1_000_000));
+  throw new TemporaryError(
+    `The data partition has no room for the update: it needs ${megabytes(neededBytes)} MB, and ${megabytes(freeBytes)} MB can be used. Delete data, or install the update from a disk or with trivet update install FILE --server ADDRESS.`,
+  );
+}
+
+async function append(
+  file: string,
+  offset: number,
+  sizeBytes: number,
+  bytes: AsyncIterable<Uint8Array>,
+): Promise<void> {
+  await using output = await open(file, 'a');
+  let size = offset;
+  for await (const piece of untilFailure(bytes)) {
+    size += piece.length;
+    if (size > sizeBytes) break;
+    await output.writeFile(piece);
+  }
+  if (size < sizeBytes)
+    throw new TemporaryError(
+      'The connection ended before the update was complete: the download continues soon.',
+    );
+  if (size > sizeBytes) {
+    await output.truncate(0);
+    throw new FleetError('The update is larger than the index says: upload the files of the source again.');
+  }
+  await output.sync();
+}
+
+/** Ends when the connection fails. The caller then notices that bytes are missing. */
+async function* untilFailure(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  try {
+    yield* bytes;
+  } catch {
+    return;
+  }
+}
+
+async function hashOf(file: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const piece of createReadStream(file)) hash.update(piece as Buffer);
+  return hash.digest('hex');
+}

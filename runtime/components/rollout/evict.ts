@@ -1,0 +1,25 @@
+/** Evicts one pod of a machine that is about to restart. */
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { isSet } from '../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+
+/**
+ * Returns a sentence with the reason if the API refuses, for example because of a disruption budget. Returns
+ * null if the pod is evicted or gone.
+ */
+export async function evict(client: Pick<ApiClient, 'post'>, pod: ApiObject): Promise<string | null> {
+  if (isSet(pod.metadata, 'deletionTimestamp')) return null;
+  const { namespace = '', name = '' } = pod.metadata;
+  const eviction = { kind: 'Eviction', apiVersion: 'policy/v1', metadata: { namespace, name } };
+  try {
+    await client.post({ ...refIn(resources.pods, pod.metadata), subresource: 'eviction' }, eviction);
+    return null;
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error;
+    if (error.reason === 'NotFound') return null;
+    const reason = error.details?.causes?.[0]?.message ?? error.message;
+    return `The pod ${namespace}/${name} cannot be evicted now: ${reason.replace(/\.$/, '')}.`;
+  }
+}

@@ -1,0 +1,94 @@
+/**
+ * When it is this machine's turn to update, downloads the update, and offers it to the service that installs
+ * updates. The agent itself may not write to the slots.
+ */
+import { open } from 'node:fs/promises';
+import net from 'node:net';
+import path from 'node:path';
+import { offerUpdate } from '../../machine/updates/offered-update.ts';
+import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
+import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
+import { openDownload } from './source.ts';
+import type { RolloutState, Turn } from './state.ts';
+
+export interface InstallerOptions {
+  readonly url: string;
+  /** The socket of `trivet-offered-update.socket`. */
+  readonly socket: string;
+  readonly dataDirectory: string;
+  /**
+   * Opens the update on another machine of the cluster. Resolves with null if no machine has the update.
+   * Rejects if the other machine fails.
+   */
+  readonly openShared: (sha256: string, offset: number) => Promise<AsyncIterable<Uint8Array> | null>;
+  readonly tell: (sentence: string) => void;
+}
+
+/** A download is kept at least this long, because other machines may copy it during their turns. */
+const keepMilliseconds = 2 * 3_600_000;
+
+/**
+ * After this many failures of a patch, the machine installs the whole update. The patch is not tried again,
+ * because downloading the patch would delete an unfinished download of the whole update. Failures of the
+ * network do not count, because a bad network is the worst place for a larger download.
+ */
+const maxPatchFailures = 2;
+
+export interface Installer {
+  readonly directory: string;
+  readonly holds: () => string | null;
+  readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
+  readonly tidy: (turn: Turn | null) => void;
+}
+
+export function openInstaller(options: InstallerOptions): Installer {
+  const directory = path.join(options.dataDirectory, 'updates');
+  /** How often each patch has failed, by its SHA-256. */
+  const patchFailures = new Map<string, number>();
+  return {
+    directory,
+    holds: () => completeDownload(directory),
+    install: async (turn, state) => {
+      const { file, patch } = turn;
+      const failures = patch === null ? 0 : (patchFailures.get(patch.sha256) ?? 0);
+      const chosen = patch === null || failures >= maxPatchFailures ? file : patch;
+      try {
+        await installFile(options, directory, chosen, turn, state);
+      } catch (error) {
+        if (chosen === patch && !(error instanceof TemporaryError))
+          patchFailures.set(patch.sha256, failures + 1);
+        throw error;
+      }
+    },
+    tidy: (turn) => {
+      if (turn === null) removeOldDownloads(directory, keepMilliseconds);
+    },
+  };
+}
+
+async function installFile(
+  { url, socket, openShared, tell }: InstallerOptions,
+  directory: string,
+  file: Turn['file'],
+  { version }: Turn,
+  { roots }: RolloutState,
+): Promise<void> {
+  const openBytes: OpenBytes = async (offset) =>
+    (await openShared(file.sha256, offset).catch(() => null)) ?? (await openDownload(url, file.path, offset));
+  await using handle = await open(await downloadUpdate(directory, file, openBytes));
+  const connection = net.connect(socket);
+  try {
+    const { ok, message } = await offerUpdate(
+      connection,
+      { name: version, sizeBytes: file.sizeBytes, retry: true, restart: false, roots },
+      async (offset, length) => {
+        const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, offset);
+        return buffer.subarray(0, bytesRead);
+      },
+      tell,
+    );
+    if (!ok) throw new FleetError(message);
+  } finally {
+    connection.destroy();
+  }
+}

@@ -1,0 +1,149 @@
+/**
+ * This machine's part in the update of the cluster. The machine publishes which version it runs. When its
+ * turn comes, it downloads and installs the new version, and restarts.
+ */
+import type { SystemStatus } from '../../admin/protocol.ts';
+import { type Clock, pause } from '../../base/clock.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import type { RolloutState, Turn } from './state.ts';
+import { readStored } from './stored-state.ts';
+import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from './system-facts.ts';
+
+export interface OwnMachineOptions {
+  readonly client: ApiClient;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** The name of this machine's Node; null while the machine is not a member. */
+  readonly nodeName: () => string | null;
+  /** Null if this machine does not run an image of Trivet. */
+  readonly readSystem: () => SystemStatus | null;
+  /** The update source that the image names; null if it names none. */
+  readonly source: SourceFacts | null;
+  /** A hash of the manifests in the image. Default: the image has none. */
+  readonly manifests?: string | null;
+  /** Downloads the update and writes it into the inactive slot. Rejects with the reason. */
+  readonly install: (turn: Turn, state: RolloutState) => Promise<void>;
+  /** Returns the SHA-256 of an update that other machines can copy from this one; null if there is none. */
+  readonly holds: () => string | null;
+  /** Deletes downloads that no machine needs any more. */
+  readonly tidy: (turn: Turn | null) => void;
+  readonly restart: () => void;
+}
+
+const restMilliseconds = 15_000;
+const busyMilliseconds = 3_000;
+const firstRetryMilliseconds = 60_000;
+const maxRetryMilliseconds = 1_800_000;
+
+export function startOwnMachine(options: OwnMachineOptions): { readonly stop: () => void } {
+  const stopping = new AbortController();
+  void keepUp(options, stopping.signal);
+  return { stop: () => stopping.abort() };
+}
+
+async function keepUp(options: OwnMachineOptions, signal: AbortSignal): Promise<void> {
+  const { clock, log } = options;
+  const machine = new OwnMachine(options);
+  while (!signal.aborted) {
+    const isBusy = await machine.step().catch((error: unknown) => {
+      log.debug({ error: messageOf(error) }, 'the state of the updates cannot be read now');
+      return false;
+    });
+    if (isBusy === null) return;
+    await pause(clock, isBusy ? busyMilliseconds : restMilliseconds, signal);
+  }
+}
+
+class OwnMachine {
+  readonly #options: OwnMachineOptions;
+  #system: SystemStatus | null = null;
+  /** The system facts (see `system-facts.ts`) that were last written to the Node. */
+  #published = '';
+  #problem: string | null = null;
+  #retry = { version: '', afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
+  #hasRestarted = false;
+
+  constructor(options: OwnMachineOptions) {
+    this.#options = options;
+  }
+
+  /**
+   * Returns whether this machine is being updated. Returns null if the machine runs no image of Trivet,
+   * because such a machine is never updated.
+   */
+  async step(): Promise<boolean | null> {
+    const { client, nodeName, readSystem, tidy } = this.#options;
+    // Read the slots again only while the running version is on trial. At other times, the slots change only
+    // during an installation.
+    if (this.#system === null || this.#system.state !== 'good') this.#system = readSystem();
+    if (this.#system === null) return null;
+    const name = nodeName();
+    if (name === null) return false;
+    await this.#publish(name);
+    const stored = await readStored(client);
+    const turn = stored?.state.turn ?? null;
+    tidy(turn);
+    if (stored === null || turn === null || turn.node !== name) {
+      this.#problem = null;
+      return false;
+    }
+    await this.#takeTurn(turn, stored.state);
+    await this.#publish(name);
+    return true;
+  }
+
+  async #takeTurn(turn: Turn, state: RolloutState): Promise<void> {
+    const { restart, log } = this.#options;
+    const isInstalled = this.#system?.other?.version === turn.version && this.#system.other.state === 'trial';
+    if (turn.phase === 'install' && !isInstalled && this.#system?.version !== turn.version)
+      await this.#install(turn, state);
+    if (turn.phase !== 'restart' || !isInstalled || this.#hasRestarted) return;
+    this.#hasRestarted = true;
+    log.warn({ version: turn.version }, 'this machine restarts with a new version of the system');
+    restart();
+  }
+
+  async #install(turn: Turn, state: RolloutState): Promise<void> {
+    const { clock, install, log, readSystem } = this.#options;
+    if (this.#retry.version !== turn.version)
+      this.#retry = { version: turn.version, afterMilliseconds: 0, waitMilliseconds: firstRetryMilliseconds };
+    if (clock.now() < this.#retry.afterMilliseconds) return;
+    try {
+      await install(turn, state);
+      this.#problem = null;
+    } catch (error) {
+      this.#problem = messageOf(error);
+      const { waitMilliseconds } = this.#retry;
+      this.#retry = {
+        version: turn.version,
+        afterMilliseconds: clock.now() + waitMilliseconds,
+        waitMilliseconds: Math.min(2 * waitMilliseconds, maxRetryMilliseconds),
+      };
+      log.warn(
+        { version: turn.version },
+        `the new version of the system was not installed: ${this.#problem}`,
+      );
+    }
+    this.#system = readSystem();
+  }
+
+  async #publish(name: string): Promise<void> {
+    if (this.#system === null) return;
+    const { source, holds, manifests = null } = this.#options;
+    const facts: SystemFacts = factsOf(this.#system, {
+      problem: this.#problem,
+      holds: holds(),
+      source,
+      ...(manifests === null ? {} : { manifests }),
+    });
+    const text = JSON.stringify(facts);
+    if (text === this.#published) return;
+    const ref = { ...resources.nodes, namespace: '', name };
+    const body = { metadata: { annotations: { [systemAnnotation]: text } } };
+    await this.#options.client.patch(ref, { kind: 'merge', body });
+    this.#published = text;
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * Copies an update from another machine of the cluster, so that a site downloads each update only once. The
+ * node agent of the machine with the update serves the file (`/api/v1/nodes/NAME/proxy/updates/SHA256`).
+ */
+import { createReadStream, existsSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { PassThrough } from 'node:stream';
+import { setTimeout as pause } from 'node:timers/promises';
+import type { ApiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import type { HttpAnswer } from '../../kubernetes/apiserver/http/exchange.ts';
+import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
+import { FleetError } from '../../machine/updates/source/fleet-error.ts';
+
+/** The speed limit of a copy. It leaves bandwidth for applications on most networks. */
+const bytesPerSecond = 10_000_000;
+const pieceBytes = 256 * 1024;
+
+/** Answers a request for an update. @param sha256 the last part of the path */
+export function serveSharedUpdate(directory: string, sha256: string, query: URLSearchParams): HttpAnswer {
+  const file = path.join(directory, sha256);
+  const start = Number(query.get('from') ?? 0);
+  if (!/^[0-9a-f]{64}$/.test(sha256) || !existsSync(file))
+    return textAnswer(404, 'this machine does not have the update\n');
+  if (!Number.isInteger(start) || start < 0 || start > statSync(file).size)
+    return textAnswer(400, 'from must be a position in the update\n');
+  return {
+    code: 200,
+    headers: { 'content-type': 'application/octet-stream' },
+    body: async (sink, signal) => {
+      for await (const piece of createReadStream(file, { start, highWaterMark: pieceBytes, signal })) {
+        await sink(piece as Buffer);
+        await pause(((piece as Buffer).length / bytesPerSecond) * 1_000);
+      }
+    },
+  };
+}
+
+/** Rejects with `FleetError` if the machine does not answer or does not have the update. */
+export async function openSharedUpdate(
+  server: Pick<ApiServer, 'handleAs'>,
+  node: string,
+  sha256: string,
+  offset: number,
+): Promise<AsyncIterable<Uint8Array>> {
+  const over = new AbortController();
+  const { code, body } = await server.handleAs(masterUser, {
+    method: 'GET',
+    path: `/api/v1/nodes/${encodeURIComponent(node)}/proxy/updates/${sha256}`,
+    query: new URLSearchParams({ from: String(offset) }),
+    headers: {},
+    rawHeaders: [],
+    certificates: () => [],
+    readBody: async () => Buffer.alloc(0),
+    signal: over.signal,
+  });
+  if (code !== 200) {
+    over.abort();
+    throw new FleetError(`${node} does not have the update any more.`);
+  }
+  if (typeof body !== 'function') return toAsync(body);
+  const pieces = new PassThrough();
+  pieces.once('close', () => over.abort());
+  const write = (bytes: Uint8Array): void | Promise<void> => {
+    if (pieces.write(bytes)) return;
+    return new Promise((resolve) => {
+      pieces.once('drain', resolve);
+      pieces.once('close', resolve);
+    });
+  };
+  body(write, over.signal).then(
+    () => pieces.end(),
+    (error: Error) => pieces.destroy(error),
+  );
+  return pieces;
+}
+
+async function* toAsync(pieces: readonly Uint8Array[]): AsyncGenerator<Uint8Array> {
+  yield* pieces;
+}

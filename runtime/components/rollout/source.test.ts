@@ -1,0 +1,88 @@
+import type { RequestListener } from 'node:http';
+import t from 'tap';
+import { signDocument } from '../../machine/updates/source/signed-document.ts';
+import { makeKey, makeRoot, type RootKeys } from '../../machine/updates/source/testing/source-keys.ts';
+import { readSource, type SourceOptions } from './source.ts';
+import { serve } from './testing/serve.ts';
+
+const keys: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
+const first = makeRoot(1, keys);
+const indexOf = (number: number, key = keys.index): string =>
+  JSON.stringify(
+    signDocument(
+      { format: 'trivet-index-1', channel: 'stable', number, date: '2026-12-24T12:00:00Z', versions: [] },
+      [key],
+    ),
+  );
+const read = (url: string, more: Partial<SourceOptions> = {}) =>
+  readSource({ url, channel: 'stable', firstRoot: first, knownRoots: [], indexNumber: 0, ...more });
+/** Serves these files, by their paths. */
+const files =
+  (texts: Readonly<Record<string, string>>): RequestListener =>
+  ({ url = '' }, response) => {
+    const text = texts[url.slice(1)];
+    response.writeHead(text === undefined ? 404 : 200).end(text);
+  };
+
+t.test('readSource refuses an index with a lower number than the cluster has already seen', async (t) => {
+  const url = await serve(t, files({ 'stable.json': indexOf(4) }));
+  t.equal((await read(url, { indexNumber: 4 })).index.number, 4);
+  await t.rejects(read(url, { indexNumber: 5 }), {
+    message: /has the number 4, but this cluster has seen number 5/,
+  });
+});
+
+t.test('readSource accepts a lower number if the index keys are new', async (t) => {
+  // Someone who stole the old index key may have published an index with the highest possible number.
+  const next: RootKeys = { ...keys, index: makeKey() };
+  const second = makeRoot(2, next);
+  const texts = { 'root/2.json': JSON.stringify(second), 'stable.json': indexOf(3, next.index) };
+  const url = await serve(t, files(texts));
+  const { index, roots } = await read(url, { indexNumber: 1_000_000 });
+  t.equal(index.number, 3);
+  t.same(roots, [second]);
+  const again = read(url, { indexNumber: 4, knownRoots: roots });
+  await t.rejects(
+    again,
+    { message: /has seen number 4/ },
+    'the number may not decrease once the new keys are known',
+  );
+});
+
+t.test('readSource drops stored root documents if a new image has other root keys', async (t) => {
+  const others: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
+  const url = await serve(t, files({ 'stable.json': indexOf(1, others.index) }));
+  const { roots } = await read(url, { firstRoot: makeRoot(1, others), knownRoots: [makeRoot(2, keys)] });
+  t.same(roots, []);
+});
+
+t.test('readSource reads a bucket that answers 403 for files that do not exist', async (t) => {
+  const url = await serve(t, ({ url: asked }, response) =>
+    asked === '/stable.json' ? response.end(indexOf(4)) : response.writeHead(403).end(),
+  );
+  t.equal((await read(url)).index.number, 4);
+});
+
+t.test("readSource reads a source without TLS through the machine's proxy", async (t) => {
+  const proxy = await serve(t, ({ url }, response) =>
+    url === 'http://updates.invalid/stable.json' ? response.end(indexOf(4)) : response.writeHead(404).end(),
+  );
+  const before = process.env;
+  process.env = { ...before, HTTP_PROXY: proxy, NO_PROXY: '' };
+  t.teardown(() => {
+    process.env = before;
+  });
+  t.equal((await read('http://updates.invalid')).index.number, 4);
+});
+
+t.test('readSource says why an update source cannot be read', async (t) => {
+  const answers: readonly (readonly [RequestListener, RegExp])[] = [
+    [(_, response) => response.writeHead(404).end(), /stable\.json does not exist: publish the channel/],
+    [(_, response) => response.writeHead(200).end('<html>Log in</html>'), /web page.*proxy or a login page/],
+    [(_, response) => response.writeHead(403).end(), /answers 403 Forbidden/],
+    [(_, response) => response.writeHead(302, { location: '/again' }).end(), /redirects too often/],
+    [(_, response) => response.writeHead(200).end(Buffer.alloc(5_000_000)), /longer than 4 MiB/],
+  ];
+  for (const [listener, message] of answers) await t.rejects(read(await serve(t, listener)), { message });
+  await t.rejects(read('http://127.0.0.1:1'), { message: /does not answer \(ECONNREFUSED\)\. Check/ });
+});

@@ -1,0 +1,62 @@
+/**
+ * The facts that every machine publishes about its system, as an annotation of its Node. The node that runs
+ * the rollout uses them for its plan. Pure.
+ */
+import * as z from 'zod';
+import type { SystemStatus } from '../../admin/protocol.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { signedDocumentSchema } from '../../machine/updates/source/signed-document.ts';
+
+export const systemAnnotation = 'trivet/system';
+
+const sourceSchema = z.object({
+  url: z.string(),
+  channel: z.string(),
+  /** The root document in the image. */
+  root: signedDocumentSchema,
+});
+export type SourceFacts = z.infer<typeof sourceSchema>;
+
+const factsSchema = z.object({
+  name: z.string(),
+  architecture: z.string(),
+  target: z.string(),
+  version: z.string(),
+  state: z.enum(['good', 'trial', 'unknown']),
+  /**
+   * The version in the inactive slot. State `trial`: the next boot tries it. State `failed`: its trial
+   * failed.
+   */
+  other: z.object({ version: z.string().nullable(), state: z.string() }).nullable(),
+  /**
+   * Why the machine cannot install the version that the rollout assigned to it; null if there is no problem.
+   */
+  problem: z.string().nullable(),
+  /** The SHA-256 of an update that other machines can copy from this one; null if there is none. */
+  holds: z.string().nullable().default(null),
+  /** The update source that the image names; null if it names none. */
+  source: sourceSchema.nullable(),
+  /** A hash of the manifests in the image. Left out if it has none. */
+  manifests: z.string().optional(),
+});
+export type SystemFacts = z.infer<typeof factsSchema>;
+
+export function factsOf(
+  system: SystemStatus,
+  more: Pick<SystemFacts, 'problem' | 'holds' | 'source' | 'manifests'>,
+): SystemFacts {
+  const { name, architecture, target, version, state, other } = system;
+  const slot = other === null ? null : { version: other.version, state: other.state };
+  return { name, architecture, target, version, state, other: slot, ...more };
+}
+
+/** Returns null if the Node has no facts that this version can parse. Such a machine is not updated. */
+export function factsIn(node: ApiObject | null): SystemFacts | null {
+  const annotation = stringAt(node, 'metadata', 'annotations', systemAnnotation);
+  try {
+    return factsSchema.safeParse(JSON.parse(annotation)).data ?? null;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,34 @@
+/**
+ * Windows: the times at which machines may restart for an update, such as `sat,sun 02:00-05:00`. A window
+ * that names no days is open every day. Pure.
+ */
+import { readSchedule } from '../../kubernetes/controllers/cron-jobs/schedule.ts';
+import { isClockSet } from './index-age.ts';
+
+const minuteMilliseconds = 60_000;
+const dayMinutes = 24 * 60;
+
+export interface Windows {
+  readonly windows: readonly string[];
+  readonly timeZone: string;
+}
+
+/** Returns why no window is open now, as a sentence. Returns null if one is open, or if there are none. */
+export function explainClosed({ windows, timeZone }: Windows, nowMilliseconds: number): string | null {
+  if (windows.length === 0) return null;
+  if (!isClockSet(nowMilliseconds))
+    return 'No window for updates is open, because the clocks of the machines are not set: they need a time server.';
+  if (windows.some((text) => isOpen(text, timeZone, nowMilliseconds))) return null;
+  return `The update waits for the next window: ${windows.join('; ')} (${timeZone}).`;
+}
+
+function isOpen(text: string, timeZone: string, nowMilliseconds: number): boolean {
+  const [, days = '*', fromHour, fromMinute, toHour, toMinute] =
+    /^(?:([a-z,-]+) )?(\d\d):(\d\d)-(\d\d):(\d\d)$/.exec(text) ?? [];
+  const from = Number(fromHour) * 60 + Number(fromMinute);
+  const to = Number(toHour) * 60 + Number(toMinute);
+  // A window such as 22:00-04:00 ends on the next day.
+  const minutes = (to - from + dayMinutes) % dayMinutes || dayMinutes;
+  const schedule = readSchedule(`${Number(fromMinute)} ${Number(fromHour)} * * ${days}`, timeZone);
+  return schedule.lastIn(nowMilliseconds - minutes * minuteMilliseconds, nowMilliseconds) !== null;
+}

@@ -1,0 +1,107 @@
+/**
+ * Creates all admission plugins once, and runs them for every write, in the order of kube-apiserver.
+ * (pkg/kubeapiserver/options/plugins.go)
+ */
+
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Authorizer } from '../authorization/authorizer.ts';
+import type { Access } from '../http/api-server.ts';
+import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
+import { defaultIngressClass, defaultStorageClass } from './default-classes.ts';
+import { celConditions } from './expressions/evaluate-condition.ts';
+import { limitRanger } from './limit-ranger.ts';
+import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { nodeRestriction } from './node-restriction.ts';
+import type { Asked, Plugin } from './plugin.ts';
+import { podSecurity } from './pod-security/pod-security.ts';
+import type { FindParams } from './policies/params.ts';
+import { admissionPolicies } from './policies/policy-plugin.ts';
+import { priority } from './priority.ts';
+import type { Reads } from './reads.ts';
+import { type QuotaStore, resourceQuota } from './resource-quota.ts';
+import { runtimeClass } from './runtime-class.ts';
+import { serviceAccount } from './service-account.ts';
+import {
+  defaultTolerationSeconds,
+  protectVolumes,
+  refuseClaimResize,
+  taintNewNodes,
+} from './small-plugins.ts';
+import { warnOfUnusedObjects } from './unused-objects.ts';
+import { type WebhookOptions, webhookPlugins } from './webhooks/webhooks.ts';
+
+export interface AdmissionOptions {
+  readonly reads: Reads;
+  /** Resolves when this node has loaded the RBAC rules. */
+  readonly authorizer: () => Promise<Authorizer>;
+  /** The `tolerationSeconds` that the plugin `defaultTolerationSeconds` adds to pods. */
+  readonly evictAfterSeconds: () => number;
+  readonly quotas: QuotaStore;
+  readonly webhooks: Omit<WebhookOptions, 'reads' | 'evaluate'>;
+  readonly findParams: FindParams;
+  /** Returns a random suffix of five characters for a generated name. */
+  readonly makeSuffix: () => string;
+  /**
+   * Waits before the next attempt to read a service account. The account may be created a moment later than
+   * its namespace.
+   */
+  readonly wait: () => Promise<void>;
+  /** Additional plugins. They run before the webhooks and policies. */
+  readonly more: readonly Plugin[];
+}
+
+export function openAdmission(options: AdmissionOptions): Access['admission'] {
+  const plugins = pluginsOf(options);
+  return (user, annotate) => ({
+    mutate: async (request) =>
+      ((await mutateAll(plugins, { ...request, user, annotate })) ?? request.object) as ApiObject,
+    validate: async (request) => {
+      const asked = { ...request, user, annotate };
+      const { operation } = asked;
+      // The request handlers call `mutate` only for CREATE and UPDATE. Call the mutating plugins here for
+      // DELETE and CONNECT, because some of them, such as `namespaceLifecycle`, also refuse requests.
+      if (operation === 'DELETE' || operation === 'CONNECT') await mutateAll(plugins, asked);
+      for (const { validate } of plugins) await validate?.(asked);
+    },
+  });
+}
+
+async function mutateAll(plugins: readonly Plugin[], asked: Asked): Promise<ApiObject | null> {
+  let { object } = asked;
+  for (const { mutate } of plugins) {
+    if (mutate !== undefined) object = await mutate({ ...asked, object });
+  }
+  return object;
+}
+
+function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
+  const { reads, authorizer, quotas, more } = options;
+  const evaluate = celConditions(authorizer);
+  const { mutating, validating } = webhookPlugins({ ...options.webhooks, reads, evaluate });
+  const { equivalents } = options.webhooks;
+  return [
+    namespaceLifecycle(reads),
+    limitRanger(reads),
+    serviceAccount(options),
+    nodeRestriction(reads),
+    taintNewNodes,
+    podSecurity(reads),
+    priority(reads),
+    defaultTolerationSeconds(options.evictAfterSeconds),
+    defaultStorageClass(reads),
+    protectVolumes,
+    refuseClaimResize(reads),
+    runtimeClass(reads),
+    certificateApproval(authorizer),
+    certificateSigning(authorizer),
+    certificateSubjectRestriction,
+    defaultIngressClass(reads),
+    warnOfUnusedObjects(reads),
+    ...more,
+    mutating,
+    admissionPolicies({ reads, authorizer, equivalents, findParams: options.findParams }),
+    validating,
+    // The quota comes last, so that a request refused by another plugin does not count as usage.
+    resourceQuota(reads, quotas),
+  ];
+}

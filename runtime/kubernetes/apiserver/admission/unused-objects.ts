@@ -1,0 +1,39 @@
+/** Warns of objects on which no part of this cluster acts (`differences/`). Never refuses a request. */
+
+import { stringAt } from '../../api/objects/read-path.ts';
+import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
+import { warningsOfFields } from '../differences/field-warnings.ts';
+import { hasOwnProvisioner, unusedKinds } from '../differences/unused-kinds.ts';
+import { builtInGroupVersions } from '../resources/built-in.ts';
+import { type Asked, isOf, type Plugin } from './plugin.ts';
+import type { Reads } from './reads.ts';
+
+export function warnOfUnusedObjects(reads: Reads): Plugin {
+  return {
+    validate: async (asked) => {
+      const { object, resource, warn } = asked;
+      if (object === null || !isNew(asked)) return;
+      // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
+      if (!builtInGroupVersions.some(({ group }) => group === resource.group)) return;
+      for (const { kinds, text, when } of unusedKinds) {
+        if (kinds.includes(resource.kind) && (when === undefined || (await when.applies(object, reads))))
+          warn(text);
+      }
+      if (isOf(asked, 'persistentvolumeclaims')) await warnOfClaim(object.spec as JsonObject, reads, warn);
+    },
+  };
+}
+
+/** A Service that gets another type counts as new. */
+function isNew(asked: Asked): boolean {
+  const { operation, subresource, object, old } = asked;
+  if (operation === 'CREATE') return subresource === '';
+  return isOf(asked, 'services') && stringAt(object, 'spec', 'type') !== stringAt(old, 'spec', 'type');
+}
+
+/** Every class with Trivet's provisioner has the limits of the class `local`. */
+async function warnOfClaim(spec: JsonObject, reads: Reads, warn: Asked['warn']): Promise<void> {
+  if (!hasOwnProvisioner(await reads.get('storageClasses', '', stringAt(spec, 'storageClassName')))) return;
+  const local = { ...spec, storageClassName: 'local' };
+  for (const sentence of warningsOfFields('PersistentVolumeClaimSpec', local, 'spec.')) warn(sentence);
+}

@@ -1,0 +1,132 @@
+/**
+ * Fetches the keys of an OpenID Connect provider through its discovery document, and caches them. For a token
+ * with an unknown key, the keys are fetched again, but at most every ten seconds.
+ */
+import { createPublicKey, type JsonWebKey, type KeyObject } from 'node:crypto';
+import https from 'node:https';
+import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import { proxyAgentFor } from '../outgoing/proxy-agent.ts';
+import { readAnswer } from '../outgoing/read-answer.ts';
+import type { ProviderKeys } from './oidc.ts';
+
+export interface ProviderOptions {
+  readonly issuer: string;
+  /**
+   * The authorities that sign the provider's certificate, in PEM; null for those that Node.js trusts.
+   */
+  readonly ca: string | null;
+}
+
+/**
+ * Fetches a JSON document over HTTPS. Rejects if the document is missing, invalid or too large, or if the
+ * response takes too long.
+ */
+export type FetchDocument = (url: string) => Promise<unknown>;
+
+/**
+ * The shortest time between two attempts to fetch the keys. Without this pause, every token with an unknown
+ * key would cause a request to the provider.
+ */
+const minPauseMilliseconds = 10_000;
+/** Cached keys are fetched again after this time, so that a revoked key does not stay trusted. */
+const maxAgeMilliseconds = 60 * 60 * 1_000;
+const maxDocumentBytes = 1024 * 1024;
+const requestTimeoutMilliseconds = 10_000;
+/**
+ * Limit on the keys of a provider. Further keys are ignored. The limit is needed because a token without a
+ * key ID is checked against every key.
+ */
+const maxKeys = 64;
+
+export function providerKeys(issuer: string, fetchDocument: FetchDocument): ProviderKeys {
+  let known: readonly ProviderKey[] = [];
+  let fetchedAtMilliseconds = Number.NEGATIVE_INFINITY;
+  let askedAtMilliseconds = Number.NEGATIVE_INFINITY;
+  let running: Promise<void> | null = null;
+  const find = (keyId: string): readonly KeyObject[] =>
+    known.filter((one) => keyId === '' || one.keyId === keyId).map(({ key }) => key);
+  const refresh = async (nowMilliseconds: number): Promise<void> => {
+    askedAtMilliseconds = nowMilliseconds;
+    known = await fetchKeys(issuer, fetchDocument);
+    fetchedAtMilliseconds = nowMilliseconds;
+  };
+  return async (keyId, nowMilliseconds) => {
+    // The clock may have been set back.
+    const isWanted =
+      find(keyId).length === 0 || Math.abs(nowMilliseconds - fetchedAtMilliseconds) > maxAgeMilliseconds;
+    if (
+      isWanted &&
+      running === null &&
+      Math.abs(nowMilliseconds - askedAtMilliseconds) >= minPauseMilliseconds
+    ) {
+      running = refresh(nowMilliseconds).finally(() => {
+        running = null;
+      });
+    }
+    // Concurrent callers wait for the same request. If it fails, known keys are still used.
+    if (isWanted && running !== null) {
+      await running.catch((error: unknown) => {
+        if (find(keyId).length === 0) throw error;
+      });
+    }
+    return find(keyId);
+  };
+}
+
+/** Fetches over HTTPS only, without redirects, and with limits on size and time. */
+export function fetchFrom({ issuer, ca }: ProviderOptions): FetchDocument {
+  if (new URL(issuer).protocol !== 'https:')
+    throw new Error('The URL of an OIDC provider must begin with https');
+  return (url) =>
+    new Promise((resolve, reject) => {
+      const request = https.get(url, {
+        ...(ca === null ? {} : { ca }),
+        agent: proxyAgentFor(new URL(url).hostname),
+        signal: AbortSignal.timeout(requestTimeoutMilliseconds),
+        headers: { accept: 'application/json' },
+      });
+      request.on('error', reject);
+      request.on('response', (response) => {
+        readAnswer(response, maxDocumentBytes)
+          .then((bytes) => {
+            if (response.statusCode !== 200) throw new Error(`${url} answered ${response.statusCode}`);
+            return JSON.parse(bytes.toString()) as unknown;
+          })
+          .then(resolve, reject);
+      });
+    });
+}
+
+interface ProviderKey {
+  readonly key: KeyObject;
+  readonly keyId: string;
+}
+
+async function fetchKeys(issuer: string, fetchDocument: FetchDocument): Promise<readonly ProviderKey[]> {
+  const address = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
+  const configuration = await fetchDocument(address);
+  const named = stringAt(configuration, 'issuer');
+  if (named !== issuer) {
+    throw new Error(
+      `oidc: issuer did not match the issuer returned by provider, expected ${issuer} got ${named}`,
+    );
+  }
+  const jwksUri = stringAt(configuration, 'jwks_uri');
+  if (!jwksUri.startsWith('https://'))
+    throw new Error(`The URL of the provider's keys must begin with https: ${jwksUri}`);
+  return listAt(await fetchDocument(jwksUri), 'keys')
+    .slice(0, maxKeys)
+    .flatMap(readKey);
+}
+
+/** Leaves out keys that are not for signatures, and keys that cannot be read. */
+function readKey(value: unknown): readonly ProviderKey[] {
+  const use = stringAt(value, 'use');
+  if (use !== '' && use !== 'sig') return [];
+  try {
+    const key = createPublicKey({ key: value as JsonWebKey, format: 'jwk' });
+    return [{ key, keyId: stringAt(value, 'kid') }];
+  } catch {
+    return [];
+  }
+}

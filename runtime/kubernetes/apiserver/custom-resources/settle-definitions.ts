@@ -1,0 +1,168 @@
+/**
+ * The controller of CustomResourceDefinitions. It accepts a definition's names and marks the definition as
+ * established. Before a definition is deleted, the controller deletes the definition's objects.
+ * `plan-definition.ts` decides; this file writes. Every node may run this controller at the same time,
+ * because each write is based on the current object, and nothing is written if nothing changes.
+ */
+
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { CustomResourceDefinition } from '../../api/schemas/generated/types/apiextensions-v1.ts';
+import { ApiError } from '../../api/status.ts';
+import { noAdmission } from '../handlers/admission.ts';
+import { deleteObject } from '../handlers/delete.ts';
+import type { WriteDependencies } from '../handlers/dependencies.ts';
+import type { ServedKind } from '../handlers/served-kind.ts';
+import type { CustomKinds } from './custom-kinds.ts';
+import { asDefinition, isTerminating } from './definition.ts';
+import { cleanupFinalizer, planCleanup, planDefinition, withCondition } from './plan-definition.ts';
+
+export interface SettleOptions {
+  readonly kinds: CustomKinds;
+  readonly dependencies: WriteDependencies;
+  /** Called after an error. The work is then repeated. */
+  readonly onFault: (error: unknown) => void;
+}
+
+/** The interval of retries after an error, and while objects are being deleted. */
+const againMilliseconds = 1_000;
+
+export function settleDefinitions(options: SettleOptions): { close(): Promise<void> } {
+  const { kinds, onFault } = options;
+  let isClosed = false;
+  let isWanted = true;
+  let running: Promise<void> | null = null;
+  let timer: NodeJS.Timeout | undefined;
+  const wake = (): void => {
+    isWanted = true;
+    if (isClosed || running !== null) return;
+    running = run().finally(() => {
+      running = null;
+      if (isWanted) wake();
+    });
+  };
+  const run = async (): Promise<void> => {
+    clearTimeout(timer);
+    isWanted = false;
+    await kinds.ready;
+    const waits = await settleAll(options).catch((error: unknown) => {
+      onFault(error);
+      return true;
+    });
+    if (waits && !isClosed) timer = setTimeout(wake, againMilliseconds);
+  };
+  const stop = kinds.onChange(wake);
+  wake();
+  return {
+    close: async () => {
+      isClosed = true;
+      isWanted = false;
+      stop();
+      clearTimeout(timer);
+      await running;
+    },
+  };
+}
+
+/** @returns whether to run again soon, even if no definition changes */
+async function settleAll(options: SettleOptions): Promise<boolean> {
+  const all = options.kinds.definitions();
+  const waits: boolean[] = [];
+  for (const definition of all) {
+    if (isTerminating(definition)) waits.push(await cleanUp(options, definition));
+    else await settle(options, definition, all);
+  }
+  return waits.includes(true);
+}
+
+async function settle(
+  { kinds, dependencies }: SettleOptions,
+  definition: CustomResourceDefinition,
+  all: readonly CustomResourceDefinition[],
+): Promise<void> {
+  const now = dependencies.now();
+  if (planDefinition(definition, all, now) === (definition.status ?? {})) return;
+  await change(kinds, definition, (current) => ({ ...current, status: planDefinition(current, all, now) }));
+}
+
+async function cleanUp(options: SettleOptions, definition: CustomResourceDefinition): Promise<boolean> {
+  const { kinds, dependencies } = options;
+  const objects = await objectsOf(kinds, definition);
+  const step = planCleanup(definition, objects?.places.length ?? 0);
+  switch (step.kind) {
+    case 'none':
+      return false;
+    case 'deleteObjects':
+      if (objects !== null) await deleteAll(options, objects.kind, objects.places);
+      return true;
+    case 'release':
+      await change(kinds, definition, (current) => ({
+        ...current,
+        metadata: {
+          ...current.metadata,
+          finalizers: current.metadata?.finalizers?.filter((name) => name !== cleanupFinalizer) ?? [],
+        },
+        status: withCondition(current.status ?? {}, step.condition, dependencies.now()),
+      }));
+      return false;
+  }
+}
+
+interface Objects {
+  readonly kind: ServedKind;
+  readonly places: readonly string[];
+}
+
+async function objectsOf(kinds: CustomKinds, definition: CustomResourceDefinition): Promise<Objects | null> {
+  const kind = kinds.storedKind(definition);
+  if (kind === null) return null;
+  const { items } = await kind.objects.list('', { kind: 'newest', limit: 0 });
+  return { kind, places: items.map(({ place }) => place) };
+}
+
+const self = { name: 'system:apiserver', uid: '', groups: ['system:masters'], extra: {} };
+
+async function deleteAll(
+  { dependencies }: SettleOptions,
+  kind: ServedKind,
+  places: readonly string[],
+): Promise<void> {
+  for (const place of places) {
+    const at = place.lastIndexOf('/');
+    const target = { namespace: place.slice(0, Math.max(0, at)), name: place.slice(at + 1) };
+    const request = {
+      ...target,
+      uid: '',
+      resourceVersion: '',
+      graceSeconds: null,
+      propagation: 'Background' as const,
+      dryRun: false,
+      user: self,
+      admission: noAdmission,
+      warn: () => {},
+    };
+    await deleteObject(kind, request, dependencies).catch((error: unknown) => {
+      if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;
+    });
+  }
+}
+
+const definitions = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
+
+async function change(
+  kinds: CustomKinds,
+  { metadata }: CustomResourceDefinition,
+  make: (current: CustomResourceDefinition) => CustomResourceDefinition,
+): Promise<void> {
+  const resource = kinds.resource(definitions);
+  if (resource === null) throw new Error('the resource customresourcedefinitions is not served');
+  const kind = kinds.served(resource);
+  await kind.objects.change(metadata?.name ?? '', (current) => {
+    const next = kind.normalize(make(asDefinition(current)) as unknown as ApiObject);
+    const { deletionTimestamp, finalizers = [] } = next.metadata as {
+      deletionTimestamp?: string;
+      finalizers?: string[];
+    };
+    const isOver = (deletionTimestamp ?? null) !== null && finalizers.length === 0;
+    return isOver ? { kind: 'delete' } : { kind: 'store', object: next };
+  });
+}

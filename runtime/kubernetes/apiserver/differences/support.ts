@@ -1,0 +1,40 @@
+/** The form of the table that says what Trivet does with each field. Pure. */
+import type { JsonObject, JsonValue } from '../../api/schemas/protobuf/json-value.ts';
+
+/** Names of fields, separated by white space. */
+export type FieldNames = string;
+
+export interface Difference {
+  readonly fields: FieldNames;
+  /** The effect, and the alternative. The warning and the documents put it after the field's name. */
+  readonly text: string;
+  /**
+   * Whether this value is affected. Default: every value that is not empty.
+   * @param parent the object that has the field
+   * @param root the whole object of the request
+   */
+  readonly when?: (value: JsonValue, parent: JsonObject, root: JsonObject) => boolean;
+}
+
+/** Each field of a type is in exactly one of these lists. */
+export interface TypeSupport {
+  /** Fields that have the same effect as in Kubernetes. */
+  readonly implemented?: FieldNames;
+  /** Fields for which validation refuses the object. */
+  readonly refused?: readonly Difference[];
+  /** Fields that the API accepts with a warning. */
+  readonly warned?: readonly Difference[];
+}
+
+/** By the name of the type in Kubernetes' API, without its package. */
+export type SupportTable = Readonly<Record<string, TypeSupport>>;
+
+export function namesIn(fields: FieldNames = ''): readonly string[] {
+  return fields.match(/\S+/g) ?? [];
+}
+
+/** Describes fields of a feature that is off by default in Kubernetes 1.32. */
+export function featureOff(fields: FieldNames, feature: string, when?: Difference['when']): Difference {
+  const text = `has no effect, because the feature ${feature} is off, as by default in Kubernetes 1.32`;
+  return { fields, text, ...(when && { when }) };
+}

@@ -1,0 +1,88 @@
+/**
+ * The objects that the API stores, but on which no part of Trivet acts. Users can install controllers for
+ * most of them. So a warning is left out if the cluster shows a sign of such a controller, and each text
+ * stays true if the controller shows none.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { booleanAt, isSet, stringAt } from '../../api/objects/read-path.ts';
+
+export interface UnusedKind {
+  readonly kinds: readonly string[];
+  readonly text: string;
+  /** Default: every object of these kinds. `words` describe the condition for the documents. */
+  readonly when?: {
+    readonly words: string;
+    readonly applies: (object: ApiObject, cluster: Cluster) => boolean | Promise<boolean>;
+  };
+}
+
+interface Cluster {
+  readonly get: (resource: 'ingressClasses', namespace: '', name: string) => Promise<ApiObject | null>;
+  readonly list: (resource: 'ingressClasses' | 'services', namespace: '') => Promise<readonly ApiObject[]>;
+}
+
+export const unusedKinds: readonly UnusedKind[] = [
+  {
+    kinds: ['NetworkPolicy'],
+    text: 'Trivet does not enforce NetworkPolicies: this policy blocks no traffic, unless you have installed a program that enforces it',
+  },
+  {
+    kinds: ['HorizontalPodAutoscaler'],
+    text: "Trivet has no autoscaler: this object scales nothing, unless you run Kubernetes' controller for it; set the replicas yourself",
+  },
+  {
+    kinds: ['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment'],
+    text: 'Trivet does not call CSI drivers, so pods cannot mount their volumes; use the StorageClass "local"',
+  },
+  {
+    kinds: ['Ingress'],
+    text: 'no IngressClass exists for this Ingress, and Trivet has no ingress controller of its own; install one, such as Traefik, and name its class',
+    when: { words: 'its IngressClass does not exist', applies: lacksIngressClass },
+  },
+  {
+    kinds: ['Service'],
+    text: 'Trivet has no load balancer of its own: the external address stays pending, unless you have installed one, such as MetalLB; node ports and externalIPs need none',
+    when: {
+      words: 'it is a LoadBalancer, and none of its class has an address yet',
+      applies: lacksLoadBalancer,
+    },
+  },
+  {
+    kinds: ['StorageClass'],
+    text: `Trivet lacks Kubernetes' built-in provisioners, so this class creates no volumes; use the StorageClass "local"`,
+    when: {
+      words: 'its provisioner is built into Kubernetes',
+      applies: (object) => /^kubernetes\.io\/(?!no-provisioner$)/.test(stringAt(object, 'provisioner')),
+    },
+  },
+  {
+    kinds: ['StorageClass'],
+    text: "parameters and allowVolumeExpansion have no effect with Trivet's provisioner, whose volumes are directories without a size limit",
+    when: {
+      words: 'it has one of these fields',
+      applies: (object) =>
+        hasOwnProvisioner(object) &&
+        (isSet(object, 'parameters') || booleanAt(object, 'allowVolumeExpansion') === true),
+    },
+  },
+];
+
+export function hasOwnProvisioner(storageClass: ApiObject | null): boolean {
+  return stringAt(storageClass, 'provisioner') === 'trivet.local/directory';
+}
+
+async function lacksIngressClass(ingress: ApiObject, cluster: Cluster): Promise<boolean> {
+  const name = stringAt(ingress, 'spec', 'ingressClassName');
+  if (name !== '') return (await cluster.get('ingressClasses', '', name)) === null;
+  // Many controllers also serve an Ingress that names no class.
+  return (await cluster.list('ingressClasses', '')).length === 0;
+}
+
+async function lacksLoadBalancer(service: ApiObject, cluster: Cluster): Promise<boolean> {
+  if (stringAt(service, 'spec', 'type') !== 'LoadBalancer') return false;
+  const classOf = (one: ApiObject): string => stringAt(one, 'spec', 'loadBalancerClass');
+  const all = await cluster.list('services', '');
+  return !all.some(
+    (one) => classOf(one) === classOf(service) && isSet(one, 'status', 'loadBalancer', 'ingress'),
+  );
+}

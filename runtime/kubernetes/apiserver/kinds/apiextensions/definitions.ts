@@ -1,0 +1,137 @@
+/**
+ * Definitions of custom resources. (k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition)
+ * Pure.
+ */
+
+import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import type { ApiObject } from '../../../api/objects/object-bytes.ts';
+import type {
+  CustomResourceDefinition,
+  CustomResourceDefinitionNames,
+  CustomResourceDefinitionSpec,
+} from '../../../api/schemas/generated/types/apiextensions-v1.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { asDefinition, storedVersionOf } from '../../custom-resources/definition.ts';
+import { cleanupFinalizer, withCondition } from '../../custom-resources/plan-definition.ts';
+import type { Strategy } from '../../handlers/served-kind.ts';
+import { setClientDefaults } from '../admissionregistration/webhook-client.ts';
+import { invalidValue } from '../field-errors.ts';
+import { when } from '../meta/field-checks.ts';
+import { checkApproval } from './check-approval.ts';
+import { checkImmutable, checkNames, checkSpec } from './check-spec.ts';
+
+export const customResourceDefinitionStrategy: Strategy = {
+  name: dnsSubdomain,
+  countsGenerations: true,
+  hasStatus: true,
+  needsVersion: true,
+  resets: { '': ['status'], status: ['metadata', 'spec'] },
+  takesPlainFinalizers: true,
+  setDefaults: (object) =>
+    changed(object, (definition) => ({ ...definition, spec: filledSpec(definition.spec) })),
+  prepareCreate: (object) => changed(object, withStoredVersion),
+  prepareUpdate: (next) => changed(next, withStoredVersion),
+  checkCreate: (object) => check(asDefinition(object), null),
+  checkUpdate: (next, old) => check(asDefinition(next), asDefinition(old)),
+  checkStatusUpdate: (next) => checkStatus(asDefinition(next)),
+  // True until the definition is marked as deleted. So a delete request only marks the definition.
+  // `markDeleted` then adds a finalizer, which keeps the definition until its custom resources are deleted.
+  isHeld: ({ metadata }) => (metadata.deletionTimestamp ?? null) === null,
+  markDeleted: (object) => changed(object, markedDeleted),
+};
+
+function changed(
+  object: ApiObject,
+  change: (definition: CustomResourceDefinition) => CustomResourceDefinition,
+): ApiObject {
+  return change(asDefinition(object)) as unknown as ApiObject;
+}
+
+function filledSpec(spec: CustomResourceDefinitionSpec): CustomResourceDefinitionSpec {
+  const { names, conversion } = spec;
+  const { singular = '', listKind = '', kind = '' } = names ?? ({} as CustomResourceDefinitionNames);
+  const filled = {
+    ...names,
+    singular: singular === '' ? kind.toLowerCase() : singular,
+    listKind: listKind === '' && kind !== '' ? `${kind}List` : listKind,
+  };
+  return { ...spec, names: filled, conversion: conversion ? withPort(conversion) : { strategy: 'None' } };
+}
+
+function withPort(
+  conversion: NonNullable<CustomResourceDefinitionSpec['conversion']>,
+): NonNullable<CustomResourceDefinitionSpec['conversion']> {
+  const { webhook } = conversion;
+  const client = webhook?.clientConfig;
+  if (!webhook || !client) return conversion;
+  return { ...conversion, webhook: { ...webhook, clientConfig: setClientDefaults(client) } };
+}
+
+/**
+ * Adds the storage version to `status.storedVersions`. Earlier storage versions stay in this list, because
+ * objects may still be stored in those versions.
+ */
+function withStoredVersion(definition: CustomResourceDefinition): CustomResourceDefinition {
+  const { status } = definition;
+  const stored = status?.storedVersions ?? [];
+  const version = storedVersionOf(definition);
+  if (version === '' || stored.includes(version)) return definition;
+  return { ...definition, status: { ...status, storedVersions: [...stored, version] } };
+}
+
+function check(next: CustomResourceDefinition, old: CustomResourceDefinition | null): readonly FieldError[] {
+  const { metadata, spec, status } = next;
+  const expected = `${spec.names.plural}.${spec.group}`;
+  const name = metadata?.name ?? '';
+  const ofName = when(
+    name !== expected,
+    invalidValue('metadata.name', name, 'must be spec.names.plural+"."+spec.group'),
+  );
+  return [
+    ...ofName,
+    ...checkSpec(spec, old?.spec ?? null),
+    ...(old === null ? [] : checkImmutable(next, old)),
+    ...checkStatus(next),
+    ...checkApproval(next, old),
+    ...checkStoredVersions(spec, status?.storedVersions ?? []),
+  ];
+}
+
+function checkStatus({ status }: CustomResourceDefinition): readonly FieldError[] {
+  return status?.acceptedNames ? checkNames(status.acceptedNames, 'status.acceptedNames') : [];
+}
+
+function checkStoredVersions(
+  { versions }: CustomResourceDefinitionSpec,
+  stored: readonly string[],
+): readonly FieldError[] {
+  const field = 'status.storedVersions';
+  const lost = stored.flatMap((name, index) =>
+    when(
+      !(versions ?? []).some((version) => version.name === name),
+      invalidValue(
+        `${field}[${index}]`,
+        name,
+        'missing from spec.versions; must be removed from status.storedVersions first',
+      ),
+    ),
+  );
+  return stored.length === 0 ? [invalidValue(field, stored, 'must have at least one stored version')] : lost;
+}
+
+function markedDeleted(definition: CustomResourceDefinition): CustomResourceDefinition {
+  const { metadata, status } = definition;
+  const finalizers = metadata?.finalizers ?? [];
+  if (finalizers.includes(cleanupFinalizer)) return definition;
+  const condition = {
+    type: 'Terminating',
+    status: 'True',
+    reason: 'InstanceDeletionPending',
+    message: 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon',
+  };
+  return {
+    ...definition,
+    metadata: { ...metadata, finalizers: [...finalizers, cleanupFinalizer] },
+    status: withCondition(status ?? {}, condition, metadata?.deletionTimestamp ?? ''),
+  };
+}

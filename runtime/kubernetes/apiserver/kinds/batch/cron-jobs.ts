@@ -1,0 +1,128 @@
+/** Cron jobs. (pkg/apis/batch, pkg/registry/batch/cronjob) Pure. */
+import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
+import type { CronJob, CronJobSpec, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
+import { invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
+import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
+import { withChanged, withDefaults } from '../meta/fill-in.ts';
+import { goSelector } from '../meta/go-syntax.ts';
+import { checkSchedule } from './cron-schedule.ts';
+import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
+import { warnOfJobSpec } from './job-warnings.ts';
+import { checkTimeZone } from './time-zone.ts';
+
+/**
+ * The name of each job consists of the cron job's name and 11 characters for the time. The whole name must be
+ * a DNS label, which has at most 63 characters.
+ */
+const maxNameLength = 52;
+
+export const cronJobs = kindStrategy<CronJob>({
+  name: dnsSubdomain,
+  countsGenerations: true,
+  hasStatus: true,
+  setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
+  check: ({ spec }) => (spec ? checkSpec(spec) : []),
+  checkCreate: ({ metadata, spec }) => [
+    ...checkZones(spec, undefined),
+    ...when(
+      (metadata?.name ?? '').length > maxNameLength,
+      invalidValue('metadata.name', metadata?.name, 'must be no more than 52 characters'),
+    ),
+  ],
+  checkUpdate: (next, old) => checkZones(next.spec, old.spec ?? {}),
+  warn: ({ metadata, spec }, old) => [
+    ...(old === null ? warnOfName(metadata?.name) : []),
+    ...(spec?.jobTemplate?.spec ? warnOfJobSpec(spec.jobTemplate.spec, 'spec.jobTemplate.spec') : []),
+    ...warnOfTemplate(
+      spec?.jobTemplate ?? {},
+      old?.spec?.jobTemplate ?? null,
+      'spec.jobTemplate.spec.template',
+    ),
+    ...(old !== null && (spec?.schedule ?? '').includes('TZ')
+      ? [
+          'CRON_TZ or TZ used in spec.spec.schedule is not officially supported, see https://kubernetes.io/docs/concepts/workloads/controllers/cron-jobs/ for more details',
+        ]
+      : []),
+  ],
+});
+
+function setSpecDefaults(spec: CronJobSpec): CronJobSpec {
+  const filled = withDefaults(spec, {
+    concurrencyPolicy: 'Allow',
+    suspend: false,
+    successfulJobsHistoryLimit: 3,
+    failedJobsHistoryLimit: 1,
+  });
+  return withChanged(filled, {
+    jobTemplate: (template) => withChanged(template, { spec: setJobTemplateDefaults }),
+  });
+}
+
+function checkSpec(spec: CronJobSpec): FieldError[] {
+  return [
+    ...checkScheduleField(spec.schedule ?? ''),
+    ...checkAllNotNegative(spec, 'spec', 'startingDeadlineSeconds'),
+    ...checkConcurrency(spec.concurrencyPolicy ?? ''),
+    ...checkJobTemplate(spec.jobTemplate?.spec ?? ({} as JobSpec)),
+    ...checkAllNotNegative(spec, 'spec', 'successfulJobsHistoryLimit', 'failedJobsHistoryLimit'),
+  ];
+}
+
+function checkScheduleField(schedule: string): FieldError[] {
+  const field = 'spec.schedule';
+  if (schedule === '') return [required(field)];
+  const why = checkSchedule(schedule);
+  return why === null ? [] : [invalidValue(field, schedule, why)];
+}
+
+/**
+ * Checks the time zone of a cron job. An update may keep an unknown `timeZone`. An update may use TZ in
+ * `schedule` only if the old schedule used TZ too and `timeZone` is not set.
+ * @param old undefined if the object is being created
+ */
+function checkZones(
+  next: Partial<CronJobSpec> | undefined,
+  old: Partial<CronJobSpec> | undefined,
+): FieldError[] {
+  const { schedule = '', timeZone } = next ?? {};
+  const hasZone = timeZone !== undefined && timeZone !== null;
+  const isOldStyle = (old?.schedule ?? '').includes('TZ');
+  const words = isOldStyle
+    ? 'cannot use both timeZone field and TZ or CRON_TZ in schedule'
+    : 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead';
+  const isWrong = schedule.includes('TZ') && (!isOldStyle || hasZone);
+  const isKept = old !== undefined && isSame(timeZone, old.timeZone);
+  return [
+    ...when(isWrong, invalidValue('spec.schedule', schedule, words)),
+    ...(hasZone && !isKept
+      ? checkTimeZone(timeZone).map((why) => invalidValue('spec.timeZone', timeZone, why))
+      : []),
+  ];
+}
+
+function checkConcurrency(policy: string): FieldError[] {
+  const field = 'spec.concurrencyPolicy';
+  const known = ['Allow', 'Forbid', 'Replace'];
+  if (policy === '') return [required(field)];
+  return when(!known.includes(policy), notSupported(field, policy, known));
+}
+
+/** Checks the job template. It must not have a selector, because each job gets its own. */
+function checkJobTemplate(spec: JobSpec): FieldError[] {
+  const field = 'spec.jobTemplate.spec';
+  const { selector, manualSelector } = spec;
+  return [
+    ...checkJobSpec(spec, field),
+    ...when(
+      !!selector,
+      invalidShown(`${field}.selector`, goSelector(selector), '`selector` will be auto-generated'),
+    ),
+    ...when(
+      manualSelector === true,
+      notSupported(`${field}.manualSelector`, manualSelector, ['nil', 'false']),
+    ),
+  ];
+}

@@ -1,0 +1,139 @@
+/**
+ * Defaults and checks of a job's spec, also in the template of a cron job.
+ * (pkg/apis/batch/validation/validation.go) Pure.
+ */
+
+import type { JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { checkTemplate, setTemplateDefaults } from '../apps/templates.ts';
+import { invalidShown, invalidValue, notSupported, required, tooLong } from '../field-errors.ts';
+import { checkDomainPrefixedPath } from '../meta/domain-names.ts';
+import { checkAllNotNegative, checkOptionalOneOf, when } from '../meta/field-checks.ts';
+import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
+import { goText } from '../meta/go-syntax.ts';
+import { checkFailurePolicy } from './pod-failure-policy.ts';
+import { checkSuccessPolicy } from './success-policy.ts';
+
+const maxParallelism = 100_000;
+const maxFailedIndexesAllowed = 100_000;
+/**
+ * Above this number of completions, a job with a `backoffLimitPerIndex` has stricter limits: `parallelism`
+ * and `maxFailedIndexes` must not exceed `maxWithManyCompletions`.
+ */
+const manyCompletions = 100_000;
+const maxWithManyCompletions = 10_000;
+const maxManagerLength = 63;
+
+/** Fills in the defaults that also apply to the template of a cron job. */
+export function setJobTemplateDefaults(spec: JobSpec): JobSpec {
+  return withChanged(spec, {
+    template: setTemplateDefaults,
+    podFailurePolicy: (policy) =>
+      withChanged(policy, {
+        rules: each((rule) =>
+          withChanged(rule, {
+            onPodConditions: each((pattern) => withDefaults(pattern, { status: 'True' })),
+          }),
+        ),
+      }),
+  });
+}
+
+export function checkJobSpec(spec: JobSpec, field: string): FieldError[] {
+  const { completionMode, managedBy, podFailurePolicy, successPolicy } = spec;
+  const isIndexed = completionMode === 'Indexed';
+  return [
+    ...checkAllNotNegative(
+      spec,
+      field,
+      'parallelism',
+      'completions',
+      'activeDeadlineSeconds',
+      'backoffLimit',
+      'ttlSecondsAfterFinished',
+      'backoffLimitPerIndex',
+      'maxFailedIndexes',
+    ),
+    ...when(
+      isSet(spec.maxFailedIndexes) && !isSet(spec.backoffLimitPerIndex),
+      required(`${field}.backoffLimitPerIndex`, 'when maxFailedIndexes is specified'),
+    ),
+    ...(isSet(managedBy) ? checkManager(managedBy!, `${field}.managedBy`) : []),
+    ...checkOptionalOneOf(completionMode, `${field}.completionMode`, ['NonIndexed', 'Indexed']),
+    ...(isIndexed ? checkIndexed(spec, field) : []),
+    ...(completionMode === 'NonIndexed' || !isSet(completionMode) ? checkNotIndexed(spec, field) : []),
+    ...(podFailurePolicy ? checkFailurePolicy(podFailurePolicy, spec, `${field}.podFailurePolicy`) : []),
+    ...(successPolicy ? checkSuccessPolicy(successPolicy, spec, `${field}.successPolicy`) : []),
+    ...checkReplacement(spec, `${field}.podReplacementPolicy`),
+    ...checkTemplate(spec.template, `${field}.template`),
+    ...checkRestarts(spec, `${field}.template.spec.restartPolicy`),
+  ];
+}
+
+function checkManager(name: string, field: string): FieldError[] {
+  return [
+    ...checkDomainPrefixedPath(name, field),
+    ...when(name.length > maxManagerLength, tooLong(field, maxManagerLength)),
+  ];
+}
+
+function checkIndexed(spec: JobSpec, field: string): FieldError[] {
+  const { completions, parallelism = 0, maxFailedIndexes = 0, backoffLimitPerIndex } = spec;
+  const [parallel, failed] = [`${field}.parallelism`, `${field}.maxFailedIndexes`];
+  const wordsOfMany = `must be less than or equal to ${maxWithManyCompletions} when completions are above ${manyCompletions} and used with backoff limit per index`;
+  const isMany = (completions ?? 0) > manyCompletions && isSet(backoffLimitPerIndex);
+  const atMost = (value: number, most: number, at: string, why: string): FieldError[] =>
+    when(value > most, invalidValue(at, value, why));
+  return [
+    ...when(!isSet(completions), required(`${field}.completions`, 'when completion mode is Indexed')),
+    ...atMost(
+      parallelism,
+      maxParallelism,
+      parallel,
+      `must be less than or equal to ${maxParallelism} when completion mode is Indexed`,
+    ),
+    ...(isSet(completions)
+      ? atMost(maxFailedIndexes, completions!, failed, 'must be less than or equal to completions')
+      : []),
+    ...atMost(
+      maxFailedIndexes,
+      maxFailedIndexesAllowed,
+      failed,
+      `must be less than or equal to ${maxFailedIndexesAllowed}`,
+    ),
+    ...when(
+      isMany && !isSet(spec.maxFailedIndexes),
+      required(failed, `must be specified when completions is above ${manyCompletions}`),
+    ),
+    ...(isMany ? atMost(parallelism, maxWithManyCompletions, parallel, wordsOfMany) : []),
+    ...(isMany ? atMost(maxFailedIndexes, maxWithManyCompletions, failed, wordsOfMany) : []),
+  ];
+}
+
+function checkNotIndexed(spec: JobSpec, field: string): FieldError[] {
+  return (['backoffLimitPerIndex', 'maxFailedIndexes'] as const)
+    .filter((name) => isSet(spec[name]))
+    .map((name) => invalidValue(`${field}.${name}`, spec[name], 'requires indexed completion mode'));
+}
+
+function checkReplacement(
+  { podReplacementPolicy: policy, podFailurePolicy }: JobSpec,
+  field: string,
+): readonly FieldError[] {
+  return checkOptionalOneOf(policy, field, podFailurePolicy ? ['Failed'] : ['Failed', 'TerminatingOrFailed']);
+}
+
+function checkRestarts({ template, podFailurePolicy }: JobSpec, field: string): FieldError[] {
+  const policy = template?.spec?.restartPolicy ?? '';
+  if (policy === 'Always' || policy === '') return [required(field, 'valid values: "OnFailure", "Never"')];
+  if (policy !== 'OnFailure' && policy !== 'Never')
+    return [notSupported(field, policy, ['OnFailure', 'Never'])];
+  if (!podFailurePolicy || policy === 'Never') return [];
+  return [
+    invalidShown(field, goText(policy), 'only "Never" is supported when podFailurePolicy is specified'),
+  ];
+}
+
+function isSet(value: unknown): boolean {
+  return value !== undefined && value !== null;
+}

@@ -1,0 +1,172 @@
+/**
+ * Allocates the values that no two services may share: cluster IPs and node ports. They are drawn at random.
+ * The transaction that stores the service also stores one key for each value, called a claim. The transaction
+ * fails if another service already has that key. So there is no separate allocation table that could get out
+ * of sync. (pkg/registry/core/service/storage/alloc.go) Pure.
+ */
+
+import { type AddressRange, addressText } from '../../../../../base/cluster-network.ts';
+import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
+import type {
+  Service,
+  ServicePort,
+  ServiceSpec,
+} from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import type { FieldError } from '../../../../api/status.ts';
+import { invalidShown, invalidValue } from '../../field-errors.ts';
+import { readAddress } from '../../meta/addresses.ts';
+import { inList, when } from '../../meta/field-checks.ts';
+import { goStrings } from '../../meta/go-syntax.ts';
+import { isHeadless } from './cluster-addresses.ts';
+import { hasAddresses, hasNodePorts, needsHealthCheck } from './kept-values.ts';
+
+/**
+ * Returns how many addresses at the start of the range are reserved. They are never allocated at random, so
+ * that users can request them explicitly. The addresses of the API and of the DNS server are among them.
+ */
+function reservedAddresses({ size }: AddressRange): number {
+  return Math.min(Math.max(16, size / 16), 256);
+}
+
+/** Each claim of a service begins with one of these words, for example `nodeports/30001`. */
+const claimSorts = { address: 'serviceips', port: 'nodeports' } as const;
+const noDualStack = 'this cluster is not configured for dual-stack services';
+const nodePorts = { first: 30_000, last: 32_767 };
+
+/**
+ * @param range the addresses for Services in this cluster
+ * @param random returns a number from 0 up to, but not including, 1
+ * @param free the claims that were still free in the last attempt to store this service. Their values are
+ * reused before new values are drawn
+ */
+export function allocateService(
+  range: AddressRange,
+  object: ApiObject,
+  random: () => number,
+  free: ReadonlySet<string> = new Set(),
+): ApiObject {
+  const { spec = {} } = object as unknown as Service;
+  const valuesOf = (sort: string): string[] =>
+    [...free].filter((claim) => claim.startsWith(`${sort}/`)).map((claim) => claim.slice(sort.length + 1));
+  const [address] = valuesOf(claimSorts.address);
+  const ports = valuesOf(claimSorts.port).map(Number);
+  return {
+    ...object,
+    spec: withPorts(withAddress(spec, range, random, address), random, ports),
+  } as ApiObject;
+}
+
+export function claimsOfService(object: ApiObject): readonly string[] {
+  const { spec = {} } = object as unknown as Service;
+  const addresses = hasAddresses(spec) && !isHeadless(spec) ? (spec.clusterIPs ?? []) : [];
+  // Include the node ports of services whose type does not use them, such as `ExternalName`. Version 0.1.0
+  // has stored claims for these ports too, and they must be released with the service.
+  const ports = [...(spec.ports ?? []).map(({ nodePort }) => nodePort), spec.healthCheckNodePort];
+  const used = new Set(ports.filter((port) => port !== undefined && port !== 0));
+  return [
+    ...addresses.map((address) => `${claimSorts.address}/${address}`),
+    ...[...used].map((port) => `${claimSorts.port}/${port}`),
+  ];
+}
+
+export function serviceClaimError(object: ApiObject, claim: string): FieldError {
+  const { spec = {} } = object as unknown as Service;
+  const [sort, value = ''] = claim.split('/');
+  if (sort === claimSorts.address) {
+    const why = `failed to allocate IP ${value}: provided IP is already allocated`;
+    return invalidShown('spec.clusterIPs', goStrings(spec.clusterIPs), why);
+  }
+  const at = (spec.ports ?? []).findIndex(({ nodePort }) => nodePort === Number(value));
+  const field = at < 0 ? 'spec.healthCheckNodePort' : `spec.ports[${at}].nodePort`;
+  return invalidValue(field, Number(value), 'provided port is already allocated');
+}
+
+/**
+ * Whether the client may choose the node ports. For a `LoadBalancer`, the client may choose them even if
+ * `allocateLoadBalancerNodePorts` is false.
+ */
+function takesNodePorts({ type }: ServiceSpec): boolean {
+  return type === 'NodePort' || type === 'LoadBalancer';
+}
+
+/** Refuses values that this cluster cannot allocate. */
+export function checkAllocation(range: AddressRange, spec: ServiceSpec): readonly FieldError[] {
+  const { clusterIPs = [], ipFamilies = [], ports = [] } = spec;
+  const families = inList(ipFamilies, 'spec.ipFamilies', (family, at) =>
+    when(family === 'IPv6', invalidValue(at, family, 'not configured on this cluster')),
+  );
+  const isOut = !isHeadless(spec) && clusterIPs.some((address) => !isInRange(range, address));
+  const outside = clusterIPs.find((address) => !isInRange(range, address));
+  const why = `failed to allocate IP ${outside}: the provided IP (${outside}) is not in the valid range. The range of valid IPs is ${range.text}`;
+  return [
+    ...families,
+    ...when(
+      spec.ipFamilyPolicy === 'RequireDualStack',
+      invalidValue('spec.ipFamilyPolicy', 'RequireDualStack', noDualStack),
+    ),
+    ...when(isOut, invalidShown('spec.clusterIPs', goStrings(clusterIPs), why)),
+    // A ClusterIP service has no node ports: `checkService` refuses them.
+    ...inList(takesNodePorts(spec) ? ports : [], 'spec.ports', ({ nodePort = 0 }, at) => {
+      const isPort = nodePort === 0 || (nodePort >= nodePorts.first && nodePort <= nodePorts.last);
+      const valid = `${nodePorts.first}-${nodePorts.last}`;
+      const sentence = `provided port is not in the valid range. The range of valid ports is ${valid}`;
+      return when(!isPort, invalidValue(`${at}.nodePort`, nodePort, sentence));
+    }),
+  ];
+}
+
+function isInRange(range: AddressRange, address: string): boolean {
+  const read = readAddress(address);
+  if (read === null || read.family !== 4) return false;
+  const offset = Number(read.bits) - range.first;
+  return offset > 0 && offset < range.size - 1;
+}
+
+function withAddress(
+  spec: ServiceSpec,
+  range: AddressRange,
+  random: () => number,
+  free: string | undefined,
+): ServiceSpec {
+  if (!hasAddresses(spec)) return spec;
+  const { ipFamilies = [], ipFamilyPolicy = 'SingleStack' } = spec;
+  const families = {
+    ipFamilies: ipFamilies.length === 0 ? ['IPv4' as const] : ipFamilies,
+    // `PreferDualStack` is accepted, although this cluster has only one family.
+    ipFamilyPolicy,
+  };
+  if ((spec.clusterIP ?? '') !== '') return { ...spec, ...families };
+  const reserved = reservedAddresses(range);
+  const drawn = reserved + Math.floor(random() * (range.size - reserved - 1));
+  const clusterIP = free ?? addressText(range.first + drawn);
+  return { ...spec, ...families, clusterIP, clusterIPs: [clusterIP] };
+}
+
+function withPorts(spec: ServiceSpec, random: () => number, free: readonly number[]): ServiceSpec {
+  const waiting = [...free];
+  const draw = (): number =>
+    waiting.shift() ?? nodePorts.first + Math.floor(random() * (nodePorts.last - nodePorts.first + 1));
+  const used = new Set((spec.ports ?? []).map(({ nodePort = 0 }) => nodePort));
+  const complete = (port: ServicePort): ServicePort => {
+    if (port.nodePort) return port;
+    const chosen = drawOther(draw, used);
+    used.add(chosen);
+    return { ...port, nodePort: chosen };
+  };
+  const ports = hasNodePorts(spec) ? { ports: spec.ports?.map(complete) } : {};
+  const needsCheck = needsHealthCheck(spec) && !spec.healthCheckNodePort;
+  const check = needsCheck ? { healthCheckNodePort: drawOther(draw, used) } : {};
+  return { ...spec, ...ports, ...check } as ServiceSpec;
+}
+
+/**
+ * Draws a port that the service does not use yet. A few tries are enough, because a service uses only a small
+ * part of the range, which has thousands of ports. After 100 tries, returns any port.
+ */
+function drawOther(draw: () => number, used: ReadonlySet<number>): number {
+  for (let tries = 0; tries < 100; tries += 1) {
+    const port = draw();
+    if (!used.has(port)) return port;
+  }
+  return draw();
+}

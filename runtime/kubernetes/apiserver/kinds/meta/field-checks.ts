@@ -1,0 +1,155 @@
+/**
+ * The checks that most fields need, with the messages of kube-apiserver. Each returns its errors, or an
+ * empty list if there are none. Pure.
+ */
+import type { NameRule } from '../../../api/objects/name-rules.ts';
+import { isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { duplicate, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import { goText } from './go-syntax.ts';
+
+/** Returns the errors if the condition is true, else an empty list. */
+export function when(condition: boolean, ...errors: FieldError[]): FieldError[] {
+  return condition ? errors : [];
+}
+
+/** Calls `check` for each item of a list, with `field[INDEX]` as the item's field. */
+export function inList<T>(
+  items: readonly T[] | null | undefined,
+  field: string,
+  check: (item: T, field: string, index: number) => readonly FieldError[],
+): FieldError[] {
+  return (items ?? []).flatMap((item, index) => check(item, `${field}[${index}]`, index));
+}
+
+/** Refuses items whose key occurred before. @param place the field within the item, such as `.name` */
+export function checkUnique<T>(
+  items: readonly T[] | null | undefined,
+  field: string,
+  keyOf: (item: T) => string,
+  place = '',
+): FieldError[] {
+  const seen = new Set<string>();
+  return inList(items, field, (item, at) => {
+    const key = keyOf(item);
+    if (seen.has(key)) return [duplicate(`${at}${place}`, key)];
+    seen.add(key);
+    return [];
+  });
+}
+
+export function checkFilled(
+  value: string | null | undefined,
+  field: string,
+  why = '',
+): readonly FieldError[] {
+  return when((value ?? '') === '', required(field, why));
+}
+
+export function checkName(rule: NameRule, value: string | undefined, field: string): FieldError[] {
+  return rule(value ?? '').map((why) => invalidValue(field, value ?? '', why));
+}
+
+export function checkFilledName(
+  rule: NameRule,
+  value: string | undefined,
+  field: string,
+): readonly FieldError[] {
+  return (value ?? '') === '' ? [required(field)] : checkName(rule, value, field);
+}
+
+export function checkOptionalName(rule: NameRule, value: string | undefined, field: string): FieldError[] {
+  return (value ?? '') === '' ? [] : checkName(rule, value, field);
+}
+
+/** @param known the allowed values, in the order in which the message lists them */
+export function checkOneOf(
+  value: string | null | undefined,
+  field: string,
+  known: readonly string[],
+): readonly FieldError[] {
+  return when(!known.includes(value ?? ''), notSupported(field, value ?? '', known));
+}
+
+/** Like `checkOneOf`, but the error for an empty value is "Required value". */
+export function checkFilledOneOf(
+  value: string | null | undefined,
+  field: string,
+  known: readonly string[],
+): readonly FieldError[] {
+  return (value ?? '') === '' ? [required(field)] : checkOneOf(value, field, known);
+}
+
+/** Like `checkOneOf`, but the value may be absent. */
+export function checkOptionalOneOf(
+  value: string | null | undefined,
+  field: string,
+  known: readonly string[],
+): readonly FieldError[] {
+  return value === undefined || value === null ? [] : checkOneOf(value, field, known);
+}
+
+type Whole = number | bigint | null | undefined;
+
+export function checkNotNegative(value: Whole, field: string): FieldError[] {
+  return when((value ?? 0) < 0, invalidValue(field, value, 'must be greater than or equal to 0'));
+}
+
+/** Checks that a number is in a range. It may be absent. */
+export function checkRange(value: Whole, field: string, least: number, most: number): readonly FieldError[] {
+  if (value === undefined || value === null || (value >= least && value <= most)) return [];
+  return [invalidValue(field, value, `must be between ${least} and ${most}, inclusive`)];
+}
+
+export function checkPort(value: Whole, field: string): readonly FieldError[] {
+  return checkRange(value ?? 0, field, 1, 65535);
+}
+
+/** Checks the id of a user or group. It may be absent. */
+export function checkUserId(value: Whole, field: string): readonly FieldError[] {
+  return checkRange(value, field, 0, 2147483647);
+}
+
+/** Checks the permissions of a file. They may be absent. */
+export function checkFileMode(value: number | undefined, field: string): readonly FieldError[] {
+  const why = 'must be a number between 0 and 0777 (octal), both inclusive';
+  return when(value !== undefined && (value < 0 || value > 511), invalidValue(field, value, why));
+}
+
+/** Checks that none of these fields is negative. They may be absent. */
+export function checkAllNotNegative<T extends object>(
+  object: T | null | undefined,
+  field: string,
+  ...names: readonly (keyof T & string)[]
+): FieldError[] {
+  return names.flatMap((name) => checkNotNegative(object?.[name] as Whole, `${field}.${name}`));
+}
+
+/** @param show writes the new value for the error message. The default works for scalars */
+export function checkUnchanged(
+  next: unknown,
+  old: unknown,
+  field: string,
+  show: (value: unknown) => string = goText,
+): FieldError[] {
+  return when(!isSame(next, old), invalidShown(field, show(next), 'field is immutable'));
+}
+
+/**
+ * Compares two values. Absent and null count as equal, because Go writes an empty field in one of these two
+ * ways.
+ */
+export function isSame(next: unknown, old: unknown): boolean {
+  return isSameJson((next ?? null) as JsonValue, (old ?? null) as JsonValue);
+}
+
+/** Returns the index of each item that equals an earlier item of the list. */
+export function repeatedIndexes<T>(items: readonly T[]): ReadonlySet<number> {
+  const seen = new Set<T>();
+  const repeated = new Set<number>();
+  for (const [index, item] of items.entries()) {
+    if (seen.has(item)) repeated.add(index);
+    seen.add(item);
+  }
+  return repeated;
+}

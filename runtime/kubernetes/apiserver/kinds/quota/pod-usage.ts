@@ -1,0 +1,141 @@
+/**
+ * Computes how much of a quota a pod uses, and whether a quota's scopes include it.
+ * (pkg/quota/v1/evaluator/core/pods.go) Pure.
+ */
+
+import type { Quantities } from '../../../api/quantities.ts';
+import type {
+  Container,
+  Pod,
+  PodSpec,
+  ScopedResourceSelectorRequirement,
+} from '../../../api/schemas/generated/types/api-core-v1.ts';
+import { qosClassOf } from '../core/pods/qos-class.ts';
+import { isHugePages, isNative } from '../core/resource-names.ts';
+import { addQuantities, maxQuantities } from './amounts.ts';
+
+/** @param nowMilliseconds milliseconds since 1970 */
+export function podUsage(pod: Pod, nowMilliseconds: number): Quantities {
+  // Every stored pod counts as an object, even if it has ended.
+  const stored = { 'count/pods': '1' };
+  if (isOver(pod, nowMilliseconds)) return stored;
+  const requests = podTotal(pod.spec ?? noSpec, 'requests');
+  const limits = podTotal(pod.spec ?? noSpec, 'limits');
+  return { ...stored, pods: '1', ...namedByQuotas(requests, limits) };
+}
+
+/** Returns the resources of one container, by the names that quotas use. */
+export function containerUsage({ resources }: Container): Quantities {
+  return namedByQuotas(resources?.requests ?? {}, resources?.limits ?? {});
+}
+
+/**
+ * Returns whether the pod has ended, or its grace period for deletion is over. Its resources are then free
+ * for other pods.
+ */
+function isOver({ metadata, status }: Pod, nowMilliseconds: number): boolean {
+  if (status?.phase === 'Failed' || status?.phase === 'Succeeded') return true;
+  const { deletionTimestamp, deletionGracePeriodSeconds } = metadata ?? {};
+  if (!deletionTimestamp || deletionGracePeriodSeconds === undefined || deletionGracePeriodSeconds === null)
+    return false;
+  return nowMilliseconds > millisecondsOf(deletionTimestamp) + Number(deletionGracePeriodSeconds) * 1000;
+}
+
+/** @param time a time in the server's form, such as `2026-01-01T00:00:00Z` */
+function millisecondsOf(time: string): number {
+  const [year = 0, month = 1, day = 0, hour = 0, minute = 0, second = 0] = time.split(/\D/).map(Number);
+  return Date.UTC(year, month - 1, day, hour, minute, second);
+}
+
+const noSpec: PodSpec = { containers: [] };
+
+const natives = ['cpu', 'memory', 'ephemeral-storage'];
+
+function namedByQuotas(requests: Quantities, limits: Quantities): Quantities {
+  const named: Record<string, string> = {};
+  for (const [name, quantity] of Object.entries(requests)) {
+    if (natives.includes(name) || isHugePages(name)) named[name] = quantity;
+    if (natives.includes(name) || isHugePages(name) || !isNative(name)) named[`requests.${name}`] = quantity;
+  }
+  for (const name of natives) if (limits[name] !== undefined) named[`limits.${name}`] = limits[name];
+  return named;
+}
+
+/**
+ * Returns the largest amount of each resource that the pod needs at any time, with the pod's overhead. The
+ * peak is reached either when all containers and sidecars run, or when an init container runs together with
+ * the sidecars that started before it.
+ * (k8s.io/component-helpers/resource)
+ */
+function podTotal(
+  { containers = [], initContainers = [], overhead = {} }: PodSpec,
+  list: 'requests' | 'limits',
+): Quantities {
+  const of = ({ resources }: Container): Quantities => resources?.[list] ?? {};
+  let sidecars: Quantities = {};
+  let maxStart: Quantities = {};
+  for (const container of initContainers) {
+    const atOnce = addQuantities(of(container), sidecars);
+    if (container.restartPolicy === 'Always') sidecars = atOnce;
+    maxStart = maxQuantities(maxStart, atOnce);
+  }
+  const running = containers.map(of).reduce(addQuantities, sidecars);
+  const total = maxQuantities(running, maxStart);
+  // Add no overhead to a limit that is not set, because the pod then has no limit.
+  const extra = Object.entries(overhead).filter(([name]) => list === 'requests' || total[name] !== undefined);
+  return addQuantities(total, Object.fromEntries(extra));
+}
+
+/** Whether a quota with this scope counts the pod. */
+export function podIsInScope(
+  pod: Pod,
+  { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
+): boolean {
+  const spec = pod.spec ?? noSpec;
+  const isEnding =
+    typeof spec.activeDeadlineSeconds === 'number' || typeof spec.activeDeadlineSeconds === 'bigint';
+  switch (scopeName) {
+    case 'Terminating':
+      return isEnding;
+    case 'NotTerminating':
+      return !isEnding;
+    case 'BestEffort':
+      return qosClassOf(spec) === 'BestEffort';
+    case 'NotBestEffort':
+      return qosClassOf(spec) !== 'BestEffort';
+    case 'PriorityClass':
+      return isSelected(spec.priorityClassName ?? '', operator ?? '', values);
+    case 'CrossNamespacePodAffinity':
+      return looksIntoOtherNamespaces(spec);
+    default:
+      return false;
+  }
+}
+
+/** Whether a quota selects pods with this priority class. '' means that the pod has no priority class. */
+function isSelected(priorityClass: string, operator: string, values: readonly string[]): boolean {
+  switch (operator) {
+    case 'In':
+      return priorityClass !== '' && values.includes(priorityClass);
+    case 'NotIn':
+      return priorityClass === '' || !values.includes(priorityClass);
+    case 'Exists':
+      return priorityClass !== '';
+    default:
+      return operator === 'DoesNotExist' && priorityClass === '';
+  }
+}
+
+function looksIntoOtherNamespaces({ affinity }: PodSpec): boolean {
+  return [affinity?.podAffinity, affinity?.podAntiAffinity].some((rules) => {
+    const preferred = rules?.preferredDuringSchedulingIgnoredDuringExecution ?? [];
+    const terms = [
+      ...(rules?.requiredDuringSchedulingIgnoredDuringExecution ?? []),
+      ...preferred.flatMap(({ podAffinityTerm }) => podAffinityTerm ?? []),
+    ];
+    return terms.some(
+      ({ namespaces = [], namespaceSelector }) =>
+        namespaces.length > 0 || (namespaceSelector ?? null) !== null,
+    );
+  });
+}

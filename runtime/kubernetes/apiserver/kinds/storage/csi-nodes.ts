@@ -1,0 +1,65 @@
+/** CSI nodes, which list the CSI drivers of a node. (pkg/apis/storage, pkg/registry/storage/csinode) Pure. */
+import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
+import type { CSINode, CSINodeDriver } from '../../../api/schemas/generated/types/api-storage-v1.ts';
+import type { FieldError } from '../../../api/status.ts';
+import { duplicate, invalidShown, invalidValue, required } from '../field-errors.ts';
+import { kindStrategy } from '../kind.ts';
+import {
+  checkFilled,
+  checkName,
+  checkNotNegative,
+  checkUnique,
+  inList,
+  isSame,
+  repeatedIndexes,
+  when,
+} from '../meta/field-checks.ts';
+import { goText } from '../meta/go-syntax.ts';
+import { checkDriverName } from './driver-name.ts';
+
+/** The limit of CSI 1.4, in bytes. */
+const maxNodeIdLength = 192;
+
+export const csiNodes = kindStrategy<CSINode>({
+  name: dnsSubdomain,
+  countsGenerations: false,
+  hasStatus: false,
+  needsVersion: true,
+  check: ({ spec }) => [
+    ...inList(spec?.drivers, 'spec.drivers', checkDriver),
+    ...checkUnique(spec?.drivers, 'spec.drivers', ({ name }) => name ?? '', '.name'),
+  ],
+  checkUpdate: (next, old) => {
+    const before = new Map((old.spec?.drivers ?? []).map((driver) => [driver.name, driver]));
+    return (next.spec?.drivers ?? [])
+      .filter((driver) => before.has(driver.name) && !isSame(driver, before.get(driver.name)))
+      .map((driver) => invalidShown('CSINodeDriver', goText(driver), 'field is immutable'));
+  },
+});
+
+function checkDriver(
+  { name, nodeID = '', allocatable, topologyKeys }: CSINodeDriver,
+  field: string,
+): FieldError[] {
+  const at = `${field}.nodeID`;
+  return [
+    ...checkDriverName(name ?? '', `${field}.name`),
+    ...checkFilled(nodeID, at),
+    ...when(
+      Buffer.byteLength(nodeID) > maxNodeIdLength,
+      invalidValue(at, nodeID, `must be ${maxNodeIdLength} characters or less`),
+    ),
+    ...checkNotNegative(allocatable?.count, `${field}.allocatable.count`),
+    ...checkTopologyKeys(topologyKeys ?? [], field),
+  ];
+}
+
+/** As in kube-apiserver, the errors name the driver instead of the list `topologyKeys`. */
+function checkTopologyKeys(keys: readonly string[], field: string): FieldError[] {
+  const repeated = repeatedIndexes(keys);
+  return keys.flatMap((key, index) => [
+    ...when(key === '', required(field)),
+    ...when(repeated.has(index), duplicate(field, key)),
+    ...checkName(labelKey, key, field),
+  ]);
+}

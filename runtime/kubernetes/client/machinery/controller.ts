@@ -1,0 +1,139 @@
+/**
+ * The loop of every controller: observe, plan, act. Events only put keys on the queue. `observe` reads the
+ * objects when a worker takes the key from the queue. Failed work is logged and tried again, and does not
+ * stop the controller.
+ */
+
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { ApiError } from '../../api/status.ts';
+import type { QueueMeter } from '../../apiserver/metrics/queue-metrics.ts';
+import { isNamespaceTerminating } from '../answers.ts';
+import type { Informer } from './informer.ts';
+import { openWorkQueue, type WorkQueue } from './work-queue.ts';
+
+export interface Source {
+  readonly informer: Informer;
+  /** Returns the keys to check when an object changes. Called with the old object and with the new one. */
+  readonly keysOf: (object: ApiObject) => readonly string[];
+}
+
+export interface Controller<Observed, Action> {
+  readonly name: string;
+  readonly sources: readonly Source[];
+  /** Other informers that `observe` reads. The controller starts after they have synced. */
+  readonly reads?: readonly Informer[];
+  /** How many keys are worked on at a time. Default: 2. */
+  readonly workers?: number;
+  /**
+   * Whether the informers show everything that this controller wrote for the key. If not, the key waits,
+   * because a plan from outdated objects would repeat the writes. Default: always true.
+   */
+  readonly isCurrent?: (key: string) => boolean;
+  /** Collects the facts about a key. */
+  readonly observe: (key: string) => Observed | Promise<Observed>;
+  /** Pure. */
+  readonly plan: (observed: Observed) => readonly Action[];
+  /** Called for one action after the other. If it rejects, the remaining actions are skipped. */
+  readonly act: (action: Action) => Promise<void>;
+  /** Milliseconds until the key is checked again even without a change; null for never. */
+  readonly againAfter?: (observed: Observed) => number | null;
+  /** Keys that are checked at the start and then at this interval, even without a change. */
+  readonly regularly?: { readonly keys: () => readonly string[]; readonly everyMilliseconds: number };
+}
+
+/** A key that waits for the informers is checked again after this time, or at the next event. */
+const lateMilliseconds = 50;
+
+export interface ControllerDependencies {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  /** Returns the metrics for the queue of the controller with this name. */
+  readonly meterOf?: ((name: string) => QueueMeter) | undefined;
+}
+
+export function runController<Observed, Action>(
+  controller: Controller<Observed, Action>,
+  dependencies: ControllerDependencies,
+): WorkQueue {
+  const { name, sources, reads = [], workers = 2, observe, plan, act, againAfter } = controller;
+  const { isCurrent = () => true } = controller;
+  const { clock, log, signal, meterOf } = dependencies;
+  const informers = [...sources.map(({ informer }) => informer), ...reads];
+  const ready = Promise.all(informers.map(({ synced }) => synced));
+  const work = async (key: string): Promise<void> => {
+    if (!isCurrent(key)) return queue.addAfter(key, lateMilliseconds);
+    const observed = await observe(key);
+    for (const action of plan(observed)) {
+      if (signal.aborted) return;
+      await act(action);
+    }
+    const milliseconds = againAfter?.(observed) ?? null;
+    if (milliseconds !== null) queue.addAfter(key, milliseconds);
+  };
+  const onFailure = (key: string, error: unknown, retryInMilliseconds: number): void =>
+    logFailure(log, name, key, error, retryInMilliseconds);
+  // The workers start only after all informers have synced, so that no decision is made from incomplete data.
+  const queue = openWorkQueue({
+    clock,
+    workers,
+    onFailure,
+    signal,
+    meter: meterOf?.(name),
+    work: (key) => ready.then(() => work(key)).catch(ignoreTerminating),
+  });
+  for (const { informer, keysOf } of sources) {
+    informer.listen(({ old, next }) => {
+      for (const object of [old, next])
+        for (const key of object === null ? [] : keysOf(object)) queue.add(key);
+    });
+  }
+  repeat(controller, queue, dependencies);
+  return queue;
+}
+
+/** A namespace that is being deleted refuses new objects until it is gone, so a retry is useless. */
+function ignoreTerminating(error: unknown): void {
+  if (!isNamespaceTerminating(error)) throw error;
+}
+
+function repeat<Observed, Action>(
+  { regularly }: Controller<Observed, Action>,
+  queue: WorkQueue,
+  { clock, signal }: ControllerDependencies,
+): void {
+  if (regularly === undefined) return;
+  const next = (): void => {
+    if (signal.aborted) return;
+    for (const key of regularly.keys()) queue.add(key);
+    const callOff = clock.after(regularly.everyMilliseconds, () => {
+      signal.removeEventListener('abort', callOff);
+      next();
+    });
+    signal.addEventListener('abort', callOff, { once: true });
+  };
+  next();
+}
+
+/**
+ * Logs failed work as a warning. Conflicts, missing objects and a server without a quorum are normal, so they
+ * are only debug messages.
+ */
+function logFailure(log: Log, controller: string, key: string, error: unknown, retryInMs: number): void {
+  const isUsual =
+    error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
+  const fields = { controller, key, retryInMs: Math.round(retryInMs), error: describe(error) };
+  if (isUsual) log.debug(fields, 'a controller tries again');
+  else log.warn(fields, 'a controller could not do its work, and tries again');
+}
+
+/**
+ * Returns the text of an error for the log. An `ApiError` explains itself. Any other error is a bug, so the
+ * log needs its stack.
+ */
+function describe(error: unknown): string {
+  if (error instanceof ApiError) return `${error.reason}: ${error.message}`;
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
+}

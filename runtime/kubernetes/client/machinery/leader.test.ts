@@ -1,0 +1,303 @@
+import t, { type Test } from 'tap';
+import { createLog } from '../../../base/logging/log.ts';
+import { fakeClock, settle } from '../../../testing/fake-clock.ts';
+import { ApiError } from '../../api/status.ts';
+import { fakeClaims } from '../../controllers/testing/fake-claims.ts';
+import { openCluster } from '../../controllers/testing/open-cluster.ts';
+import type { ApiClient } from '../api-client.ts';
+import { type Claim, standForLeader, type Term } from './leader.ts';
+
+const lease = { namespace: 'kube-system', name: 'l' };
+
+/** Pending requests of all candidates. */
+const asked = new Set<Promise<unknown>>();
+
+function noted<T>(answer: Promise<T>): Promise<T> {
+  const end = answer.catch(() => {}).finally(() => asked.delete(end));
+  asked.add(end);
+  return answer;
+}
+
+/**
+ * A candidate whose clock the test controls. `cut` makes all its requests fail, and after
+ * `setAnswering(false)` they stay unanswered.
+ */
+function candidate(
+  client: ApiClient,
+  clock: ReturnType<typeof fakeClock>,
+  identity: string,
+  claim?: () => Claim | null,
+) {
+  let isCut = false;
+  let isMute = false;
+  let leads = false;
+  let writes = 0;
+  const reached = async (): Promise<void> => {
+    if (isMute) await new Promise(() => {});
+    if (isCut) throw new ApiError('ServiceUnavailable', 'no leader');
+  };
+  const own: ApiClient = {
+    ...client,
+    find: (place) => reached().then(() => noted(client.find(place))),
+    create: (of, object) => reached().then(() => noted(client.create(of, object))),
+    update: (of, object, part) => {
+      writes += 1;
+      return reached().then(() => noted(client.update(of, object, part)));
+    },
+  };
+  const stop = new AbortController();
+  const lead = async ({ signal }: Term): Promise<void> => {
+    leads = true;
+    await new Promise<void>((resolve) => signal.addEventListener('abort', () => resolve(), { once: true }));
+    leads = false;
+  };
+  const random = (): number => 0.5;
+  const log = createLog(() => {});
+  const done = standForLeader({
+    client: own,
+    lease,
+    claim,
+    identity,
+    clock,
+    random,
+    log,
+    lead,
+    signal: stop.signal,
+  });
+  return {
+    leads: () => leads,
+    writes: () => writes,
+    cut: () => {
+      isCut = true;
+    },
+    setAnswering: (answers: boolean) => {
+      isMute = !answers;
+    },
+    stop: async () => {
+      stop.abort();
+      await done;
+    },
+  };
+}
+
+/** Advances the clock in small steps. Pending requests are answered between the steps. */
+async function passTime(
+  t: Test,
+  clock: ReturnType<typeof fakeClock>,
+  candidates: readonly { leads: () => boolean }[],
+  seconds: number,
+): Promise<void> {
+  for (let step = 0; step < seconds * 4; step += 1) {
+    await clock.advance(250);
+    while (asked.size > 0) {
+      await Promise.all(asked);
+      await settle();
+    }
+    if (candidates.filter(({ leads }) => leads()).length > 1) t.fail('there are two leaders');
+  }
+}
+
+t.test(
+  'standForLeader writes its Lease object once a minute if a datastore lease decides the election',
+  async (t) => {
+    const { client } = await openCluster(t);
+    const clock = fakeClock();
+    const claimOf = fakeClaims(clock);
+    const candidates = ['a', 'b', 'c'].map((identity) => {
+      const claim = claimOf(identity);
+      return candidate(client, clock, identity, () => claim);
+    });
+    const leader = () => candidates.find(({ leads }) => leads());
+    await passTime(t, clock, candidates, 5);
+    const first = leader();
+    t.ok(first);
+    const before = first?.writes() ?? 0;
+    await passTime(t, clock, candidates, 300);
+    t.equal(leader(), first, 'a leader that renews its lease stays leader');
+    t.equal((first?.writes() ?? 0) - before, 5);
+    await first?.stop();
+    await passTime(t, clock, candidates, 4);
+    t.ok(leader() && leader() !== first, 'a stopped leader is replaced within 4 s');
+    await Promise.all(candidates.map(({ stop }) => stop()));
+  },
+);
+
+t.test('standForLeader replaces a leader that cannot renew its datastore lease', async (t) => {
+  const { client } = await openCluster(t);
+  const clock = fakeClock();
+  const claimOf = fakeClaims(clock);
+  let lost = '';
+  const candidates = ['a', 'b'].map((identity) => {
+    const { hold, release } = claimOf(identity);
+    const claim: Claim = { release, hold: () => (identity === lost ? new Promise(() => {}) : hold()) };
+    return candidate(client, clock, identity, () => claim);
+  });
+  await passTime(t, clock, candidates, 5);
+  const first = candidates.findIndex(({ leads }) => leads());
+  lost = 'ab'.charAt(first);
+  await passTime(t, clock, candidates, 18);
+  t.ok(candidates[first]?.leads(), 'a leader that cannot renew its lease for a short time stays leader');
+  await passTime(t, clock, candidates, 20);
+  t.notOk(candidates[first]?.leads());
+  t.ok(candidates[1 - first]?.leads(), 'the other candidate leads before the Lease object expires');
+  await Promise.all(candidates.map(({ stop }) => stop()));
+});
+
+t.test(
+  'standForLeader elects only one leader while members of older versions use only the Lease object',
+  async (t) => {
+    const { client } = await openCluster(t);
+    const clock = fakeClock();
+    const claimOf = fakeClaims(clock);
+    let mayUseDatastore = false;
+    const earlier = candidate(client, clock, 'earlier');
+    const present = ['a', 'b'].map((identity) =>
+      candidate(client, clock, identity, () => (mayUseDatastore ? claimOf(identity) : null)),
+    );
+    const all = [earlier, ...present];
+    await passTime(t, clock, all, 10);
+    // From now on, the candidates a and b use datastore leases. The candidate `earlier` runs an older
+    // version, so it still uses only the Lease object.
+    mayUseDatastore = true;
+    await passTime(t, clock, all, 60);
+    t.equal(all.filter(({ leads }) => leads()).length, 1);
+    await earlier.stop();
+    await passTime(t, clock, all, 15);
+    t.ok(
+      present.some(({ leads }) => leads()),
+      'a member of the current version leads after the older member has stopped',
+    );
+    await passTime(t, clock, all, 120);
+    t.equal(all.filter(({ leads }) => leads()).length, 1);
+    await Promise.all(present.map(({ stop }) => stop()));
+  },
+);
+
+t.test('standForLeader needs at most 12 s to replace a leader that cannot reach the server', async (t) => {
+  const { client } = await openCluster(t);
+  const clock = fakeClock();
+  const candidates = ['a', 'b', 'c'].map((identity) => candidate(client, clock, identity));
+  const leaders = () => candidates.filter(({ leads }) => leads());
+  const pass = (seconds: number) => passTime(t, clock, candidates, seconds);
+  await pass(3);
+  const [first] = leaders();
+  t.ok(first);
+  await pass(20);
+  t.equal(leaders()[0], first, 'a leader that renews its lease stays leader');
+  first?.cut();
+  await pass(6);
+  t.notOk(first?.leads(), 'a leader that cannot renew its lease stops');
+  await pass(6);
+  const [second] = leaders();
+  t.ok(second && second !== first);
+  await second?.stop();
+  await pass(3);
+  const [third] = leaders();
+  t.ok(third && third !== second && third !== first, 'a stopped leader is replaced within 3 s');
+  await Promise.all(candidates.map(({ stop }) => stop()));
+  t.same(leaders(), []);
+});
+
+t.test('standForLeader leads again after the server did not answer for a while', async (t) => {
+  const { client } = await openCluster(t);
+  const clock = fakeClock();
+  const one = candidate(client, clock, 'a');
+  const passUntil = async (seconds: number, leads: boolean): Promise<void> => {
+    for (let step = 0; step < seconds * 4 && one.leads() !== leads; step += 1) {
+      await clock.advance(250);
+      while (asked.size > 0) {
+        await Promise.all(asked);
+        await settle();
+      }
+    }
+    t.equal(one.leads(), leads);
+  };
+  await passUntil(3, true);
+  one.setAnswering(false);
+  await passUntil(6, false);
+  one.setAnswering(true);
+  await passUntil(15, true);
+  one.setAnswering(false);
+  await clock.advance(10_000);
+  await one.stop();
+  t.notOk(one.leads(), 'a candidate can be stopped while the server does not answer');
+});
+
+t.test(
+  'standForLeader keeps the lease if the leader still writes three seconds after it was stopped',
+  async (t) => {
+    const clock = fakeClock();
+    const { client } = await openCluster(t);
+    for (const isHanging of [false, true]) {
+      let releases = 0;
+      const stop = new AbortController();
+      const release = async (): Promise<void> => {
+        releases += 1;
+      };
+      const claim: Claim = { hold: async () => 'held', release };
+      let leads = false;
+      const done = standForLeader({
+        client,
+        lease: { namespace: 'kube-system', name: String(isHanging) },
+        claim: () => claim,
+        identity: 'a',
+        clock,
+        random: () => 0.5,
+        log: createLog(() => {}),
+        lead: ({ signal }) => {
+          leads = true;
+          return new Promise((resolve) => {
+            if (!isHanging) signal.addEventListener('abort', () => resolve());
+          });
+        },
+        signal: stop.signal,
+      });
+      while (!leads) await clock.advance(100);
+      stop.abort();
+      await clock.advance(3_000);
+      while (!isHanging && releases === 0) await clock.advance(1);
+      await done;
+      t.equal(releases > 0, !isHanging);
+    }
+  },
+);
+
+t.test('writes of an ended term do not wait for a renewal', async (t) => {
+  const clock = fakeClock();
+  const { client } = await openCluster(t);
+  const waiting: ((outcome: 'held') => void)[] = [];
+  let isAnswering = true;
+  const claim: Claim = {
+    hold: () => (isAnswering ? Promise.resolve('held') : new Promise((resolve) => waiting.push(resolve))),
+    release: async () => {},
+  };
+  const terms: Term[] = [];
+  const stop = new AbortController();
+  const done = standForLeader({
+    client,
+    lease: { namespace: 'kube-system', name: 'late' },
+    claim: () => claim,
+    identity: 'a',
+    clock,
+    random: () => 0.5,
+    log: createLog(() => {}),
+    lead: (term) => {
+      terms.push(term);
+      // The work of the term has not ended yet.
+      return new Promise((resolve) => stop.signal.addEventListener('abort', () => resolve()));
+    },
+    signal: stop.signal,
+  });
+  while (terms.length === 0) await clock.advance(100);
+  const [term] = terms as [Term];
+  isAnswering = false;
+  while (!term.signal.aborted) await clock.advance(100);
+  // The last renewal is answered after the term has ended.
+  for (const answer of waiting) answer('held');
+  await clock.advance(10_000);
+  await term.renewed();
+  t.pass('the write continues, and is then refused');
+  stop.abort();
+  await clock.advance(5_000);
+  await done;
+});

@@ -1,0 +1,207 @@
+/**
+ * Elects one leader among several candidates, and replaces a failed leader within seconds. A leader that
+ * cannot renew its lease steps down in two stages. After a few seconds, it pauses its writes. Later, but
+ * before the lease expires, it stops completely. This lets a briefly overloaded leader stay in place, which
+ * is cheaper than electing a new leader that must read all objects.
+ */
+
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import type { ApiClient } from '../api-client.ts';
+import { type Outcome, openLeaseObject } from './lease-object.ts';
+
+/**
+ * A datastore lease, which only one candidate holds at a time. The lease expires 30 seconds after the last
+ * renewal, or when the cluster has lost the holder's machine. A renewal is not written to disk.
+ */
+export interface Claim {
+  /** Takes or renews the lease. Rejects if it cannot be determined who holds the lease. */
+  readonly hold: () => Promise<'held' | 'taken'>;
+  readonly release: () => Promise<void>;
+}
+
+export interface LeaderOptions {
+  readonly client: ApiClient;
+  readonly lease: { readonly namespace: string; readonly name: string };
+  /**
+   * This candidate's datastore lease; null while the cluster has members of an older version, which use only
+   * the Lease object. Default: null.
+   */
+  readonly claim?: (() => Claim | null) | undefined;
+  /** Identifies this candidate. The identity must be unique: a restarted process needs a new one. */
+  readonly identity: string;
+  readonly clock: Clock;
+  /** A random number from 0 to 1. */
+  readonly random: () => number;
+  readonly log: Log;
+  /** Does the leader's work until `term.signal` aborts. Resolves when all of it has stopped. */
+  readonly lead: (term: Term) => Promise<void>;
+  readonly signal: AbortSignal;
+}
+
+/** The time in which a candidate leads. */
+export interface Term {
+  readonly signal: AbortSignal;
+  /**
+   * Call this before each write. Resolves as soon as the last renewal of the lease is recent enough, or when
+   * `signal` aborts. Without this wait, a machine that was cut off could write after another candidate has
+   * taken over.
+   */
+  readonly renewed: () => Promise<void>;
+}
+
+/**
+ * If a leader has not renewed its lease for this long, it stops writing. A renewal that gets no answer within
+ * this time is repeated.
+ */
+const renewMilliseconds = 5_000;
+/**
+ * A leader stops its work after this time without a renewal. The lease itself is valid for longer, so there
+ * are never two leaders.
+ */
+const stopMilliseconds = { byDatastore: 20_000, byObject: 5_000 };
+const retryMilliseconds = 1_000;
+/** A leader renews its datastore lease at this interval. Each renewal is a message to all other voters. */
+const claimMilliseconds = 2_000;
+/**
+ * When the process stops, it waits this long for the leader's work to end. Without a quorum, a write can hang
+ * for much longer. Then the lease is not released, but expires.
+ */
+const lastWorkMilliseconds = 3_000;
+
+/** Resolves after `signal` has aborted and the leader's work has stopped, or has taken too long to stop. */
+export async function standForLeader(options: LeaderOptions): Promise<void> {
+  const { clock, random, signal } = options;
+  const leadership = leadershipOf(options);
+  let hasEnded = true;
+  while (!signal.aborted) {
+    const askedMilliseconds = clock.now();
+    if ((await leadership.hold()) === 'held')
+      hasEnded = await leadWhileHeld(options, leadership, askedMilliseconds);
+    await pause(clock, retryMilliseconds * (1 + random() * 0.2), signal);
+  }
+  if (hasEnded) await leadership.release();
+}
+
+/**
+ * Leads until the lease is lost or `signal` aborts. Returns false if the leader's work has not ended in time.
+ * @param heldSinceMilliseconds when the lease was requested. The lease's lifetime may have started at that
+ * moment, before the answer arrived
+ */
+async function leadWhileHeld(
+  { clock, log, lead, signal, identity }: LeaderOptions,
+  leadership: Leadership,
+  heldSinceMilliseconds: number,
+): Promise<boolean> {
+  const stop = new AbortController();
+  const end = (): void => stop.abort();
+  let renewedMilliseconds = heldSinceMilliseconds;
+  let renewal = Promise.withResolvers<void>();
+  stop.signal.addEventListener('abort', () => renewal.resolve(), { once: true });
+  const renewed = async (): Promise<void> => {
+    if (!stop.signal.aborted && clock.now() - renewedMilliseconds >= renewMilliseconds) await renewal.promise;
+  };
+  signal.addEventListener('abort', end, { once: true });
+  log.debug({ identity }, 'this node runs the controllers of the Kubernetes API');
+  const leading = lead({ signal: stop.signal, renewed }).catch((error: unknown) => {
+    log.error({ error: String(error) }, 'the controllers of the Kubernetes API stopped with an error');
+    end();
+  });
+  // The timer also ends the leadership if a renewal hangs.
+  const endIfNotRenewed = () =>
+    clock.after(renewedMilliseconds + leadership.stopMilliseconds() - clock.now(), end);
+  let callOff = endIfNotRenewed();
+  while (!stop.signal.aborted) {
+    const untilDueMilliseconds = renewedMilliseconds + leadership.everyMilliseconds() - clock.now();
+    await pause(clock, Math.max(retryMilliseconds, untilDueMilliseconds), stop.signal);
+    const askedMilliseconds = clock.now();
+    if (stop.signal.aborted) break;
+    const outcome = await leadership.hold();
+    if (outcome === 'taken') end();
+    if (outcome !== 'held') continue;
+    renewedMilliseconds = askedMilliseconds;
+    renewal.resolve();
+    renewal = Promise.withResolvers();
+    callOff();
+    callOff = endIfNotRenewed();
+  }
+  callOff();
+  signal.removeEventListener('abort', end);
+  const hasEnded = await endsInTime(leading, clock, signal);
+  if (hasEnded) await leadership.release();
+  return hasEnded;
+}
+
+/**
+ * Waits for the leader's work to end. The wait is unlimited until `signal` aborts. After that, a short time
+ * limit applies.
+ */
+async function endsInTime(leading: Promise<void>, clock: Clock, signal: AbortSignal): Promise<boolean> {
+  const ended = new AbortController();
+  const late = async (): Promise<boolean> => {
+    if (!signal.aborted) {
+      const once = { once: true, signal: ended.signal };
+      await new Promise((resolve) => signal.addEventListener('abort', resolve, once));
+    }
+    await pause(clock, lastWorkMilliseconds, ended.signal);
+    return false;
+  };
+  return Promise.race([leading.then(() => true), late()]).finally(() => ended.abort());
+}
+
+interface Leadership {
+  /** Takes or renews the leadership. */
+  readonly hold: () => Promise<Outcome>;
+  /** The time from one renewal to the next. */
+  readonly everyMilliseconds: () => number;
+  /** A leader must stop after this time without a renewal. */
+  readonly stopMilliseconds: () => number;
+  /**
+   * Gives up the leadership, so that another candidate can take over at once. Does nothing if this candidate
+   * does not lead.
+   */
+  readonly release: () => Promise<void>;
+}
+
+function leadershipOf({ client, lease, claim, identity, clock, log, signal }: LeaderOptions): Leadership {
+  const object = openLeaseObject({ client, place: lease, identity, clock });
+  const take = async (): Promise<Outcome> => {
+    const own = claim?.() ?? null;
+    if (own === null) return object.hold();
+    const outcome = await own.hold();
+    return outcome === 'held' ? object.announce() : outcome;
+  };
+  /** Resolves with 'failed' if the answer takes too long, or if `signal` aborts first. */
+  const inTime = (outcome: Promise<Outcome>): Promise<Outcome> =>
+    new Promise((resolve) => {
+      if (signal.aborted) return resolve('failed');
+      const end = (result: Outcome): void => {
+        callOff();
+        signal.removeEventListener('abort', giveUp);
+        resolve(result);
+      };
+      const giveUp = (): void => end('failed');
+      const callOff = clock.after(renewMilliseconds, giveUp);
+      signal.addEventListener('abort', giveUp);
+      void outcome.then(end);
+    });
+  return {
+    hold: () => {
+      const outcome = take().catch((error: unknown): Outcome => {
+        log.debug({ error: String(error) }, 'could not get the lease of the controllers');
+        return 'failed';
+      });
+      return inTime(outcome);
+    },
+    everyMilliseconds: () => ((claim?.() ?? null) === null ? retryMilliseconds : claimMilliseconds),
+    stopMilliseconds: () =>
+      (claim?.() ?? null) === null ? stopMilliseconds.byObject : stopMilliseconds.byDatastore,
+    release: async () => {
+      // If the release is not answered in time, the lease just expires later.
+      const released = Promise.allSettled([object.release(), claim?.()?.release()]);
+      const answered = new AbortController();
+      const late = pause(clock, retryMilliseconds, answered.signal);
+      await Promise.race([released, late]).finally(() => answered.abort());
+    },
+  };
+}

@@ -1,0 +1,106 @@
+/**
+ * The Lease object of an election. Members of older Trivet versions know only this object. While the cluster
+ * has such members, the object decides the election and is renewed every second. Without such members, a
+ * datastore lease decides. The object then only shows who leads, and is written once a minute.
+ */
+
+import { type Clock, microTimeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ApiClient } from '../api-client.ts';
+import { resources } from '../object-ref.ts';
+import { decideLease, type LeaseHolding, releasedLease } from './lease-decision.ts';
+
+/** 'taken': another candidate holds the lease. 'failed': the holder is unknown. */
+export type Outcome = 'held' | 'taken' | 'failed';
+
+export interface LeaseObjectOptions {
+  readonly client: ApiClient;
+  readonly place: { readonly namespace: string; readonly name: string };
+  readonly identity: string;
+  readonly clock: Clock;
+}
+
+export interface LeaseObject {
+  /**
+   * Takes or renews the lease. Call this only while this object, not a datastore lease, decides the election.
+   * Rejects with `ApiError`.
+   */
+  readonly hold: () => Promise<Outcome>;
+  /**
+   * Records in the object that this candidate leads. Returns 'taken' if another candidate was elected through
+   * this object alone, and that candidate's lease is still valid. Rejects with `ApiError`.
+   */
+  readonly announce: () => Promise<Outcome>;
+  readonly release: () => Promise<void>;
+}
+
+const leaseSeconds = 8;
+const announcedLeaseSeconds = 180;
+const announceIntervalMilliseconds = 60_000;
+
+export function openLeaseObject({ client, place, identity, clock }: LeaseObjectOptions): LeaseObject {
+  let seen: { readonly version: string; readonly atMilliseconds: number } | null = null;
+  let held: ApiObject | null = null;
+  let announcedMilliseconds: number | null = null;
+  const read = async (): Promise<ApiObject | null> => {
+    const lease = await client.find({ ...resources.leases, ...place });
+    const version = lease?.metadata.resourceVersion ?? '';
+    if (seen?.version !== version) seen = { version, atMilliseconds: clock.now() };
+    return lease;
+  };
+  const write = async (holding: Pick<LeaseHolding, 'leaseSeconds' | 'byDatastore'>): Promise<Outcome> => {
+    const lease = await read();
+    const unchangedMilliseconds = clock.now() - (seen?.atMilliseconds ?? clock.now());
+    const now = microTimeOf(clock.wallNow());
+    const decision = decideLease(place, lease, unchangedMilliseconds, { ...holding, identity, now });
+    if (decision.kind === 'wait') {
+      held = null;
+      return 'taken';
+    }
+    const { object } = decision;
+    held = await (decision.kind === 'create' ? client.create : client.update)(resources.leases, object);
+    return 'held';
+  };
+  return {
+    hold: async () => {
+      announcedMilliseconds = null;
+      try {
+        return await write({ leaseSeconds, byDatastore: false });
+      } catch (error) {
+        if (isRace(error)) return 'failed';
+        throw error;
+      }
+    },
+    announce: async () => {
+      const startedMilliseconds = clock.now();
+      if (
+        announcedMilliseconds !== null &&
+        startedMilliseconds - announcedMilliseconds < announceIntervalMilliseconds
+      )
+        return 'held';
+      const isLeading = announcedMilliseconds !== null;
+      try {
+        const outcome = await write({ leaseSeconds: announcedLeaseSeconds, byDatastore: true });
+        announcedMilliseconds = outcome === 'held' ? startedMilliseconds : null;
+        return outcome;
+      } catch (error) {
+        // A failed announcement must not end the leadership. It is tried again a second later.
+        if (isLeading) return 'held';
+        if (isRace(error)) return 'failed';
+        throw error;
+      }
+    },
+    release: async () => {
+      const own = held;
+      held = null;
+      announcedMilliseconds = null;
+      if (own === null) return;
+      await client.update(resources.leases, releasedLease(own, microTimeOf(clock.wallNow())));
+    },
+  };
+}
+
+function isRace(error: unknown): boolean {
+  return error instanceof ApiError && ['AlreadyExists', 'Conflict', 'NotFound'].includes(error.reason);
+}

@@ -1,0 +1,108 @@
+/**
+ * Sends a controller's writes, and remembers each write until the informers show it. A plan made from
+ * informers that lag behind would repeat the write, and might create the same pods twice.
+ */
+
+import type { Clock } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet } from '../../api/objects/read-path.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ApiClient } from '../api-client.ts';
+import type { Write } from '../writes.ts';
+import type { Informers } from './informers.ts';
+
+export interface OwnWrites {
+  /**
+   * Sends a write for a key of the controller's work queue. For a patch or a deletion, a missing object is
+   * not an error.
+   * @returns the server's answer; null after a deletion, and for a missing object
+   * @throws ApiError
+   */
+  readonly send: (key: string, write: Write) => Promise<ApiObject | null>;
+  /** Whether the informers show all writes for this key. Pass it to `runController` as `isCurrent`. */
+  readonly areShown: (key: string) => boolean;
+}
+
+export interface OwnWritesOptions {
+  readonly client: ApiClient;
+  readonly informers: Informers;
+  readonly clock: Clock;
+}
+
+interface Awaited {
+  readonly isShown: () => boolean;
+  readonly sinceMilliseconds: number;
+}
+
+/**
+ * After this time, a key no longer waits for a write. Informers show a write within seconds, except after a
+ * backup was restored: then the resource versions are lower than before.
+ */
+const maxMilliseconds = 300_000;
+/** A failed write may still take effect. If it does, the informers show it within this time. */
+const uncertainMilliseconds = 2_000;
+
+export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): OwnWrites {
+  const awaited = new Map<string, readonly Awaited[]>();
+  const add = (key: string, isShown: () => boolean): void => {
+    awaited.set(key, [...(awaited.get(key) ?? []), { isShown, sinceMilliseconds: clock.now() }]);
+  };
+  return {
+    send: async (key, write) => {
+      if (write.kind === 'remove') {
+        const { place, options = {} } = write;
+        const informer = informers.of(place);
+        await client.remove(place, options).catch(nullIfMissing);
+        add(key, () => isRemoved(informer.lister.get(place.namespace, place.name), options.uid));
+        return null;
+      }
+      const written = await sendObject(client, write).catch((error: unknown) => {
+        const dueMilliseconds = clock.now() + uncertainMilliseconds;
+        if (isUncertain(error)) add(key, () => clock.now() >= dueMilliseconds);
+        throw error;
+      });
+      if (written === null) return null;
+      const informer = informers.of(write.kind === 'patch' ? write.place : write.of);
+      const { resourceVersion = '' } = written.metadata;
+      add(key, () => informer.hasReached(resourceVersion));
+      return written;
+    },
+    areShown: (key) => {
+      const nowMilliseconds = clock.now();
+      const left = (awaited.get(key) ?? []).filter(
+        ({ isShown, sinceMilliseconds }) =>
+          nowMilliseconds - sinceMilliseconds < maxMilliseconds && !isShown(),
+      );
+      if (left.length === 0) awaited.delete(key);
+      else awaited.set(key, left);
+      return left.length === 0;
+    },
+  };
+}
+
+function sendObject(client: ApiClient, write: Exclude<Write, { kind: 'remove' }>): Promise<ApiObject | null> {
+  switch (write.kind) {
+    case 'create':
+      return client.create(write.of, write.object);
+    case 'update':
+      return client.update(write.of, write.object, write.subresource);
+    case 'patch':
+      return client.patch(write.place, write.patch).catch(nullIfMissing);
+  }
+}
+
+/** Whether the informer shows that the object is deleted, or is being deleted. */
+function isRemoved(object: ApiObject | null, uid: string | undefined): boolean {
+  const isAnother = uid !== undefined && object?.metadata.uid !== uid;
+  return object === null || isAnother || isSet(object.metadata, 'deletionTimestamp');
+}
+
+/** True if the write may or may not have taken effect, for example because the datastore has no quorum. */
+function isUncertain(error: unknown): boolean {
+  return error instanceof ApiError && error.code >= 500;
+}
+
+function nullIfMissing(error: unknown): null {
+  if (error instanceof ApiError && error.reason === 'NotFound') return null;
+  throw error;
+}

@@ -1,0 +1,61 @@
+/**
+ * Finds type errors in the expressions of a ValidatingAdmissionPolicy, and writes them into the policy's
+ * status. Each generation of a policy is checked once. (pkg/controller/validatingadmissionpolicystatus)
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { numberAt } from '../../api/objects/read-path.ts';
+import type { ExpressionWarning } from '../../api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+
+/** Checks the expressions of a policy against the schemas of the kinds that the policy matches. */
+export type CheckPolicy = (policy: ApiObject) => Promise<readonly ExpressionWarning[]>;
+
+export interface ObservedPolicy {
+  /** null if the policy was deleted, or if its current generation has already been checked */
+  readonly policy: ApiObject | null;
+  readonly warnings: readonly ExpressionWarning[];
+}
+
+const controllerName = 'validatingadmissionpolicy-status-controller';
+
+export function planPolicyStatus({ policy, warnings }: ObservedPolicy): readonly Write[] {
+  if (policy === null) return [];
+  const { name = '', generation } = policy.metadata;
+  const body = {
+    kind: 'ValidatingAdmissionPolicy',
+    apiVersion: 'admissionregistration.k8s.io/v1',
+    metadata: { name },
+    status: {
+      observedGeneration: generation,
+      typeChecking: warnings.length === 0 ? {} : { expressionWarnings: warnings },
+    },
+  };
+  const place = { ...refIn(resources.admissionPolicies, { name }), subresource: 'status' };
+  return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
+}
+
+export function runPolicyChecks(context: ControllerContext, check: CheckPolicy): void {
+  const client = context.clientOf(controllerName);
+  const policies = context.informers.of(resources.admissionPolicies);
+  runController(
+    {
+      name: 'admission policy types',
+      sources: [{ informer: policies, keysOf: (policy) => (isChecked(policy) ? [] : [keyOf(policy)]) }],
+      observe: async (key): Promise<ObservedPolicy> => {
+        const policy = policies.lister.byKey(key);
+        if (policy === null || isChecked(policy)) return { policy: null, warnings: [] };
+        return { policy, warnings: await check(policy) };
+      },
+      plan: planPolicyStatus,
+      act: (write: Write) => perform(client, write),
+    },
+    context,
+  );
+}
+
+function isChecked(policy: ApiObject): boolean {
+  return numberAt(policy, 'metadata', 'generation') <= numberAt(policy, 'status', 'observedGeneration');
+}

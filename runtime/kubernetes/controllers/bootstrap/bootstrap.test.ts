@@ -1,0 +1,32 @@
+import t from 'tap';
+import { realClock } from '../../../base/clock.ts';
+import { createLog } from '../../../base/logging/log.ts';
+import { resources } from '../../client/object-ref.ts';
+import { openCluster, testService } from '../testing/open-cluster.ts';
+import { createDefaults } from './bootstrap.ts';
+
+t.test('createDefaults changes nothing when it runs again, and two calls can run in parallel', async (t) => {
+  const { client } = await openCluster(t);
+  const { signal } = new AbortController();
+  const kubernetesService = () => testService;
+  const extensionAuthentication = () => null;
+  const options = {
+    extensionAuthentication,
+    client,
+    clock: realClock,
+    log: createLog(() => {}),
+    kubernetesService,
+  };
+  await Promise.all([createDefaults(options, signal), createDefaults(options, signal)]);
+  const versions = async (): Promise<readonly unknown[]> => {
+    const lists = await Promise.all(
+      Object.values(resources).map((resource) => client.list({ ...resource, namespace: '' })),
+    );
+    const all = lists.flatMap(({ items }) => items);
+    return all.map(({ kind, metadata: { name, resourceVersion } }) => `${kind} ${name} ${resourceVersion}`);
+  };
+  const before = await versions();
+  t.ok(before.length > 100);
+  await createDefaults(options, signal);
+  t.same(await versions(), before);
+});

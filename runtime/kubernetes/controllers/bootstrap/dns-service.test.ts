@@ -1,0 +1,12 @@
+import t from 'tap';
+import { until } from '../../../testing/until.ts';
+import { resources } from '../../client/object-ref.ts';
+import { openCluster, runControllers } from '../testing/open-cluster.ts';
+
+t.test('every cluster has the Service kube-dns', async (t) => {
+  const cluster = await openCluster(t);
+  runControllers(t, cluster);
+  const ref = { ...resources.services, namespace: 'kube-system', name: 'kube-dns' };
+  const service = await until('the service exists', () => cluster.client.find(ref), 20);
+  t.match(service, { spec: { clusterIP: '10.96.0.10', ports: [{ protocol: 'UDP' }, { protocol: 'TCP' }] } });
+});

@@ -1,0 +1,143 @@
+/** Approves and signs requests for certificates, and deletes old ones. */
+import { X509Certificate } from 'node:crypto';
+import { timeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { booleanAt, numberAt, objectAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+import {
+  approved,
+  isOpen,
+  issued,
+  isToSign,
+  permissionsFor,
+  refusalOf,
+  refused,
+  removals,
+} from './plan-request.ts';
+import { readRequest } from './read-request.ts';
+import { type CertificateSigner, SigningRefused } from './signer.ts';
+
+const accessReviews = { group: 'authorization.k8s.io', version: 'v1', resource: 'subjectaccessreviews' };
+const maxValidSeconds = 365 * 24 * 3600;
+const cleaningMilliseconds = 600_000;
+/**
+ * A request is approved if its sender has one of the permissions of `permissionsFor`. Otherwise the
+ * permissions are checked again after this delay, because the sender may have been given a role in the
+ * meantime.
+ */
+const askAgainMilliseconds = 5_000;
+
+interface Decided {
+  readonly writes: readonly Write[];
+  /**
+   * The sender has none of the permissions for an automatic approval. The permissions are checked again
+   * later.
+   */
+  readonly isUnanswered: boolean;
+}
+
+export function runCertificates(context: ControllerContext, sign: CertificateSigner): void {
+  const { clock, informers } = context;
+  const client = context.clientOf('certificate-controller');
+  const requests = informers.of(resources.certificateRequests);
+  runController<Decided, Write>(
+    {
+      name: 'certificates',
+      sources: [{ informer: requests, keysOf: (request) => [keyOf(request)] }],
+      // Approving and signing need answers from others (access reviews, the signer). So the decision is made
+      // here, not in `plan`.
+      observe: async (key) => {
+        const request = requests.lister.byKey(key);
+        if (request === null) return decided([]);
+        const old = removals(request, clock.wallNow(), expiryOf(request));
+        if (old.length > 0) return decided(old);
+        if (isOpen(request)) return await approve(client, request);
+        return decided(isToSign(request) ? await signOrRefuse(request, sign, timeOf(clock.wallNow())) : []);
+      },
+      plan: ({ writes }) => writes,
+      act: (write) => perform(client, write),
+      againAfter: ({ isUnanswered }) => (isUnanswered ? askAgainMilliseconds : null),
+      regularly: { keys: () => requests.lister.all().map(keyOf), everyMilliseconds: cleaningMilliseconds },
+    },
+    context,
+  );
+}
+
+function decided(writes: readonly Write[]): Decided {
+  return { writes, isUnanswered: false };
+}
+
+async function approve(client: ApiClient, request: ApiObject): Promise<Decided> {
+  const contents = await readRequest(requestOf(request));
+  const permissions = contents === null ? [] : permissionsFor(request, contents);
+  for (const permission of permissions) {
+    if (await mayHave(client, request, permission.subresource))
+      return decided([approved(request, permission)]);
+  }
+  return { writes: [], isUnanswered: permissions.length > 0 };
+}
+
+/** Whether the sender of the request is allowed to create this subresource. */
+async function mayHave(client: ApiClient, request: ApiObject, subresource: string): Promise<boolean> {
+  const attributes = {
+    group: 'certificates.k8s.io',
+    resource: 'certificatesigningrequests',
+    verb: 'create',
+    subresource,
+  };
+  const review = await client.create(accessReviews, {
+    kind: 'SubjectAccessReview',
+    apiVersion: 'authorization.k8s.io/v1',
+    metadata: {},
+    spec: {
+      user: stringAt(request, 'spec', 'username'),
+      uid: stringAt(request, 'spec', 'uid'),
+      groups: stringsAt(request, 'spec', 'groups'),
+      extra: objectAt(request, 'spec', 'extra'),
+      resourceAttributes: attributes,
+    },
+  });
+  return booleanAt(review, 'status', 'allowed') === true;
+}
+
+async function signOrRefuse(
+  request: ApiObject,
+  sign: CertificateSigner,
+  now: string,
+): Promise<readonly Write[]> {
+  const pem = requestOf(request);
+  const why = refusalOf(request, await readRequest(pem));
+  if (why !== '') return [refused(request, why, now)];
+  const wished = numberAt(request, 'spec', 'expirationSeconds');
+  const order = {
+    request: pem,
+    usages: stringsAt(request, 'spec', 'usages'),
+    validSeconds: wished === 0 ? maxValidSeconds : Math.min(wished, maxValidSeconds),
+  };
+  try {
+    return [issued(request, await sign(order))];
+  } catch (error) {
+    if (error instanceof SigningRefused) return [refused(request, error.message, now)];
+    throw error;
+  }
+}
+
+function requestOf(request: ApiObject): string {
+  return Buffer.from(stringAt(request, 'spec', 'request'), 'base64').toString();
+}
+
+/**
+ * When the issued certificate expires (Unix time). Null if there is no certificate, or if it is unreadable.
+ */
+function expiryOf(request: ApiObject): number | null {
+  const pem = Buffer.from(stringAt(request, 'status', 'certificate'), 'base64');
+  try {
+    return pem.length === 0 ? null : Date.parse(new X509Certificate(pem).validTo);
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * Keeps the rules of aggregated ClusterRoles, such as admin, edit and view, up to date. An aggregated role
+ * gets the rules of every role that its selectors match. (pkg/controller/clusterroleaggregation)
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, listAt } from '../../api/objects/read-path.ts';
+import type { LabelSelector } from '../../api/schemas/generated/types/meta-v1.ts';
+import { selects } from '../../apiserver/kinds/meta/selection.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+
+export interface ObservedRole {
+  /** null if the role was deleted */
+  readonly role: ApiObject | null;
+  readonly all: readonly ApiObject[];
+}
+
+export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
+  if (role === null || !isAggregated(role)) return [];
+  const rules = gatherRules(role, all);
+  if (isDeepStrictEqual(rules, listAt(role, 'rules'))) return [];
+  const { name = '' } = role.metadata;
+  const body = { kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name }, rules };
+  const place = refIn(resources.clusterRoles, { name });
+  return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
+}
+
+/**
+ * Returns the rules of all roles that the selectors match, ordered by selector, then by role name. Each rule
+ * appears once.
+ */
+function gatherRules(role: ApiObject, all: readonly ApiObject[]): readonly unknown[] {
+  const sorted = [...all].sort((a, b) => (String(a.metadata.name) < String(b.metadata.name) ? -1 : 1));
+  const rules: unknown[] = [];
+  for (const selector of listAt(
+    role,
+    'aggregationRule',
+    'clusterRoleSelectors',
+  ) as readonly LabelSelector[]) {
+    for (const other of sorted) {
+      const isOther = other.metadata.name !== role.metadata.name;
+      if (!isOther || selects(selector, other.metadata.labels) !== true) continue;
+      for (const rule of listAt(other, 'rules')) {
+        if (!rules.some((one) => isDeepStrictEqual(one, rule))) rules.push(rule);
+      }
+    }
+  }
+  return rules;
+}
+
+function isAggregated(role: ApiObject): boolean {
+  return isSet(role, 'aggregationRule');
+}
+
+export function runAggregation(context: ControllerContext): void {
+  const client = context.clientOf('clusterrole-aggregation-controller');
+  const roles = context.informers.of(resources.clusterRoles);
+  // The old and the new labels of a changed role may match the selectors of different aggregated roles. So
+  // every change leads to a check of all aggregated roles.
+  const keysOf = (): readonly string[] => roles.lister.all().filter(isAggregated).map(keyOf);
+  runController(
+    {
+      name: 'cluster roles',
+      workers: 1,
+      sources: [{ informer: roles, keysOf }],
+      observe: (key): ObservedRole => ({ role: roles.lister.byKey(key), all: roles.lister.all() }),
+      plan: planAggregation,
+      act: (write: Write) => perform(client, write),
+    },
+    context,
+  );
+}

@@ -1,0 +1,32 @@
+/**
+ * Decides whether the pods of a DaemonSet belong on a node, by its name, labels and taints.
+ * (pkg/controller/daemon, NodeShouldRunDaemonPod; k8s.io/component-helpers/scheduling/corev1/nodeaffinity)
+ * Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { listAt } from '../../api/objects/read-path.ts';
+import type { PodSpec, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { tolerates } from '../taints/tolerates.ts';
+import { matchesTerm } from '../workloads/node-terms.ts';
+
+/**
+ * 'run': the node needs a pod. 'stay': the node gets no new pod, but a running pod stays, because the node's
+ * taint affects only new pods. 'leave': a running pod is deleted.
+ */
+export type Fit = 'run' | 'stay' | 'leave';
+
+/** @param spec the pod's spec, with the tolerations that `daemonSpec` adds */
+export function fitOf(spec: PodSpec, node: ApiObject): Fit {
+  const { nodeName = '', nodeSelector = {}, affinity, tolerations = [] } = spec;
+  const { name = '', labels = {} } = node.metadata;
+  if (nodeName !== '' && nodeName !== name) return 'leave';
+  const terms = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms;
+  const isSelected = Object.entries(nodeSelector).every(([key, value]) => labels[key] === value);
+  if (!isSelected || (terms !== undefined && !terms.some((term) => matchesTerm(term, { name, labels }))))
+    return 'leave';
+  const refused = (listAt(node, 'spec', 'taints') as readonly Taint[])
+    .filter((taint) => !tolerations.some((toleration) => tolerates(toleration, taint)))
+    .map(({ effect }) => effect);
+  if (refused.includes('NoExecute')) return 'leave';
+  return refused.includes('NoSchedule') ? 'stay' : 'run';
+}

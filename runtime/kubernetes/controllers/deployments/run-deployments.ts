@@ -1,0 +1,133 @@
+/**
+ * The controller for the ReplicaSets of Deployments. `plan-deployment.ts` decides which to create and resize.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { openOwnWrites } from '../../client/machinery/own-writes.ts';
+import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../../client/machinery/ownership.ts';
+import { hasEnded } from '../../client/machinery/pod-state.ts';
+import { eventRecorder } from '../../client/machinery/record-events.ts';
+import { keyOf, refIn, resources } from '../../client/object-ref.ts';
+import { isSameTemplate } from '../workloads/pod-template.ts';
+import { lateInMilliseconds } from './deployment-status.ts';
+import { type DeploymentAction, type ObservedDeployment, planDeployment } from './plan-deployment.ts';
+import { hashLabel } from './revisions.ts';
+
+export function runDeployments(context: ControllerContext): void {
+  const { clock, informers, log } = context;
+  const client = context.clientOf('deployment-controller');
+  const deployments = informers.of(resources.deployments);
+  const sets = informers.of(resources.replicaSets);
+  const pods = informers.of(resources.pods);
+  const writes = openOwnWrites({ client, informers, clock });
+  const record = eventRecorder({ client, component: 'deployment-controller', clock, log });
+  /** Why the ReplicaSet of a Deployment could not be created, by the Deployment's key. */
+  const creationErrors = new Map<string, string>();
+  const keysOfSet = (set: ApiObject): readonly string[] => {
+    const { namespace = '' } = set.metadata;
+    const owner = controllerOf(set);
+    if (owner === null) return ownersFor(set, deployments.lister.inNamespace(namespace)).map(keyOf);
+    return owner.kind === 'Deployment' ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
+  };
+  /**
+   * Returns the Deployment to check when a pod changes. Only a Deployment with the strategy Recreate is
+   * returned, because that strategy waits until all old pods have ended.
+   */
+  const keysOfPod = (pod: ApiObject): readonly string[] => {
+    const owner = controllerOf(pod);
+    const set =
+      owner?.kind === 'ReplicaSet' ? sets.lister.get(pod.metadata.namespace ?? '', owner.name ?? '') : null;
+    const keys = set === null ? [] : keysOfSet(set);
+    return keys.filter((key) => isRecreated(deployments.lister.byKey(key)));
+  };
+  const observe = async (key: string): Promise<ObservedDeployment> => {
+    const known = deployments.lister.byKey(key);
+    const nowMilliseconds = clock.wallNow();
+    const creationError = creationErrors.get(key) ?? null;
+    if (known === null) {
+      creationErrors.delete(key);
+      return { deployment: null, sets: [], running: new Set(), creationError, nowMilliseconds };
+    }
+    const { namespace = '' } = known.metadata;
+    const candidates = sets.lister
+      .inNamespace(namespace)
+      .filter((set) => controllerOf(set) === null || isControlledBy(set, known));
+    const deployment = hasOrphans(known, candidates)
+      ? await client.get(refIn(resources.deployments, known.metadata))
+      : known;
+    const living = isRecreated(known)
+      ? pods.lister.inNamespace(namespace).filter((pod) => !hasEnded(pod))
+      : [];
+    const running = new Set(living.map((pod) => controllerOf(pod)?.uid ?? ''));
+    return { deployment, sets: candidates, running, creationError, nowMilliseconds };
+  };
+  const createSet = async ({ deployment, write }: DeploymentAction): Promise<void> => {
+    const key = keyOf(deployment);
+    try {
+      await writes.send(key, write);
+      creationErrors.delete(key);
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      if (error.reason === 'AlreadyExists') await countCollision(deployment, write);
+      creationErrors.set(key, error.message);
+      const message = `Failed to create new replica set "${nameOf(write)}": ${error.message}`;
+      record(deployment, { type: 'Warning', reason: 'ReplicaSetCreateError', message });
+      throw error;
+    }
+  };
+  /**
+   * Increases `collisionCount` if the name of the new ReplicaSet is taken by another object. This changes the
+   * hash in the name.
+   */
+  const countCollision = async (deployment: ApiObject, write: DeploymentAction['write']): Promise<void> => {
+    const { namespace = '' } = deployment.metadata;
+    const existing = await client.get(refIn(resources.replicaSets, { namespace, name: nameOf(write) }));
+    const { spec, status } = deployment as unknown as Deployment;
+    const { template = {} } = (existing as unknown as ReplicaSet).spec ?? {};
+    const isOwn =
+      isControlledBy(existing, deployment) && isSameTemplate(template, spec?.template ?? {}, hashLabel);
+    if (isOwn) throw new ApiError('Conflict', 'the informer does not show the new ReplicaSet yet');
+    const object = {
+      ...deployment,
+      status: { ...status, collisionCount: (status?.collisionCount ?? 0) + 1 },
+    };
+    const of = resources.deployments;
+    await writes.send(keyOf(deployment), { kind: 'update', of, object, subresource: 'status' });
+    throw new ApiError('Conflict', 'the name of the new ReplicaSet is taken, and another one is tried');
+  };
+  runController<ObservedDeployment, DeploymentAction>(
+    {
+      name: 'deployments',
+      workers: 5,
+      sources: [
+        { informer: deployments, keysOf: (deployment) => [keyOf(deployment)] },
+        { informer: sets, keysOf: keysOfSet },
+        { informer: pods, keysOf: keysOfPod },
+      ],
+      isCurrent: writes.areShown,
+      observe,
+      plan: planDeployment,
+      act: async (action) => {
+        if (action.kind === 'create set') await createSet(action);
+        else await writes.send(keyOf(action.deployment), action.write);
+        if (action.event !== undefined) record(action.deployment, action.event);
+      },
+      againAfter: ({ deployment, nowMilliseconds }) =>
+        deployment === null
+          ? null
+          : lateInMilliseconds(deployment as unknown as Deployment, nowMilliseconds) || null,
+    },
+    context,
+  );
+}
+
+function isRecreated(deployment: ApiObject | null): boolean {
+  return (deployment as unknown as Deployment | null)?.spec?.strategy?.type === 'Recreate';
+}
+
+function nameOf(write: DeploymentAction['write']): string {
+  return write.kind === 'create' ? (write.object.metadata.name ?? '') : '';
+}

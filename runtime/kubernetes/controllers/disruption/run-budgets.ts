@@ -1,0 +1,74 @@
+/** The controller that keeps the status of disruption budgets up to date. Evictions depend on this status. */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { PodDisruptionBudget } from '../../api/schemas/generated/types/api-policy-v1.ts';
+import { selects } from '../../apiserver/kinds/meta/selection.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import type { Informer } from '../../client/machinery/informer.ts';
+import { controllerOf } from '../../client/machinery/ownership.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+import { ownerScales } from './owner-scales.ts';
+import { evictionMilliseconds, type ObservedBudget, planBudget } from './plan-budget.ts';
+
+/** Owners of other kinds are not watched, so their scale is read again after this time. */
+const unwatchedMilliseconds = 30_000;
+
+export function runBudgets(context: ControllerContext): void {
+  const { clock, informers } = context;
+  const client = context.clientOf('disruption-controller');
+  const budgets = informers.of(resources.podDisruptionBudgets);
+  const pods = informers.of(resources.pods);
+  const scalable: Readonly<Record<string, Informer>> = {
+    ReplicaSet: informers.of(resources.replicaSets),
+    Deployment: informers.of(resources.deployments),
+    StatefulSet: informers.of(resources.statefulSets),
+    ReplicationController: informers.of(resources.replicationControllers),
+  };
+  const scaleOf = ownerScales(client, scalable);
+  const selected = (budget: ApiObject, pod: ApiObject): boolean => {
+    const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {};
+    return selector ? selects(selector, pod.metadata.labels) === true : false;
+  };
+  const keysOfPod = (pod: ApiObject): readonly string[] =>
+    budgets.lister
+      .inNamespace(pod.metadata.namespace ?? '')
+      .filter((budget) => selected(budget, pod))
+      .map(keyOf);
+  const keysNear = ({ metadata }: ApiObject): readonly string[] =>
+    budgets.lister.inNamespace(metadata.namespace ?? '').map(keyOf);
+  runController<ObservedBudget, Write>(
+    {
+      name: 'disruption budgets',
+      sources: [
+        { informer: budgets, keysOf: (budget) => [keyOf(budget)] },
+        { informer: pods, keysOf: keysOfPod },
+        ...Object.values(scalable).map((informer) => ({ informer, keysOf: keysNear })),
+      ],
+      observe: async (key) => {
+        const budget = budgets.lister.byKey(key);
+        const nowMilliseconds = clock.wallNow();
+        if (budget === null) return { budget, pods: [], scale: 0, nowMilliseconds };
+        const found = pods.lister
+          .inNamespace(budget.metadata.namespace ?? '')
+          .filter((pod) => selected(budget, pod));
+        return { budget, pods: found, scale: needsScale(budget) ? await scaleOf(found) : 0, nowMilliseconds };
+      },
+      plan: planBudget,
+      act: (write) => perform(client, write),
+      againAfter: ({ budget, pods: found }) => {
+        const kinds = found.flatMap((pod) => controllerOf(pod)?.kind ?? []);
+        if (budget !== null && needsScale(budget) && kinds.some((kind) => !Object.hasOwn(scalable, kind)))
+          return unwatchedMilliseconds;
+        const { disruptedPods } = (budget as unknown as PodDisruptionBudget | null)?.status ?? {};
+        return Object.keys(disruptedPods ?? {}).length === 0 ? null : evictionMilliseconds;
+      },
+    },
+    context,
+  );
+}
+
+/** A budget with a plain number in `minAvailable` does not depend on the owners of its pods. */
+function needsScale(budget: ApiObject): boolean {
+  return typeof (budget as unknown as PodDisruptionBudget).spec?.minAvailable !== 'number';
+}

@@ -1,0 +1,154 @@
+/**
+ * The controllers that publish the addresses of Services. One writes EndpointSlices, one writes Endpoints,
+ * and one copies the Endpoints that users created into EndpointSlices.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { openOwnWrites } from '../../client/machinery/own-writes.ts';
+import { keyOf, resources, splitKey } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
+import { mirrorManager, type ObservedMirror, planMirror } from './mirror-endpoints.ts';
+import { isOwnEndpoints, type ObservedEndpoints, planEndpoints } from './plan-endpoints.ts';
+import { type ObservedSlices, planSlices, sliceManager } from './plan-slices.ts';
+import { selectsPod } from './pod-endpoints.ts';
+import { serviceOfSlice } from './write-slices.ts';
+import { processorsByZone, wantsZoneHints, zoneLabel } from './zone-hints.ts';
+
+interface Keyed {
+  readonly key: string;
+  readonly write: Write;
+}
+
+export function runEndpoints(context: ControllerContext): void {
+  runSlices(context);
+  runOldEndpoints(context);
+  runMirror(context);
+}
+
+function runSlices(context: ControllerContext): void {
+  const { clock, informers } = context;
+  const { services, pods, sources } = sourcesOf(context);
+  const slices = informers.of(resources.endpointSlices);
+  const nodes = informers.of(resources.nodes);
+  const writes = openOwnWrites({ client: context.clientOf('endpointslice-controller'), informers, clock });
+  runController<ObservedSlices & { readonly key: string }, Keyed>(
+    {
+      name: 'endpoint slices',
+      workers: 5,
+      sources: [
+        ...sources,
+        { informer: slices, keysOf: slicesOf(sliceManager) },
+        { informer: nodes, keysOf: () => services.lister.all().filter(wantsZoneHints).map(keyOf) },
+      ],
+      isCurrent: writes.areShown,
+      observe: (key) => {
+        const { namespace } = splitKey(key);
+        const service = services.lister.byKey(key);
+        const isHinted = service !== null && wantsZoneHints(service);
+        return {
+          key,
+          service,
+          processors: processorsByZone(isHinted ? nodes.lister.all() : []),
+          pods: pods.lister.inNamespace(namespace),
+          slices: slices.lister.inNamespace(namespace),
+          zones: zonesOf(nodes.lister.all()),
+        };
+      },
+      plan: ({ key, ...observed }) => planSlices(observed).map((write) => ({ key, write })),
+      act: async ({ key, write }) => void (await writes.send(key, write)),
+    },
+    context,
+  );
+}
+
+function runOldEndpoints(context: ControllerContext): void {
+  const { clock, informers } = context;
+  const { services, pods, sources } = sourcesOf(context);
+  const endpoints = informers.of(resources.endpoints);
+  const writes = openOwnWrites({ client: context.clientOf('endpoint-controller'), informers, clock });
+  // A user may create Endpoints before the matching Service. Do not queue such Endpoints until the Service
+  // exists, because this controller would otherwise delete them.
+  const keysOfEndpoints = (object: ApiObject): readonly string[] =>
+    isOwnEndpoints(object) || services.lister.byKey(keyOf(object)) !== null ? [keyOf(object)] : [];
+  runController<ObservedEndpoints & { readonly key: string }, Keyed>(
+    {
+      name: 'endpoints',
+      workers: 5,
+      sources: [...sources, { informer: endpoints, keysOf: keysOfEndpoints }],
+      isCurrent: writes.areShown,
+      observe: (key) => ({
+        key,
+        service: services.lister.byKey(key),
+        pods: pods.lister.inNamespace(splitKey(key).namespace),
+        endpoints: endpoints.lister.byKey(key),
+      }),
+      plan: ({ key, ...observed }) => planEndpoints(observed).map((write) => ({ key, write })),
+      act: async ({ key, write }) => void (await writes.send(key, write)),
+    },
+    context,
+  );
+}
+
+function runMirror(context: ControllerContext): void {
+  const { clock, informers } = context;
+  const client = context.clientOf('endpointslicemirroring-controller');
+  const services = informers.of(resources.services);
+  const endpoints = informers.of(resources.endpoints);
+  const slices = informers.of(resources.endpointSlices);
+  const writes = openOwnWrites({ client, informers, clock });
+  const keysOf = (object: ApiObject): readonly string[] => [keyOf(object)];
+  runController<ObservedMirror & { readonly key: string }, Keyed>(
+    {
+      name: 'endpoint slice mirroring',
+      sources: [
+        { informer: services, keysOf },
+        { informer: endpoints, keysOf },
+        { informer: slices, keysOf: slicesOf(mirrorManager) },
+      ],
+      isCurrent: writes.areShown,
+      observe: (key) => ({
+        key,
+        service: services.lister.byKey(key),
+        endpoints: endpoints.lister.byKey(key),
+        slices: slices.lister.inNamespace(splitKey(key).namespace),
+      }),
+      plan: ({ key, ...observed }) => planMirror(observed).map((write) => ({ key, write })),
+      act: async ({ key, write }) => void (await writes.send(key, write)),
+    },
+    context,
+  );
+}
+
+/** Returns a function that gives the key of a slice's Service, if `manager` made the slice. */
+function slicesOf(manager: string): (slice: ApiObject) => readonly string[] {
+  return (slice) => {
+    const key = serviceOfSlice(slice, manager);
+    return key === null ? [] : [key];
+  };
+}
+
+/** Services, and the pods that they select. */
+function sourcesOf({ informers }: ControllerContext) {
+  const services = informers.of(resources.services);
+  const pods = informers.of(resources.pods);
+  const keysOfPod = (pod: ApiObject): readonly string[] =>
+    services.lister
+      .inNamespace(pod.metadata.namespace ?? '')
+      .filter((service) => selectsPod(service, pod))
+      .map(keyOf);
+  const sources = [
+    { informer: services, keysOf: (service: ApiObject) => [keyOf(service)] },
+    { informer: pods, keysOf: keysOfPod },
+  ];
+  return { services, pods, sources };
+}
+
+function zonesOf(nodes: readonly ApiObject[]): ReadonlyMap<string, string> {
+  return new Map(
+    nodes.flatMap(({ metadata: { name = '', labels = {} } }) => {
+      const zone = labels[zoneLabel];
+      return zone === undefined ? [] : [[name, zone] as const];
+    }),
+  );
+}

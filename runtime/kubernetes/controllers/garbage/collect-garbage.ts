@@ -1,0 +1,142 @@
+/**
+ * The garbage collector. It deletes objects whose owners are all deleted, completes foreground deletions, and
+ * removes owner references from dependents that are to be orphaned.
+ */
+
+import { pause } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import type { WorkQueue } from '../../client/machinery/work-queue.ts';
+import { refIn } from '../../client/object-ref.ts';
+import { perform } from '../../client/writes.ts';
+import { absentOwners } from './absent-owners.ts';
+import { type Monitors, openMonitors } from './monitors.ts';
+import {
+  foreground,
+  isDeleted,
+  isMeant,
+  needsCheck,
+  type OwnerGraph,
+  ownerGraph,
+  ownersOf,
+  waitsFor,
+} from './owner-graph.ts';
+import { type ObservedItem, type OwnerState, planCollection } from './plan-collection.ts';
+
+const discoveryMilliseconds = 30_000;
+/**
+ * The delay before a dependent is checked again if its owner exists on the server, but not yet in the
+ * informers. A timer is needed because the owner may be deleted before an informer sees it, and no event
+ * would then trigger the check.
+ */
+const unseenOwnerMilliseconds = 5_000;
+
+interface Observed {
+  /** null if there is nothing to decide */
+  readonly item: ObservedItem | null;
+  readonly hasUnseenOwner: boolean;
+}
+
+export function runGarbageCollection(context: ControllerContext): void {
+  const client = context.clientOf('generic-garbage-collector');
+  const graph = ownerGraph();
+  const { clock, random, log, signal } = context;
+  // The monitors need a function that uses the queue, and the queue's work needs the monitors. So `queue` is
+  // set later.
+  let queue: WorkQueue | null = null;
+  const monitors = openMonitors({ client, clock, random, log, signal }, (of, { old, next }) => {
+    const uids = next === null ? graph.remove(old?.metadata.uid ?? '') : graph.put({ of, object: next });
+    for (const uid of uids) queue?.add(uid);
+  });
+  const look = looker(client, graph, monitors);
+  const added = runController<Observed, ReturnType<typeof planCollection>[number]>(
+    {
+      name: 'garbage',
+      workers: 20,
+      sources: [],
+      observe: async (uid) => {
+        // The graph has all dependents of an object only after all informers have synced.
+        await monitors.synced();
+        return await look(uid);
+      },
+      plan: ({ item }) => (item === null ? [] : planCollection(item)),
+      act: async (action) => {
+        if (action.kind !== 'look') await perform(client, action);
+        else for (const uid of action.uids) added.add(uid);
+      },
+      againAfter: ({ hasUnseenOwner }) => (hasUnseenOwner ? unseenOwnerMilliseconds : null),
+    },
+    context,
+  );
+  queue = added;
+  void keepDiscovering(context, monitors);
+}
+
+async function keepDiscovering({ clock, log, signal }: ControllerContext, monitors: Monitors): Promise<void> {
+  while (!signal.aborted) {
+    const isDone = await monitors.discover().then(
+      () => true,
+      (error: unknown) => {
+        log.debug({ error: String(error) }, 'could not read the resources of the API');
+        return false;
+      },
+    );
+    await pause(clock, isDone ? discoveryMilliseconds : 1000, signal);
+  }
+}
+
+const nothing: Observed = { item: null, hasUnseenOwner: false };
+
+function looker(client: ApiClient, graph: OwnerGraph, monitors: Monitors) {
+  const absent = absentOwners();
+  return async (uid: string): Promise<Observed> => {
+    const node = graph.node(uid);
+    if (node === null || !needsCheck(node, graph.node)) return nothing;
+    // Until all informers have synced, the graph lacks some dependents. Acting now would treat the missing
+    // dependents as already deleted, or would cause them to be deleted instead of orphaned.
+    if (isDeleted(node.object) && !monitors.isComplete()) {
+      throw new ApiError('ServiceUnavailable', 'not all dependents are known yet');
+    }
+    const live = await client.find(refIn(node.of, node.object.metadata));
+    const references = live === null ? [] : ownersOf(live);
+    const owners: OwnerState[] = [];
+    let hasUnseenOwner = false;
+    for (const reference of references) {
+      const owner = await lookUp(reference, live as ApiObject);
+      owners.push({ reference, state: owner.state });
+      hasUnseenOwner ||= owner.isUnseen;
+    }
+    return { item: { node, live, owners, dependents: graph.dependents(uid) }, hasUnseenOwner };
+  };
+
+  async function lookUp(
+    reference: OwnerReference,
+    dependent: ApiObject,
+  ): Promise<{ readonly state: OwnerState['state']; readonly isUnseen: boolean }> {
+    const seen = graph.node(reference.uid ?? '');
+    // If the graph contains the owner, its deletion will lead to another check of the dependent.
+    if (seen !== null && isMeant(reference, seen, dependent))
+      return { state: stateOf(seen.object), isUnseen: false };
+    const { namespace = '' } = dependent.metadata;
+    const { apiVersion = '', kind = '', name = '', uid = '' } = reference;
+    const of = monitors.resourceOf(apiVersion, kind);
+    // The kind may be new. The error leads to another try later, and nothing is deleted until then.
+    if (of === null)
+      throw new ApiError('NotFound', `no matches for kind "${kind}" in version "${apiVersion}"`);
+    if (of.namespaced && namespace === '') return { state: 'impossible', isUnseen: false };
+    const ref = refIn(of, { namespace: of.namespaced ? namespace : '', name });
+    if (absent.has(ref, uid)) return { state: 'gone', isUnseen: false };
+    const owner = await client.find(ref);
+    if (owner !== null && owner.metadata.uid === uid) return { state: stateOf(owner), isUnseen: true };
+    absent.add(ref, uid);
+    return { state: 'gone', isUnseen: false };
+  }
+}
+
+function stateOf(owner: ApiObject): 'there' | 'waiting' {
+  return waitsFor(owner, foreground) ? 'waiting' : 'there';
+}

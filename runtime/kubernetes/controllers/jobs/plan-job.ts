@@ -1,0 +1,207 @@
+/**
+ * Runs the pods of a job until enough of them have succeeded or too many have failed, and writes the job's
+ * status. (pkg/controller/job/job_controller.go) Pure.
+ */
+
+import { timeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet } from '../../api/objects/read-path.ts';
+import type { JobCondition, JobSpec, JobStatus } from '../../api/schemas/generated/types/api-batch-v1.ts';
+import { claimOwned } from '../../client/machinery/ownership.ts';
+import { hasEnded, isActive, isReady } from '../../client/machinery/pod-state.ts';
+import type { EventText } from '../../client/machinery/record-events.ts';
+import { isSameStatus } from '../../client/machinery/status.ts';
+import { refIn, resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
+import type { PodAction } from '../workloads/make-pods.ts';
+import { choosePods } from './choose-pods.ts';
+import { countPods, type PodCounts } from './count-pods.ts';
+import { decideJob, type JobVerdict } from './decide-job.ts';
+import { trackingFinalizer } from './job-pod.ts';
+
+export interface ObservedJob {
+  /** null if it was deleted */
+  readonly job: ApiObject | null;
+  /** The pods that the job owns or may adopt. */
+  readonly pods: readonly ApiObject[];
+  readonly nowMilliseconds: number;
+}
+
+export type JobAction =
+  | PodAction
+  | { readonly kind: 'event'; readonly owner: ApiObject; readonly event: EventText };
+
+/** At most this many pods are created or deleted before the controller observes the state again. */
+const maxPodsAtOnce = 500;
+/** The name of this controller. A job with a different name in `managedBy` belongs to another controller. */
+const ownName = 'kubernetes.io/job-controller';
+
+export function planJob({ job, pods, nowMilliseconds }: ObservedJob): readonly JobAction[] {
+  if (job === null) return [];
+  const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
+  const before = (job.status ?? {}) as JobStatus;
+  if ((spec.managedBy ?? ownName) !== ownName || isFinished(before)) return [];
+  const { owned, writes } = claimOwned(job, resources.pods, pods);
+  const active = owned.filter(isActive);
+  const status = withStart(before, spec, nowMilliseconds);
+  const counts = countPods(spec, status, owned);
+  const verdict = decideJob({ spec, status, counts, pods: owned, active, nowMilliseconds });
+  const next = nextStatus({ spec, status, counts, verdict, pods: owned, active, nowMilliseconds });
+  const isDeleted = isSet(job.metadata, 'deletionTimestamp');
+  const changes = choosePods({
+    job,
+    spec,
+    counts,
+    pods: owned,
+    active,
+    isEnding: verdict !== null,
+    nowMilliseconds,
+  });
+  const write = (one: Write): JobAction => ({ kind: 'write', owner: job, write: one });
+  return [
+    ...writes.map(write),
+    ...(isSameStatus(next, before) ? [] : [write(statusOf(job, next))]),
+    ...counts.counted.map((pod) => write(releaseOf(pod))),
+    ...(changes.remove.length === 0
+      ? []
+      : [{ kind: 'delete pods', owner: job, pods: changes.remove.slice(0, maxPodsAtOnce) } as const]),
+    ...(changes.create.length === 0 || isDeleted
+      ? []
+      : [{ kind: 'create pods', owner: job, pods: changes.create.slice(0, maxPodsAtOnce) } as const]),
+    ...eventsOf(before, next).map((event) => ({ kind: 'event', owner: job, event }) as const),
+  ];
+}
+
+export function isFinished({ conditions }: JobStatus): boolean {
+  return (conditions ?? []).some(
+    ({ type, status }) => (type === 'Complete' || type === 'Failed') && status === 'True',
+  );
+}
+
+/** Sets the start time when the job is first allowed to run pods, and again when a suspended job resumes. */
+function withStart(status: JobStatus, { suspend }: Partial<JobSpec>, nowMilliseconds: number): JobStatus {
+  const wasSuspended = conditionOf(status, 'Suspended')?.status === 'True';
+  if (suspend === true || (status.startTime && !wasSuspended)) return status;
+  return { ...status, startTime: timeOf(nowMilliseconds) };
+}
+
+interface NextStatus {
+  readonly spec: Partial<JobSpec>;
+  readonly status: JobStatus;
+  readonly counts: PodCounts;
+  readonly verdict: JobVerdict | null;
+  readonly pods: readonly ApiObject[];
+  readonly active: readonly ApiObject[];
+  readonly nowMilliseconds: number;
+}
+
+function nextStatus({ spec, status, counts, verdict, pods, active, nowMilliseconds }: NextStatus): JobStatus {
+  const terminating = pods.filter((pod) => isSet(pod.metadata, 'deletionTimestamp') && !hasEnded(pod)).length;
+  const hasStopped = active.length + terminating === 0 && counts.isSettled;
+  const final = verdict !== null && hasStopped ? finalOf(verdict) : null;
+  const time = timeOf(nowMilliseconds);
+  const conditions = [verdict, final, suspensionOf(status, spec, verdict)].reduce(
+    (all, wanted) => (wanted === null ? all : withCondition(all, wanted, time)),
+    status.conditions ?? [],
+  );
+  return {
+    ...status,
+    ...counts.status,
+    active: active.length,
+    ready: active.filter(isReady).length,
+    terminating,
+    ...(conditions.length === 0 ? {} : { conditions }),
+    ...(final?.type === 'Complete' ? { completionTime: time } : {}),
+  };
+}
+
+interface WantedCondition {
+  readonly type: string;
+  readonly status?: 'True' | 'False';
+  readonly reason: string;
+  readonly message: string;
+}
+
+function finalOf({ type, reason, message }: JobVerdict): WantedCondition {
+  return { type: type === 'FailureTarget' ? 'Failed' : 'Complete', reason, message };
+}
+
+function suspensionOf(
+  status: JobStatus,
+  { suspend }: Partial<JobSpec>,
+  verdict: JobVerdict | null,
+): WantedCondition | null {
+  if (verdict !== null) return null;
+  const isShown = conditionOf(status, 'Suspended')?.status === 'True';
+  if (suspend === true) return { type: 'Suspended', reason: 'JobSuspended', message: 'Job suspended' };
+  return isShown
+    ? { type: 'Suspended', status: 'False', reason: 'JobResumed', message: 'Job resumed' }
+    : null;
+}
+
+function withCondition(
+  conditions: readonly JobCondition[],
+  { status = 'True', ...wanted }: WantedCondition,
+  time: string,
+): readonly JobCondition[] {
+  const known = conditions.find(({ type }) => type === wanted.type);
+  if (known?.status === status) return conditions;
+  const condition = { ...wanted, status, lastProbeTime: time, lastTransitionTime: time };
+  return [...conditions.filter((one) => one !== known), condition];
+}
+
+function conditionOf({ conditions }: JobStatus, wanted: string): JobCondition | undefined {
+  return (conditions ?? []).find(({ type }) => type === wanted);
+}
+
+function statusOf(job: ApiObject, status: JobStatus): Write {
+  return { kind: 'update', of: resources.jobs, object: { ...job, status }, subresource: 'status' };
+}
+
+/**
+ * Removes the pod's finalizer, so that the pod can be deleted. From now on, the job's status accounts for the
+ * pod.
+ */
+export function releaseOf({ metadata }: ApiObject): Write {
+  const finalizers = { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] };
+  const body = { metadata: { uid: metadata.uid, ...finalizers } };
+  return { kind: 'patch', place: refIn(resources.pods, metadata), patch: { kind: 'strategic', body } };
+}
+
+function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {
+  return (next.conditions ?? []).flatMap((condition): readonly EventText[] => {
+    const { type, status, reason = '', message = '' } = condition;
+    if (conditionOf(before, type ?? '')?.status === status) return [];
+    if (type === 'Complete') return [{ type: 'Normal', reason: 'Completed', message: 'Job completed' }];
+    if (type === 'Failed') return [{ type: 'Warning', reason, message }];
+    if (type !== 'Suspended') return [];
+    return [{ type: 'Normal', reason: status === 'True' ? 'Suspended' : 'Resumed', message }];
+  });
+}
+
+/** Milliseconds until the job must be checked again even without a change; null for never. */
+export function nextCheckInMilliseconds({ job, pods, nowMilliseconds }: ObservedJob): number | null {
+  if (job === null) return null;
+  const spec = ((job as { readonly spec?: unknown }).spec ?? {}) as Partial<JobSpec>;
+  const status = (job.status ?? {}) as JobStatus;
+  if (isFinished(status) || spec.suspend === true) return null;
+  const active = pods.filter(isActive);
+  const counts = countPods(spec, status, pods);
+  const { waitMilliseconds } = choosePods({
+    job,
+    spec,
+    counts,
+    pods,
+    active,
+    isEnding: false,
+    nowMilliseconds,
+  });
+  const seconds = spec.activeDeadlineSeconds ?? null;
+  const deadlineMilliseconds =
+    Date.parse(status.startTime ?? '') + Number(seconds ?? 0) * 1000 - nowMilliseconds;
+  const times = [
+    ...(waitMilliseconds === null ? [] : [waitMilliseconds]),
+    ...(seconds === null || !(deadlineMilliseconds > 0) ? [] : [deadlineMilliseconds]),
+  ];
+  return times.length === 0 ? null : Math.min(...times);
+}

@@ -1,0 +1,84 @@
+/**
+ * Deletes pods that no node takes care of. These are all pods of missing nodes, and terminating pods that are
+ * unscheduled or on an out-of-service node. Also deletes the oldest finished pods if there are more than
+ * `maxFinishedPods`. (pkg/controller/podgc) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { PodCondition, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { refIn, resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
+
+export interface ObservedPods {
+  readonly pods: readonly ApiObject[];
+  readonly nodes: readonly ApiObject[];
+  /**
+   * Names of nodes whose pods are deleted, because the nodes have been missing for `quarantineMilliseconds`
+   * (`end-pods.ts`). A node that has been missing for less time may still register.
+   */
+  readonly gone: ReadonlySet<string>;
+  /** As `metav1.Time`. */
+  readonly now: string;
+}
+
+const maxFinishedPods = 12_500;
+const outOfService = 'node.kubernetes.io/out-of-service';
+
+export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly Write[] {
+  const unserved = new Set(nodes.filter(isOutOfService).map(({ metadata }) => metadata.name));
+  const ended = pods.filter(hasEnded).sort((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1));
+  const tooMany = new Set(ended.slice(0, Math.max(0, ended.length - maxFinishedPods)));
+  return pods.flatMap((pod) => {
+    const node = stringAt(pod, 'spec', 'nodeName');
+    const isDeleted = isSet(pod.metadata, 'deletionTimestamp');
+    if (gone.has(node)) return removal(pod, orphaned(pod, now));
+    if (isDeleted && (node === '' || unserved.has(node)))
+      return removal(pod, hasEnded(pod) ? null : { phase: 'Failed' });
+    return tooMany.has(pod) ? removal(pod, null) : [];
+  });
+}
+
+/** @param status written before the pod is deleted; null for none */
+function removal(pod: ApiObject, status: object | null): readonly Write[] {
+  const place = refIn(resources.pods, pod.metadata);
+  const { uid = '' } = pod.metadata;
+  const body = { metadata: { uid }, status };
+  const told: readonly Write[] =
+    status === null
+      ? []
+      : [{ kind: 'patch', place: { ...place, subresource: 'status' }, patch: { kind: 'strategic', body } }];
+  return [...told, { kind: 'remove', place, options: { uid, graceSeconds: 0 } }];
+}
+
+function orphaned(pod: ApiObject, now: string): object | null {
+  if (hasEnded(pod)) return null;
+  const condition: PodCondition = {
+    type: 'DisruptionTarget',
+    status: 'True',
+    lastTransitionTime: now,
+    reason: 'DeletionByPodGC',
+    message: 'PodGC: node no longer exists',
+  };
+  return { phase: 'Failed', conditions: [condition] };
+}
+
+function hasEnded(pod: ApiObject): boolean {
+  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
+}
+
+function createdAt({ metadata }: ApiObject): string {
+  return stringAt(metadata, 'creationTimestamp');
+}
+
+/**
+ * Whether the node is not ready and has the taint `outOfService`. Users add this taint when no pod runs on
+ * the node any more.
+ */
+function isOutOfService(node: ApiObject): boolean {
+  const isReady = (listAt(node, 'status', 'conditions') as readonly { type: string; status: string }[]).some(
+    ({ type, status }) => type === 'Ready' && status === 'True',
+  );
+  return (
+    !isReady && (listAt(node, 'spec', 'taints') as readonly Taint[]).some(({ key }) => key === outOfService)
+  );
+}

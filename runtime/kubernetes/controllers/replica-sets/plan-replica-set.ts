@@ -1,0 +1,120 @@
+/**
+ * Keeps the wanted number of pods of a ReplicaSet or ReplicationController, and writes its status.
+ * (pkg/controller/replicaset) Pure.
+ */
+
+import { timeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet } from '../../api/objects/read-path.ts';
+import type {
+  ReplicaSet,
+  ReplicaSetCondition,
+  ReplicaSetStatus,
+} from '../../api/schemas/generated/types/api-apps-v1.ts';
+import { claimOwned, matcherOf } from '../../client/machinery/ownership.ts';
+import { availableInMilliseconds, isActive, isReady } from '../../client/machinery/pod-state.ts';
+import { isSameStatus } from '../../client/machinery/status.ts';
+import { resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
+import { type PodAction, type PodFailure, podOf } from '../workloads/make-pods.ts';
+import { surplusPods } from './rank-pods.ts';
+
+export interface ObservedReplicaSet {
+  /** null if it was deleted */
+  readonly set: ApiObject | null;
+  /** The pods that the ReplicaSet owns or may adopt. */
+  readonly pods: readonly ApiObject[];
+  /** The active pods of all ReplicaSets of the same Deployment. */
+  readonly related: readonly ApiObject[];
+  readonly failure: PodFailure | null;
+  readonly nowMilliseconds: number;
+}
+
+/** At most this many pods are created or deleted before the controller observes the state again. */
+const maxPodsAtOnce = 500;
+
+export function planReplicaSet({
+  set,
+  pods,
+  related,
+  failure,
+  nowMilliseconds,
+}: ObservedReplicaSet): readonly PodAction[] {
+  if (set === null) return [];
+  const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
+  const isDeleted = isSet(set.metadata, 'deletionTimestamp');
+  const { spec } = set as unknown as ReplicaSet;
+  const missing = isDeleted ? 0 : (spec?.replicas ?? 1) - owned.length;
+  const status = statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds });
+  const isKept = isSameStatus(status, set.status);
+  const object = { ...set, status };
+  return [
+    ...writes.map((write) => ({ kind: 'write', owner: set, write }) as const),
+    ...(isKept ? [] : [statusWrite(set, object)]),
+    ...(missing === 0 && failure !== null ? [{ kind: 'forget failure', owner: set } as const] : []),
+    ...changeOf(set, missing, () => surplusPods({ pods: owned, related, nowMilliseconds, count: -missing })),
+  ];
+}
+
+function statusWrite(owner: ApiObject, object: ApiObject): PodAction {
+  const of =
+    owner.kind === 'ReplicationController' ? resources.replicationControllers : resources.replicaSets;
+  const write: Write = { kind: 'update', of, object, subresource: 'status' };
+  return { kind: 'write', owner, write };
+}
+
+function changeOf(
+  owner: ApiObject,
+  missing: number,
+  surplus: () => readonly ApiObject[],
+): readonly PodAction[] {
+  if (missing === 0) return [];
+  if (missing < 0) return [{ kind: 'delete pods', owner, pods: surplus().slice(0, maxPodsAtOnce) }];
+  const { template = {} } = (owner as unknown as ReplicaSet).spec ?? {};
+  const pods = Array.from({ length: Math.min(missing, maxPodsAtOnce) }, () => podOf(owner, template));
+  return [{ kind: 'create pods', owner, pods }];
+}
+
+function statusOf(
+  set: ApiObject,
+  owned: readonly ApiObject[],
+  { failure, nowMilliseconds }: Pick<ObservedReplicaSet, 'failure' | 'nowMilliseconds'>,
+): ReplicaSetStatus {
+  const { spec, status, metadata } = set as unknown as ReplicaSet;
+  const { template, minReadySeconds = 0 } = spec ?? {};
+  const hasAllLabels = matcherOf({ matchLabels: template?.metadata?.labels ?? {} });
+  const conditions = conditionsOf(status?.conditions ?? [], failure, nowMilliseconds);
+  return {
+    replicas: owned.length,
+    fullyLabeledReplicas: owned.filter(hasAllLabels).length,
+    readyReplicas: owned.filter(isReady).length,
+    availableReplicas: owned.filter(
+      (pod) => availableInMilliseconds(pod, minReadySeconds, nowMilliseconds) === 0,
+    ).length,
+    observedGeneration: metadata?.generation,
+    ...(conditions.length === 0 ? {} : { conditions }),
+  };
+}
+
+/**
+ * Returns the conditions for the status, with `ReplicaFailure` if pods could not be created or deleted. An
+ * existing condition with the same reason is not updated, because its message names a pod and would change
+ * with every attempt.
+ */
+function conditionsOf(
+  before: readonly ReplicaSetCondition[],
+  failure: PodFailure | null,
+  nowMilliseconds: number,
+): readonly ReplicaSetCondition[] {
+  const others = before.filter(({ type }) => type !== 'ReplicaFailure');
+  if (failure === null) return others;
+  const known = before.find(({ type }) => type === 'ReplicaFailure');
+  if (known?.reason === failure.reason) return before;
+  const condition = {
+    type: 'ReplicaFailure',
+    status: 'True',
+    lastTransitionTime: timeOf(nowMilliseconds),
+    ...failure,
+  };
+  return [...others, condition];
+}

@@ -1,0 +1,106 @@
+/**
+ * The controllers that create and delete the pods of ReplicaSets and of the older ReplicationControllers.
+ * `plan-replica-set.ts` decides which pods to create and delete.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { numberAt } from '../../api/objects/read-path.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { openOwnWrites } from '../../client/machinery/own-writes.ts';
+import { controllerOf, hasOrphans, isControlledBy, ownersFor } from '../../client/machinery/ownership.ts';
+import { isActive, nextAvailableInMilliseconds } from '../../client/machinery/pod-state.ts';
+import { eventRecorder } from '../../client/machinery/record-events.ts';
+import { keyOf, type ResourceName, refIn, resources } from '../../client/object-ref.ts';
+import { type PodAction, podMaker } from '../workloads/make-pods.ts';
+import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts';
+
+interface Variant {
+  readonly kind: 'ReplicaSet' | 'ReplicationController';
+  readonly resource: ResourceName;
+  /** The controller's name in the work queue's metrics. */
+  readonly name: string;
+  /** The name of the controller's service account. Events show it as their source. */
+  readonly component: string;
+}
+
+export function runReplicaSets(context: ControllerContext): void {
+  run(context, {
+    kind: 'ReplicaSet',
+    resource: resources.replicaSets,
+    name: 'replica sets',
+    component: 'replicaset-controller',
+  });
+}
+
+export function runReplicationControllers(context: ControllerContext): void {
+  run(context, {
+    kind: 'ReplicationController',
+    resource: resources.replicationControllers,
+    name: 'replication controllers',
+    component: 'replication-controller',
+  });
+}
+
+function run(context: ControllerContext, { kind, resource, name, component }: Variant): void {
+  const { clock, informers, log, signal } = context;
+  const client = context.clientOf(component);
+  const sets = informers.of(resource);
+  const pods = informers.of(resources.pods);
+  const writes = openOwnWrites({ client, informers, clock });
+  const record = eventRecorder({ client, component, clock, log });
+  const maker = podMaker({ writes, record, signal });
+  const keysOfPod = (pod: ApiObject): readonly string[] => {
+    const { namespace = '' } = pod.metadata;
+    const owner = controllerOf(pod);
+    if (owner === null) return ownersFor(pod, sets.lister.inNamespace(namespace)).map(keyOf);
+    return owner.kind === kind ? [keyOf({ metadata: { namespace, name: owner.name } })] : [];
+  };
+  const observe = async (key: string): Promise<ObservedReplicaSet> => {
+    const known = sets.lister.byKey(key);
+    const nowMilliseconds = clock.wallNow();
+    if (known === null) {
+      maker.forgetFailure(key);
+      return { set: null, pods: [], related: [], failure: null, nowMilliseconds };
+    }
+    const { namespace = '' } = known.metadata;
+    const inNamespace = pods.lister.inNamespace(namespace);
+    const candidates = inNamespace.filter((pod) => controllerOf(pod) === null || isControlledBy(pod, known));
+    // Before pods are adopted, ask the server whether the ReplicaSet still exists. If it was deleted, the
+    // pods may have been orphaned on purpose.
+    const set = hasOrphans(known, candidates.filter(isActive))
+      ? await client.get(refIn(resource, known.metadata))
+      : known;
+    const owners = new Set(siblingsOf(known, sets.lister.inNamespace(namespace)).map(uidOf));
+    const related = inNamespace.filter((pod) => isActive(pod) && owners.has(controllerOf(pod)?.uid));
+    return { set, pods: candidates, related, failure: maker.failureOf(key), nowMilliseconds };
+  };
+  runController<ObservedReplicaSet, PodAction>(
+    {
+      name,
+      workers: 5,
+      sources: [
+        { informer: sets, keysOf: (set) => [keyOf(set)] },
+        { informer: pods, keysOf: keysOfPod },
+      ],
+      isCurrent: writes.areShown,
+      observe,
+      plan: planReplicaSet,
+      act: maker.act,
+      againAfter: ({ set, pods: owned, nowMilliseconds }) =>
+        set === null
+          ? null
+          : nextAvailableInMilliseconds(owned, numberAt(set, 'spec', 'minReadySeconds'), nowMilliseconds),
+    },
+    context,
+  );
+}
+
+/** The ReplicaSets of the same Deployment, this one included. */
+function siblingsOf(set: ApiObject, all: readonly ApiObject[]): readonly ApiObject[] {
+  const owner = controllerOf(set);
+  return owner === null ? [set] : all.filter((one) => controllerOf(one)?.uid === owner.uid);
+}
+
+function uidOf({ metadata }: ApiObject): string | undefined {
+  return metadata.uid;
+}

@@ -1,0 +1,136 @@
+import t from 'tap';
+import { until } from '../../testing/until.ts';
+import { resources } from '../client/object-ref.ts';
+import { namespaceOf, openCluster, runControllers } from './testing/open-cluster.ts';
+
+t.test('startControllers creates the default objects of a new cluster', async (t) => {
+  const cluster = await openCluster(t);
+  const { client, faults } = cluster;
+  const { warnings } = runControllers(t, cluster);
+  for (const namespace of ['default', 'kube-system', 'kube-public', 'kube-node-lease']) {
+    const ref = { namespace, name: 'kube-root-ca.crt' };
+    const map = await until(`the ConfigMap with the CA exists in ${namespace}`, () =>
+      client.find({ ...resources.configMaps, ...ref }),
+    );
+    t.match(map, { data: { 'ca.crt': 'CA' } });
+    await until(`the default account exists in ${namespace}`, () =>
+      client.find({ ...resources.serviceAccounts, namespace, name: 'default' }),
+    );
+  }
+  for (const name of ['admin', 'edit', 'view']) {
+    await until(`the role ${name} has rules`, async () => {
+      const role = await client.get({ ...resources.clusterRoles, namespace: '', name });
+      return Array.isArray(role.rules) && role.rules.length > 5;
+    });
+  }
+  const ref = { namespace: 'default', name: 'kubernetes' };
+  t.match(await client.get({ ...resources.services, ...ref }), {
+    spec: { clusterIP: '10.96.0.1', ports: [{ port: 443, targetPort: 6443 }] },
+  });
+  const slice = await until('the EndpointSlice of the API exists', () =>
+    client.find({ ...resources.endpointSlices, ...ref }),
+  );
+  t.match(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
+  const counts = { priorityClasses: 2, flowSchemas: 13, priorityLevels: 8 } as const;
+  for (const [name, count] of Object.entries(counts)) {
+    const { items } = await client.list({ ...resources[name as keyof typeof counts], namespace: '' });
+    t.equal(items.length, count, name);
+  }
+  t.same(warnings, []);
+  t.same(faults, []);
+});
+
+t.test('startControllers fills a new namespace, and restores deleted or changed objects', async (t) => {
+  const cluster = await openCluster(t);
+  const { client } = cluster;
+  runControllers(t, cluster);
+  await until('the namespace default exists', () =>
+    client.find({ ...resources.namespaces, namespace: '', name: 'default' }),
+  );
+  await client.create(resources.namespaces, namespaceOf('later'));
+  const account = { ...resources.serviceAccounts, namespace: 'later', name: 'default' };
+  const { metadata } = await until('the new namespace has its default account', () => client.find(account));
+  await client.remove(account);
+  await until('the deleted account is created again', async () => {
+    const next = await client.find(account);
+    return next !== null && next.metadata.uid !== metadata.uid;
+  });
+  const map = { ...resources.configMaps, namespace: 'later', name: 'kube-root-ca.crt' };
+  await until('the new namespace has the ConfigMap with the CA', () => client.find(map));
+  await client.patch(map, { kind: 'merge', body: { data: { 'ca.crt': 'another' } } });
+  await until('the changed ConfigMap is restored', async () => {
+    const { data } = await client.get(map);
+    return (data as { 'ca.crt': string })['ca.crt'] === 'CA';
+  });
+});
+
+t.test('startControllers runs the controllers on one node at a time', async (t) => {
+  const cluster = await openCluster(t);
+  const { client } = cluster;
+  const one = runControllers(t, cluster, { identity: 'one' });
+  const two = runControllers(t, cluster, { identity: 'two' });
+  const first = await until('one of the nodes leads', async () =>
+    [one, two].find(({ isLeading }) => isLeading()),
+  );
+  const second = first === one ? two : one;
+  t.notOk(second.isLeading());
+  await first.stop();
+  await until('the other node leads', async () => second.isLeading());
+  t.notOk(first.isLeading());
+  const lease = await client.get({
+    ...resources.leases,
+    namespace: 'kube-system',
+    name: 'kube-controller-manager',
+  });
+  t.match(lease, { spec: { holderIdentity: second === one ? 'one' : 'two', leaseTransitions: 1 } });
+});
+
+t.test('startControllers ends its last writes before it releases the lease', async (t) => {
+  const cluster = await openCluster(t);
+  const order: string[] = [];
+  const { promise: permission, resolve: permit } = Promise.withResolvers<void>();
+  const handleAs: typeof cluster.server.handleAs = async (user, request) => {
+    const isWrite = request.method === 'POST' && request.path.endsWith('/configmaps');
+    if (isWrite) {
+      order.push('begins');
+      await permission;
+    }
+    const answer = await cluster.server.handleAs(user, request);
+    if (isWrite) order.push('ends');
+    const isLease = request.method === 'PUT' && request.path.endsWith('/leases/kube-controller-manager');
+    const { holderIdentity } = isLease ? JSON.parse(String(await request.readBody())).spec : {};
+    if (isLease && !holderIdentity) order.push('released');
+    return answer;
+  };
+  const { stop } = runControllers(t, { server: { ...cluster.server, handleAs } });
+  await until('the controllers write', async () => order.includes('begins'));
+  const stopped = stop();
+  setTimeout(permit, 300);
+  await stopped;
+  t.same(new Set(order.slice(0, -1)), new Set(['begins', 'ends']));
+  t.equal(order.at(-1), 'released');
+});
+
+t.test('a new leader marks a lost node before it has checked the default objects', async (t) => {
+  const cluster = await openCluster(t);
+  const { client } = cluster;
+  const first = runControllers(t, cluster);
+  const last = { ...resources.flowSchemas, namespace: '', name: 'catch-all' };
+  await until('the default objects exist', () => client.find(last));
+  await until('the controllers work', () =>
+    client.find({ ...resources.serviceAccounts, namespace: 'default', name: 'default' }),
+  );
+  await first.stop();
+  await client.create(resources.nodes, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'lost' } });
+  const never = new Promise<never>(() => {});
+  const handleAs: typeof cluster.server.handleAs = (user, request) =>
+    request.method === 'GET' && request.path.includes('/clusterroles/')
+      ? never
+      : cluster.server.handleAs(user, request);
+  const members = () => [{ id: 'x', name: 'lost', isOnline: false }];
+  runControllers(t, { server: { ...cluster.server, handleAs } }, { members });
+  await until('the lost node is marked', async () => {
+    const { status } = await client.get({ ...resources.nodes, namespace: '', name: 'lost' });
+    return JSON.stringify(status ?? {}).includes('NodeStatus');
+  });
+});

@@ -1,0 +1,37 @@
+import t from 'tap';
+import { realClock } from '../../base/clock.ts';
+import { until } from '../../testing/until.ts';
+import { resources } from '../client/object-ref.ts';
+import { fakeClaims } from './testing/fake-claims.ts';
+import { openCluster, runControllers, runWorkloads } from './testing/open-cluster.ts';
+
+t.test('startWorkloads runs the controllers and `runMore` on one node at a time', async (t) => {
+  const cluster = await openCluster(t);
+  runControllers(t, cluster, { identity: 'old' });
+  const claimOf = fakeClaims(realClock);
+  const running = new Set<string>();
+  const nodes = ['one', 'two'].map((identity) => {
+    const claim = claimOf(identity);
+    return runWorkloads(t, cluster, {
+      identity,
+      claim: () => claim,
+      runMore: ({ signal }) => {
+        running.add(identity);
+        signal.addEventListener('abort', () => running.delete(identity));
+      },
+    });
+  });
+  await until('`runMore` runs on one node', () => running.size === 1);
+  const [first] = running;
+  t.same(
+    nodes.map(({ isLeading }) => isLeading()),
+    [first === 'one', first === 'two'],
+  );
+  await nodes.find(({ isLeading }) => isLeading())?.stop();
+  await until('`runMore` runs on the other node', () => running.size === 1 && !running.has(first as string));
+  const leases = { ...resources.leases, namespace: 'kube-system' };
+  const holder = { spec: { holderIdentity: first === 'one' ? 'two' : 'one' } };
+  t.match(await cluster.client.get({ ...leases, name: 'trivet-workloads' }), holder);
+  const other = await cluster.client.get({ ...leases, name: 'kube-controller-manager' });
+  t.match(other, { spec: { holderIdentity: 'old' } }, 'the other controllers have their own lease');
+});

@@ -1,0 +1,98 @@
+/**
+ * Makes the pods and volume claims of a StatefulSet. Each pod has a name that it keeps when it is replaced.
+ * (pkg/controller/statefulset/stateful_set_utils.go) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { objectAt } from '../../api/objects/read-path.ts';
+import type { StatefulSetSpec } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { referenceTo } from '../../client/machinery/ownership.ts';
+import { podOf } from '../workloads/make-pods.ts';
+import { revisionLabel } from '../workloads/revisions.ts';
+
+const nameLabel = 'statefulset.kubernetes.io/pod-name';
+const indexLabel = 'apps.kubernetes.io/pod-index';
+
+export type SetSpec = Partial<StatefulSetSpec>;
+
+export function specOf(set: ApiObject): SetSpec {
+  return ((set as { readonly spec?: unknown }).spec ?? {}) as SetSpec;
+}
+
+/** The number at the end of the pod's name; -1 if the name does not belong to the StatefulSet. */
+export function ordinalOf(set: ApiObject, { metadata: { name = '' } }: ApiObject): number {
+  const prefix = `${set.metadata.name}-`;
+  const digits = name.startsWith(prefix) ? name.slice(prefix.length) : '';
+  return /^(0|[1-9]\d{0,8})$/.test(digits) ? Number(digits) : -1;
+}
+
+export function statefulPod(set: ApiObject, ordinal: number, revision: ApiObject): ApiObject {
+  const { serviceName, volumeClaimTemplates } = specOf(set);
+  const name = `${set.metadata.name}-${ordinal}`;
+  const template = templateOf(revision);
+  const { generateName: _, ...metadata } = podOf(set, template).metadata;
+  const claims = (volumeClaimTemplates ?? []).map(({ metadata: claim }) => ({
+    name: claim?.name ?? '',
+    persistentVolumeClaim: { claimName: `${claim?.name}-${name}` },
+  }));
+  const others = (template.spec?.volumes ?? []).filter(
+    (volume) => !claims.some((one) => one.name === volume.name),
+  );
+  const labels = {
+    ...metadata.labels,
+    [nameLabel]: name,
+    [indexLabel]: String(ordinal),
+    [revisionLabel]: revision.metadata.name ?? '',
+  };
+  return {
+    kind: 'Pod',
+    apiVersion: 'v1',
+    metadata: { ...metadata, name, labels },
+    spec: {
+      ...template.spec,
+      hostname: name,
+      ...(serviceName ? { subdomain: serviceName } : {}),
+      ...(claims.length + others.length === 0 ? {} : { volumes: [...others, ...claims] }),
+    },
+  };
+}
+
+/** The claims that a pod with this name uses. */
+export function claimsOf(set: ApiObject, podName: string): readonly ApiObject[] {
+  const { volumeClaimTemplates, selector, persistentVolumeClaimRetentionPolicy: retention } = specOf(set);
+  const isDeletedWithSet = retention?.whenDeleted === 'Delete';
+  return (volumeClaimTemplates ?? []).map((template) => {
+    const { name, labels, annotations } = template.metadata ?? {};
+    return {
+      kind: 'PersistentVolumeClaim',
+      apiVersion: 'v1',
+      metadata: {
+        name: `${name}-${podName}`,
+        namespace: set.metadata.namespace ?? '',
+        labels: { ...labels, ...selector?.matchLabels },
+        ...(annotations ? { annotations } : {}),
+        ...(isDeletedWithSet ? { ownerReferences: [ownerOfClaim(set)] } : {}),
+      },
+      spec: template.spec,
+    } as ApiObject;
+  });
+}
+
+/**
+ * Returns the owner reference for a claim. The garbage collector deletes the claim when this owner is gone.
+ */
+export function ownerOfClaim(owner: ApiObject): object {
+  const { apiVersion, kind, name, uid } = referenceTo(owner);
+  return { apiVersion, kind, name, uid };
+}
+
+/** The template that a revision stores, without the fields that only `kubectl rollout undo` needs. */
+function templateOf(revision: ApiObject): PodTemplateSpec {
+  const {
+    $patch: _,
+    metadata,
+    ...others
+  } = objectAt(revision, 'data', 'spec', 'template') as Record<string, unknown>;
+  const { creationTimestamp: __, ...kept } = (metadata ?? {}) as Record<string, unknown>;
+  return { ...others, metadata: kept } as PodTemplateSpec;
+}

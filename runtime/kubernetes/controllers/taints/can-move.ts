@@ -1,0 +1,37 @@
+/**
+ * Decides whether another node could run the replacement of a pod. Free resources and other pods do not
+ * count, because the replacement may preempt them. Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { objectAt, stringAt } from '../../api/objects/read-path.ts';
+import type { PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { fitOf } from '../daemon-sets/node-fit.ts';
+import { reaches } from '../volumes/find-volume.ts';
+
+export interface ObservedPlacement {
+  readonly nodes: readonly ApiObject[];
+  /** The volume that is bound to a claim. */
+  readonly volumeOf: (namespace: string, claimName: string) => ApiObject | null;
+  /** The workload that would replace the pod. */
+  readonly ownerOf: (pod: ApiObject) => ApiObject | null;
+}
+
+export function canMove(pod: ApiObject, { nodes, volumeOf, ownerOf }: ObservedPlacement): boolean {
+  const spec = objectAt(pod, 'spec') as unknown as PodSpec;
+  // The user may have changed the template to move the pod away.
+  const template = objectAt(ownerOf(pod), 'spec', 'template', 'spec') as unknown as PodSpec;
+  const replacement = {
+    ...spec,
+    ...template,
+    nodeName: stringAt(template, 'nodeName'),
+    tolerations: [...(spec.tolerations ?? []), ...(template.tolerations ?? [])],
+  };
+  const volumes = (spec.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim ? (volumeOf(pod.metadata.namespace ?? '', claim.claimName) ?? []) : [],
+  );
+  return nodes.some((node) => {
+    const { name = '', labels = {} } = node.metadata;
+    const isAllowed = name !== spec.nodeName && fitOf(replacement, node) === 'run';
+    return isAllowed && volumes.every((volume) => reaches({ name, labels }, volume));
+  });
+}

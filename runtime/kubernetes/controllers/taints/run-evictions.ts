@@ -1,0 +1,131 @@
+/** The controller that deletes pods from nodes whose taints they no longer tolerate. */
+
+import { timeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { isReady } from '../../client/machinery/pod-state.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+import type { Member } from '../nodes/watch-nodes.ts';
+import { canMove, type ObservedPlacement } from './can-move.ts';
+import {
+  evictingTaints,
+  isSilent,
+  nextEvictionInMilliseconds,
+  type ObservedPods,
+  planEvictions,
+  toleratedMilliseconds,
+} from './plan-evictions.ts';
+
+/** The state that the controller keeps for a node with taints. */
+interface Tainted {
+  /**
+   * For each pod that tolerates the node only for a limited time: when this machine first noticed it on the
+   * tainted node. A new leader starts measuring from zero, so a pod may stay longer than its limit, but never
+   * shorter.
+   */
+  readonly sinceMilliseconds: ReadonlyMap<string, number>;
+  readonly marked: ReadonlySet<string>;
+  /** When the machine was first seen running while its Node had the taints. */
+  readonly upSinceMilliseconds: number | null;
+}
+
+const unknown: Tainted = { sinceMilliseconds: new Map(), marked: new Set(), upSinceMilliseconds: null };
+/**
+ * A machine that runs gets this time to become ready, as long as in Kubernetes. After a power cut, its pods
+ * may already serve from the local copy.
+ */
+const recoveryMilliseconds = 300_000;
+
+/** @param members returns null while the list of members is not available */
+export function runEvictions(
+  context: ControllerContext,
+  members: () => readonly Member[] | null = () => [],
+): void {
+  const { clock, informers } = context;
+  const client = context.clientOf('node-controller');
+  const nodes = informers.of(resources.nodes);
+  const pods = informers.of(resources.pods);
+  const placement = followPlacement(context);
+  const tainted = new Map<string, Tainted>();
+  const observe = (name: string): ObservedPods => {
+    const node = nodes.lister.byKey(name);
+    const now = timeOf(clock.wallNow());
+    // Most nodes respond and have no NoExecute taint. No pod is evicted from such a node, so skip the slow
+    // search for its pods.
+    if (node === null || (evictingTaints(node).length === 0 && !isSilent(node))) {
+      tainted.delete(name);
+      return { node, pods: [], limitedMilliseconds: new Map(), marked: new Set(), now };
+    }
+    const own = pods.lister.all().filter((pod) => nodeOf(pod) === name);
+    const before = tainted.get(name) ?? unknown;
+    const nowMilliseconds = clock.now();
+    const limited = own.filter((pod) => toleratedMilliseconds(pod, node) !== null);
+    const unready = own.filter((pod) => !isReady(pod) || before.marked.has(uidOf(pod)));
+    const sinceMilliseconds = new Map(
+      limited.map(uidOf).map((uid) => [uid, before.sinceMilliseconds.get(uid) ?? nowMilliseconds]),
+    );
+    const marked = new Set(isSilent(node) ? unready.map(uidOf) : []);
+    const known = members();
+    const isUp = known?.some((one) => one.name === name && (one.isOnline || one.isRestarting)) ?? false;
+    const upSinceMilliseconds = before.upSinceMilliseconds ?? (isUp ? nowMilliseconds : null);
+    const mayRecover =
+      known === null ||
+      (isUp && nowMilliseconds - (upSinceMilliseconds ?? nowMilliseconds) < recoveryMilliseconds);
+    const cluster = { ...placement, nodes: nodes.lister.all() };
+    const spared = new Set(limited.filter((pod) => mayRecover || !canMove(pod, cluster)).map(uidOf));
+    tainted.set(name, { sinceMilliseconds, marked, upSinceMilliseconds });
+    const limitedMilliseconds = new Map(
+      [...sinceMilliseconds].map(([uid, since]) => [uid, nowMilliseconds - since]),
+    );
+    return { node, pods: own, limitedMilliseconds, marked, spared, now };
+  };
+  runController(
+    {
+      name: 'taints',
+      sources: [
+        { informer: nodes, keysOf: (node) => [keyOf(node)] },
+        { informer: pods, keysOf: (pod) => [nodeOf(pod)].filter((name) => name !== '') },
+      ],
+      reads: placement.informers,
+      observe,
+      plan: planEvictions,
+      act: (write: Write) => perform(client, write),
+      againAfter: nextEvictionInMilliseconds,
+    },
+    context,
+  );
+}
+
+function followPlacement({ informers }: ControllerContext) {
+  const claims = informers.of(resources.persistentVolumeClaims);
+  const volumes = informers.of(resources.persistentVolumes);
+  const owners = new Map([
+    ['ReplicaSet', informers.of(resources.replicaSets)],
+    ['ReplicationController', informers.of(resources.replicationControllers)],
+    ['StatefulSet', informers.of(resources.statefulSets)],
+    ['Job', informers.of(resources.jobs)],
+  ]);
+  const lookUps: Omit<ObservedPlacement, 'nodes'> = {
+    volumeOf: (namespace, name) =>
+      volumes.lister.byKey(stringAt(claims.lister.get(namespace, name), 'spec', 'volumeName')),
+    ownerOf: ({ metadata }) => {
+      const owner = listAt(metadata, 'ownerReferences').find((one) => owners.has(stringAt(one, 'kind')));
+      return (
+        owners.get(stringAt(owner, 'kind'))?.lister.get(metadata.namespace ?? '', stringAt(owner, 'name')) ??
+        null
+      );
+    },
+  };
+  return { ...lookUps, informers: [claims, volumes, ...owners.values()] };
+}
+
+function nodeOf(pod: ApiObject): string {
+  return stringAt(pod, 'spec', 'nodeName');
+}
+
+function uidOf({ metadata }: ApiObject): string {
+  return metadata.uid ?? '';
+}

@@ -1,0 +1,75 @@
+/**
+ * Finds the volumes that a claim can get. The binding controller and the scheduler must agree on these
+ * volumes. (k8s.io/component-helpers/storage/volume) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { roundUpToWhole } from '../../api/quantities.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import { selects } from '../../apiserver/kinds/meta/selection.ts';
+import { type LabelledNode, matchesTerm } from '../workloads/node-terms.ts';
+
+export type ClaimReference = NonNullable<NonNullable<PersistentVolume['spec']>['claimRef']>;
+
+/** A class with this provisioner has only the volumes that users create. */
+export const noProvisioner = 'kubernetes.io/no-provisioner';
+
+/** Returns the volume that is reserved for the claim, or else the free volumes that fit, smallest first. */
+export function volumesFor(claim: ApiObject, volumes: readonly ApiObject[]): readonly ApiObject[] {
+  const { namespace, name, uid } = claim.metadata;
+  const spec = claimSpecOf(claim);
+  const named = volumes.find((volume) => {
+    const owner = claimOf(volume);
+    return (
+      owner !== null && (owner.uid || uid) === uid && owner.namespace === namespace && owner.name === name
+    );
+  });
+  if (named !== undefined) return [named];
+  const wanted = bytesOf(spec.resources?.requests?.storage);
+  return volumes
+    .filter((volume) => {
+      const { accessModes, capacity, storageClassName, volumeMode, claimRef } = volumeSpecOf(volume);
+      return (
+        !claimRef &&
+        !isSet(volume.metadata, 'deletionTimestamp') &&
+        (storageClassName ?? '') === (spec.storageClassName ?? '') &&
+        (volumeMode ?? 'Filesystem') === (spec.volumeMode ?? 'Filesystem') &&
+        (spec.accessModes ?? []).every((mode) => (accessModes ?? []).includes(mode)) &&
+        (!spec.selector || selects(spec.selector, volume.metadata.labels) === true) &&
+        bytesOf(capacity?.storage) >= wanted
+      );
+    })
+    .toSorted(
+      (a, b) => bytesOf(volumeSpecOf(a).capacity?.storage) - bytesOf(volumeSpecOf(b).capacity?.storage),
+    );
+}
+
+/** Whether pods on this node can use the volume. */
+export function reaches(node: LabelledNode, volume: ApiObject): boolean {
+  const terms = volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms;
+  return !terms || terms.some((term) => matchesTerm(term, node));
+}
+
+/** Whether the claims of this class get their volumes only when a pod that uses them has a node. */
+export function waitsForPod(storageClass: ApiObject | null): boolean {
+  return stringAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
+}
+
+export function claimOf(volume: ApiObject): ClaimReference | null {
+  return volumeSpecOf(volume).claimRef ?? null;
+}
+
+export function claimSpecOf(claim: ApiObject | null): Partial<NonNullable<PersistentVolumeClaim['spec']>> {
+  return (claim as unknown as PersistentVolumeClaim | null)?.spec ?? {};
+}
+
+export function volumeSpecOf(volume: ApiObject): Partial<NonNullable<PersistentVolume['spec']>> {
+  return (volume as unknown as PersistentVolume).spec ?? {};
+}
+
+function bytesOf(quantity: string | undefined): number {
+  return quantity === undefined ? 0 : Number(roundUpToWhole(quantity));
+}

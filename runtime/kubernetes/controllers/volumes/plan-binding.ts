@@ -1,0 +1,169 @@
+/**
+ * Binds claims to volumes: to an existing volume that fits, or to a new local one. If a claim's class has an
+ * external provisioner, asks that provisioner to create the volume.
+ * (pkg/controller/volume/persistentvolume) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
+import { resources } from '../../client/object-ref.ts';
+import { removalOf, type Write } from '../../client/writes.ts';
+import type { LabelledNode } from '../workloads/node-terms.ts';
+import {
+  type ClaimReference,
+  claimOf,
+  claimSpecOf,
+  noProvisioner,
+  reaches,
+  volumeSpecOf,
+  volumesFor,
+  waitsForPod,
+} from './find-volume.ts';
+import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
+
+export interface ObservedBinding {
+  /** null if it was deleted */
+  readonly claim: ApiObject | null;
+  readonly volumes: readonly ApiObject[];
+  /** null if it does not exist */
+  readonly storageClass: ApiObject | null;
+  /** The node of a pod that uses the claim; null while there is none. */
+  readonly node: LabelledNode | null;
+}
+
+const bindingAnnotations = {
+  'pv.kubernetes.io/bind-completed': 'yes',
+  'pv.kubernetes.io/bound-by-controller': 'yes',
+};
+
+export function planBinding({ claim, volumes, storageClass, node }: ObservedBinding): readonly Write[] {
+  if (claim === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
+  const { volumeName = '' } = claimSpecOf(claim);
+  if (volumeName !== '') {
+    const volume = volumes.find(({ metadata }) => metadata.name === volumeName);
+    if (volume === undefined)
+      return stringAt(claim, 'status', 'phase') === 'Bound' ? [phaseOf(claim, 'Lost')] : [];
+    const owner = claimOf(volume);
+    // Do nothing if another claim has the volume.
+    if (owner !== null && owner.uid !== claim.metadata.uid && owner.uid) return [];
+    if (owner?.uid !== claim.metadata.uid) return [reserve(volume, claim)];
+    return isShownAsBound(claim, volume) ? [] : [boundStatus(claim, volume)];
+  }
+  const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
+  if (reserved !== undefined) return [bind(claim, reserved)];
+  const provisioner = stringAt(storageClass, 'provisioner');
+  const isLocal = provisioner === localProvisioner;
+  const fitting = volumesFor(claim, volumes).find((volume) => node === null || reaches(node, volume));
+  const isWaiting = node === null && waitsForPod(storageClass);
+  // An existing volume of a local class is bound at once, so that the pod runs where that volume is.
+  if (fitting !== undefined && (!isWaiting || isLocal || claimOf(fitting) !== null))
+    return [reserve(fitting, claim)];
+  if (storageClass === null || isWaiting || provisioner === noProvisioner) return [];
+  if (!isLocal) return askProvisioner(claim, provisioner, waitsForPod(storageClass) ? node : null);
+  return node === null ? [] : [localVolume(claim, storageClass, node.name)];
+}
+
+/** Sets the phase of a volume to show whether its claim exists. Deletes the volume when the claim is gone. */
+export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | null): readonly Write[] {
+  if (volume === null) return [];
+  const owner = claimOf(volume);
+  const isMissing = owner?.uid !== undefined && claim?.metadata.uid !== owner.uid;
+  const isBound =
+    !isMissing && owner?.uid !== undefined && claimSpecOf(claim).volumeName === volume.metadata.name;
+  const phase = isMissing ? 'Released' : isBound ? 'Bound' : 'Available';
+  const mustEnd =
+    isMissing &&
+    !isSet(volume.metadata, 'deletionTimestamp') &&
+    volumeSpecOf(volume).persistentVolumeReclaimPolicy === 'Delete' &&
+    stringAt(volume.metadata, 'annotations', provisionerAnnotation) === localProvisioner;
+  const of = resources.persistentVolumes;
+  const object = { ...volume, status: { ...(volume.status as object | undefined), phase } };
+  return [
+    ...(stringAt(volume, 'status', 'phase') === phase
+      ? []
+      : [{ kind: 'update', of, object, subresource: 'status' } as const]),
+    ...(mustEnd ? [removalOf(of, volume)] : []),
+  ];
+}
+
+/** Other provisioners act on claims with these annotations, and create a volume that names the claim. */
+function askProvisioner(claim: ApiObject, provisioner: string, node: LabelledNode | null): readonly Write[] {
+  const before = (claim.metadata.annotations ?? {}) as Readonly<Record<string, string>>;
+  const wanted = {
+    'volume.kubernetes.io/storage-provisioner': provisioner,
+    'volume.beta.kubernetes.io/storage-provisioner': provisioner,
+    ...(node === null ? {} : { 'volume.kubernetes.io/selected-node': node.name }),
+  };
+  if (Object.keys(wanted).every((key) => Object.hasOwn(before, key))) return [];
+  const object = { ...claim, metadata: { ...claim.metadata, annotations: { ...wanted, ...before } } };
+  return [{ kind: 'update', of: resources.persistentVolumeClaims, object }];
+}
+
+function referenceOf({ metadata }: ApiObject): ClaimReference {
+  const { namespace, name, uid, resourceVersion } = metadata;
+  return { kind: 'PersistentVolumeClaim', apiVersion: 'v1', namespace, name, uid, resourceVersion };
+}
+
+/**
+ * Writes the name of the claim into the volume. This write comes before the claim is updated to refer to the
+ * volume, so that no volume gets two claims.
+ */
+function reserve(volume: ApiObject, claim: ApiObject): Write {
+  const object = { ...volume, spec: { ...(volume.spec as object), claimRef: referenceOf(claim) } };
+  return { kind: 'update', of: resources.persistentVolumes, object: object as ApiObject };
+}
+
+function bind(claim: ApiObject, volume: ApiObject): Write {
+  const { metadata } = claim;
+  const annotations = { ...(metadata.annotations as object | undefined), ...bindingAnnotations };
+  const spec = { ...(claim.spec as object), volumeName: volume.metadata.name };
+  const object = { ...claim, metadata: { ...metadata, annotations }, spec } as ApiObject;
+  return { kind: 'update', of: resources.persistentVolumeClaims, object };
+}
+
+function isShownAsBound(claim: ApiObject, volume: ApiObject): boolean {
+  const { phase, capacity } = (claim as unknown as PersistentVolumeClaim).status ?? {};
+  return phase === 'Bound' && capacity?.storage === volumeSpecOf(volume).capacity?.storage;
+}
+
+function boundStatus(claim: ApiObject, volume: ApiObject): Write {
+  const { accessModes, capacity } = volumeSpecOf(volume);
+  const status = { ...(claim.status as object | undefined), phase: 'Bound', accessModes, capacity };
+  const object = { ...claim, status };
+  return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
+}
+
+function phaseOf(claim: ApiObject, phase: string): Write {
+  const object = { ...claim, status: { ...(claim.status as object | undefined), phase } };
+  return { kind: 'update', of: resources.persistentVolumeClaims, object, subresource: 'status' };
+}
+
+function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string): Write {
+  const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
+  const name = `pvc-${claim.metadata.uid}`;
+  const { reclaimPolicy, mountOptions } = storageClass as unknown as StorageClass;
+  const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] };
+  const object = {
+    kind: 'PersistentVolume',
+    apiVersion: 'v1',
+    metadata: {
+      name,
+      annotations: { [provisionerAnnotation]: localProvisioner },
+      finalizers: [directoryFinalizer],
+    },
+    spec: {
+      accessModes,
+      capacity: { storage: wanted?.requests?.storage },
+      claimRef: referenceOf(claim),
+      // This path is set only because the API requires one. The node itself knows where its directories are.
+      local: { path: `/var/lib/trivet/pods/claims/${name}` },
+      ...(mountOptions && { mountOptions }),
+      nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [expression] }] } },
+      persistentVolumeReclaimPolicy: reclaimPolicy ?? 'Delete',
+      storageClassName,
+      volumeMode: 'Filesystem',
+    },
+  };
+  return { kind: 'create', of: resources.persistentVolumes, object: object as unknown as ApiObject };
+}

@@ -1,0 +1,111 @@
+/**
+ * Delays the deletion of claims and volumes that are in use: a claim waits for its pods, a volume for its
+ * claim. An admission plugin adds a finalizer to every new claim and volume. This controller adds the
+ * finalizer if it is missing. It removes the finalizer from a deleted object that is no longer in use.
+ * (pkg/controller/volume/pvcprotection, pvprotection) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { resources } from '../../client/object-ref.ts';
+import type { Write } from '../../client/writes.ts';
+
+const claimFinalizer = 'kubernetes.io/pvc-protection';
+const volumeFinalizer = 'kubernetes.io/pv-protection';
+
+export interface ObservedClaim {
+  /** null if it was deleted */
+  readonly claim: ApiObject | null;
+  /** The pods in the claim's namespace. They are read only if the claim is being deleted. */
+  readonly pods: readonly ApiObject[];
+}
+
+export function planClaim({ claim, pods }: ObservedClaim): readonly Write[] {
+  if (claim === null) return [];
+  return planFinalizer(claim, {
+    of: resources.persistentVolumeClaims,
+    finalizer: claimFinalizer,
+    isUsed: () => pods.some((pod) => usesClaim(pod, claim)),
+  });
+}
+
+/** @param volume null if it was deleted */
+export function planVolume(volume: ApiObject | null): readonly Write[] {
+  if (volume === null) return [];
+  return planFinalizer(volume, {
+    of: resources.persistentVolumes,
+    finalizer: volumeFinalizer,
+    isUsed: () => stringAt(volume, 'status', 'phase') === 'Bound',
+  });
+}
+
+/** Whether the claim is being deleted and still has the finalizer of this controller. */
+export function claimWaits(claim: ApiObject): boolean {
+  return isSet(claim.metadata, 'deletionTimestamp') && finalizersOf(claim).includes(claimFinalizer);
+}
+
+/** Names of the claims, in the pod's namespace, that the pod uses or will use. */
+export function claimsOf(pod: ApiObject): readonly string[] {
+  return volumesOf(pod).flatMap(({ name, persistentVolumeClaim, ephemeral }) => [
+    ...(persistentVolumeClaim ? [persistentVolumeClaim.claimName ?? ''] : []),
+    ...(ephemeral ? [`${pod.metadata.name}-${name}`] : []),
+  ]);
+}
+
+interface Protected {
+  readonly of: (typeof resources)['persistentVolumeClaims' | 'persistentVolumes'];
+  readonly finalizer: string;
+  readonly isUsed: () => boolean;
+}
+
+function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected): readonly Write[] {
+  const finalizers = finalizersOf(object);
+  const isProtected = finalizers.includes(finalizer);
+  const isDeleted = isSet(object.metadata, 'deletionTimestamp');
+  if (isDeleted !== isProtected || (isDeleted && isUsed())) return [];
+  // Remove the finalizer if the object is being deleted. In the only other case, the finalizer is missing, so
+  // add it.
+  const others = finalizers.filter((one) => one !== finalizer);
+  const next = isDeleted ? others : [...others, finalizer];
+  const metadata = { ...object.metadata, finalizers: next };
+  return [{ kind: 'update', of, object: { ...object, metadata } }];
+}
+
+/**
+ * Whether the pod uses the claim. A pod that is not scheduled does not use it, because a kubelet starts no
+ * pod whose claim is being deleted.
+ */
+function usesClaim(pod: ApiObject, claim: ApiObject): boolean {
+  if (stringAt(pod, 'spec', 'nodeName') === '') return false;
+  const { name } = claim.metadata;
+  return volumesOf(pod).some(
+    ({ name: volume, persistentVolumeClaim, ephemeral }) =>
+      persistentVolumeClaim?.claimName === name ||
+      (ephemeral !== undefined &&
+        ephemeral !== null &&
+        `${pod.metadata.name}-${volume}` === name &&
+        !hasEnded(pod) &&
+        isMadeFor(claim, pod)),
+  );
+}
+
+/** Whether the pod has ended on its node, and only finalizers delay its deletion. */
+function hasEnded({ metadata }: ApiObject): boolean {
+  return isSet(metadata, 'deletionTimestamp') && metadata.deletionGracePeriodSeconds === 0;
+}
+
+function isMadeFor(claim: ApiObject, pod: ApiObject): boolean {
+  const owners = listAt(claim.metadata, 'ownerReferences') as readonly {
+    readonly uid?: string;
+    readonly controller?: boolean;
+  }[];
+  return owners.some(({ uid, controller }) => controller === true && uid === pod.metadata.uid);
+}
+
+function volumesOf(pod: ApiObject): readonly Volume[] {
+  return listAt(pod, 'spec', 'volumes') as readonly Volume[];
+}
+
+function finalizersOf({ metadata }: ApiObject): readonly string[] {
+  return listAt(metadata, 'finalizers') as readonly string[];
+}

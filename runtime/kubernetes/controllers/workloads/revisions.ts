@@ -1,0 +1,99 @@
+/**
+ * The revisions of a DaemonSet or StatefulSet: one ControllerRevision for each template that it had. `kubectl
+ * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, numberAt, objectAt } from '../../api/objects/read-path.ts';
+import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
+import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { referenceTo } from '../../client/machinery/ownership.ts';
+import { resources } from '../../client/object-ref.ts';
+import { removalOf, type Write } from '../../client/writes.ts';
+import { canonical, isSameTemplate, templateHash } from './pod-template.ts';
+
+/** The label that names the revision from which a pod was made. */
+export const revisionLabel = 'controller-revision-hash';
+
+export interface TemplateRevisions {
+  /** The newest revision with the current template; null if it does not exist yet. */
+  readonly current: ApiObject | null;
+  readonly old: readonly ApiObject[];
+}
+
+export function findRevisions(set: ApiObject, revisions: readonly ApiObject[]): TemplateRevisions {
+  const template = templateOf(set);
+  const newestFirst = revisions.toSorted((a, b) => numberAt(b, 'revision') - numberAt(a, 'revision'));
+  const current = newestFirst.find((one) => isRevisionOf(one, template)) ?? null;
+  return { current, old: newestFirst.filter((one) => one !== current) };
+}
+
+export function isRevisionOf(revision: ApiObject, template: PodTemplateSpec): boolean {
+  const { $patch: _, ...stored } = objectAt(revision, 'data', 'spec', 'template');
+  return isSameTemplate(stored as PodTemplateSpec, template, '');
+}
+
+/** The hash in the label of this revision's pods. */
+export function hashOf({ metadata }: ApiObject): string {
+  return metadata.labels?.[revisionLabel] ?? metadata.name ?? '';
+}
+
+/** Creates the revision of the current template, or makes it the newest one again after an undo. */
+export function planRevision(set: ApiObject, { current, old }: TemplateRevisions): readonly Write[] {
+  const of = resources.controllerRevisions;
+  const revision = Math.max(0, ...old.map((one) => numberAt(one, 'revision'))) + 1;
+  if (current === null) return [{ kind: 'create', of, object: revisionObject(set, revision) }];
+  if (numberAt(current, 'revision') >= revision) return [];
+  return [{ kind: 'update', of, object: { ...current, revision } }];
+}
+
+/** Deletes the oldest revisions beyond the history limit, except those that still have pods. */
+export function planOldRevisions(
+  set: ApiObject,
+  { old }: TemplateRevisions,
+  hashesInUse: ReadonlySet<string>,
+): readonly Write[] {
+  const { revisionHistoryLimit = 10 } = (set as unknown as DaemonSet).spec ?? {};
+  const unused = old.filter(
+    (one) => !hashesInUse.has(hashOf(one)) && !isSet(one.metadata, 'deletionTimestamp'),
+  );
+  const surplus = Math.max(0, old.length - revisionHistoryLimit);
+  return unused
+    .toReversed()
+    .slice(0, surplus)
+    .map((one) => removalOf(resources.controllerRevisions, one));
+}
+
+function revisionObject(set: ApiObject, revision: number): ApiObject {
+  const { name = '', namespace = '', annotations } = set.metadata;
+  const template = templateOf(set);
+  const hash = templateHash(template, numberAt(set, 'status', 'collisionCount'));
+  return {
+    kind: 'ControllerRevision',
+    apiVersion: 'apps/v1',
+    metadata: {
+      name: `${name}-${hash}`,
+      namespace,
+      labels: { ...template.metadata?.labels, [revisionLabel]: hash },
+      ...(annotations === undefined ? {} : { annotations }),
+      ownerReferences: [referenceTo(set)],
+    },
+    data: { spec: { template: patchOf(template) } },
+    revision,
+  };
+}
+
+/**
+ * Returns the patch that a revision stores. `kubectl rollout undo` applies it to the DaemonSet. Before that,
+ * kubectl compares the patch with the current template as text. So the patch must look as Go would write it:
+ * with the same field order, and a null `creationTimestamp`.
+ */
+function patchOf(template: PodTemplateSpec): object {
+  const { metadata = {}, ...others } = canonical(template) as PodTemplateSpec;
+  const fields = Object.entries({ ...metadata, creationTimestamp: null });
+  const sorted = Object.fromEntries(fields.sort(([a], [b]) => (a < b ? -1 : 1)));
+  return { $patch: 'replace', metadata: sorted, ...others };
+}
+
+function templateOf(set: ApiObject): PodTemplateSpec {
+  return (set as unknown as DaemonSet).spec?.template ?? {};
+}

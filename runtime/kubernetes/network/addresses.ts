@@ -1,0 +1,64 @@
+/**
+ * Writes IP addresses in one normal form. Otherwise, two spellings of an address would become two elements of
+ * an nftables map. Pure.
+ */
+import { isIPv4 } from 'node:net';
+import { readAddress, readRange } from '../apiserver/kinds/meta/addresses.ts';
+
+/** The address families, by their names in `nft`. */
+export type Family = 'ip' | 'ip6';
+
+export interface Address {
+  readonly family: Family;
+  /** In IPv6 addresses, all eight groups are written out. */
+  readonly text: string;
+}
+
+/** Returns null if the text is not an IP address. */
+export function normalAddress(text: string): Address | null {
+  // A fast path for the usual case, because there can be thousands of endpoints.
+  if (isIPv4(text)) return { family: 'ip', text };
+  const address = readAddress(text);
+  return address === null ? null : write(address);
+}
+
+export function isLoopback(address: string): boolean {
+  return address === '::1' || address.startsWith('127.');
+}
+
+export interface Range extends Address {
+  /** The length of the prefix. */
+  readonly length: number;
+}
+
+/** Clears the bits after the prefix. Returns null if the text is not a range such as `10.42.1.0/24`. */
+export function normalRange(text: string): Range | null {
+  const range = readRange(text);
+  if (range === null) return null;
+  const rest = BigInt((range.family === 4 ? 32 : 128) - range.length);
+  return { ...write({ ...range, bits: (range.bits >> rest) << rest }), length: range.length };
+}
+
+/** Returns the first address of the range plus `distance`. Null if the range is invalid or too small. */
+export function addressInRange(text: string, distance: number): string | null {
+  const range = readRange(text);
+  if (range === null) return null;
+  const rest = BigInt((range.family === 4 ? 32 : 128) - range.length);
+  if (BigInt(distance) >> rest !== 0n) return null;
+  return write({ ...range, bits: ((range.bits >> rest) << rest) + BigInt(distance) }).text;
+}
+
+/** Whether `inner` is a part of `outer`, or equal to it. */
+export function contains(outer: Range, inner: Range): boolean {
+  if (outer.family !== inner.family || outer.length > inner.length) return false;
+  return normalRange(`${inner.text}/${outer.length}`)?.text === outer.text;
+}
+
+function write({ family, bits }: { readonly family: 4 | 6; readonly bits: bigint }): Address {
+  const [count, size] = family === 4 ? [4, 8n] : [8, 16n];
+  const parts = Array.from({ length: count }, (_, index) => {
+    const part = (bits >> (size * BigInt(count - 1 - index))) & ((1n << size) - 1n);
+    return part.toString(family === 4 ? 10 : 16);
+  });
+  return family === 4 ? { family: 'ip', text: parts.join('.') } : { family: 'ip6', text: parts.join(':') };
+}

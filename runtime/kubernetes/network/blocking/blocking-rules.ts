@@ -1,0 +1,65 @@
+/**
+ * The rules that keep pods from the destinations in `cluster.blockedForPods`, as text for `nft`. They run
+ * after the translation of Services, so a Service is no way around them. Pure.
+ */
+import { podLinkElements } from '../../../base/cluster-network.ts';
+import type { Destination } from '../../../config/blocked-destinations.ts';
+import { normalAddress, normalRange } from '../addresses.ts';
+import { dnsListener, dnsPort } from '../node-network.ts';
+
+/** The table serves both families, because a pod without an IPv6 address still has a link-local one. */
+const table = 'inet trivet-blocked';
+
+/**
+ * Returns text that replaces the table in one transaction, or deletes it if nothing is blocked.
+ * @param nodeAddresses the addresses of all nodes, also those in the pod network
+ */
+export function blockingRules(
+  destinations: readonly Destination[],
+  nodeAddresses: readonly string[],
+): string {
+  const deletion = `table ${table}\ndelete table ${table}\n`;
+  if (destinations.length === 0) return deletion;
+  const rules = (chosen: readonly Destination[]): string =>
+    chosen
+      .flatMap(({ hosts, port }) => {
+        const ports = port === null ? '' : ` meta l4proto { tcp, udp, sctp } th dport ${port}`;
+        return hostMatches(hosts, nodeAddresses).map((match) => `    ${match}${ports} goto refuse`);
+      })
+      .join('\n');
+  // Replies pass, because Azure's load balancers probe from a blocked address. Port 53 passes, because
+  // several clouds have their name server at the metadata address. The cluster's own DNS always passes.
+  return `${deletion}table ${table} {
+  chain refuse {
+    meta l4proto tcp reject with tcp reset
+    reject
+  }
+  chain from-pod {
+    ct direction reply return
+    ip daddr ${dnsListener} return
+    icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } return
+${rules(destinations.filter(({ port }) => port !== null))}
+    meta l4proto { tcp, udp } th dport 53 return
+    ct status dnat meta l4proto udp ct original proto-dst 53 udp dport ${dnsPort} return
+${rules(destinations.filter(({ port }) => port === null))}
+  }
+  chain incoming {
+    type filter hook prerouting priority -98;
+    iifname { ${podLinkElements} } jump from-pod
+  }
+}
+`;
+}
+
+function hostMatches(hosts: string, nodeAddresses: readonly string[]): readonly string[] {
+  if (hosts !== 'nodes') {
+    const range = normalRange(hosts);
+    return range === null ? [] : [`${range.family} daddr ${range.text}/${range.length}`];
+  }
+  const addresses = nodeAddresses.flatMap((text) => normalAddress(text) ?? []);
+  const others = [...Map.groupBy(addresses, ({ family }) => family)].map(
+    ([family, own]) => `${family} daddr { ${[...new Set(own.map(({ text }) => text))].sort().join(', ')} }`,
+  );
+  // The only link-local neighbour of a pod is its node.
+  return ['fib daddr type local', 'ip6 daddr fe80::/10', ...others];
+}

@@ -1,0 +1,73 @@
+/** Keeps the kernel's rules in step with the setting `cluster.blockedForPods` and the nodes' addresses. */
+
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Destination } from '../../../config/blocked-destinations.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
+import { resources } from '../../client/object-ref.ts';
+import type { NetworkContext } from '../context.ts';
+import { rangesOfNode } from '../node-network.ts';
+import { blockingRules } from './blocking-rules.ts';
+
+export interface BlockingOptions extends NetworkContext {
+  /** The setting in force. Null if the cluster has none. */
+  readonly blocked: () => readonly Destination[] | null;
+}
+
+export interface Blocking {
+  /** Resolves after the first attempt to write the rules. Pods must not start earlier. */
+  readonly written: Promise<void>;
+  /** Returns full sentences for `trivet status`. */
+  readonly warnings: () => readonly string[];
+}
+
+const everyMilliseconds = 2_000;
+/** The rules are written again at this interval, because the reload of a firewall may have removed them. */
+const repairMilliseconds = 60_000;
+const advice = `Pods can reach the peer port and a cloud's metadata service, which may hold the enrolment secret. To block both: trivet config set cluster.blockedForPods "[metadata, peers]". To keep them open, set "[]".`;
+
+export function runBlocking({ blocked, informers, ask, clock, log, signal }: BlockingOptions): Blocking {
+  const nodes = informers.of(resources.nodes);
+  const first = Promise.withResolvers<void>();
+  let written = { key: '', atMilliseconds: 0 };
+  let problem = '';
+  let addresses: readonly string[] | null = null;
+  nodes.listen(() => {
+    addresses = null;
+  });
+  const write = async (): Promise<void> => {
+    const destinations = blocked() ?? [];
+    addresses ??= nodes.lister.all().flatMap(addressesOf).sort();
+    const key = JSON.stringify([destinations, addresses]);
+    const isDue = destinations.length > 0 && clock.now() - written.atMilliseconds >= repairMilliseconds;
+    if (isDue || key !== written.key) {
+      await ask({ operation: 'nft', input: blockingRules(destinations, addresses) });
+      written = { key, atMilliseconds: clock.now() };
+    }
+    problem = '';
+  };
+  void (async () => {
+    await nodes.synced;
+    while (!signal.aborted) {
+      await write().catch((error: unknown) => {
+        const before = problem;
+        problem = `The setting cluster.blockedForPods is not in force on this node: ${messageOf(error)}`;
+        if (before === '' && !signal.aborted) log.warn(problem);
+      });
+      first.resolve();
+      await pause(clock, everyMilliseconds, signal);
+    }
+  })();
+  return {
+    written: first.promise,
+    warnings: () => (blocked() === null ? [advice] : [problem].filter(Boolean)),
+  };
+}
+
+function addressesOf(node: ApiObject): readonly string[] {
+  return [
+    ...listAt(node, 'status', 'addresses').map((entry) => stringAt(entry, 'address')),
+    ...rangesOfNode(stringsAt(node, 'spec', 'podCIDRs')).map(({ nodeAddress }) => nodeAddress),
+  ];
+}

@@ -1,0 +1,96 @@
+/**
+ * Chooses another node whose DNS server answers this node's pods while this agent is down. An agent needs
+ * longer to restart than resolvers wait. The kernel switches by itself when the agent's heartbeats stop
+ * (`services/dns-rules.ts`).
+ */
+import { createSocket } from 'node:dgram';
+import { Resolver } from 'node:dns/promises';
+import { isIPv4 } from 'node:net';
+import { pause } from '../../../base/clock.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import type { NetworkContext } from '../context.ts';
+import { dnsAddressesOf, dnsPort, heartbeatPort } from '../node-network.ts';
+import { addressOf } from '../node-probes.ts';
+
+export interface BackupTransport {
+  /** Whether the DNS server of the node with this address answers. Those of version 0.2.0 do not. */
+  readonly answers: (address: string) => Promise<boolean>;
+  readonly sendHeartbeat: (address: string) => void;
+}
+
+export interface BackupServer {
+  /** The address of the other node in the pod network. Null if none has answered. */
+  readonly address: () => string | null;
+  readonly listen: (listener: () => void) => void;
+}
+
+const heartbeatMilliseconds = 1_000;
+const checkMilliseconds = 5_000;
+const answerMilliseconds = 1_000;
+/** At most this many nodes are asked in one check. */
+const maxCandidates = 3;
+
+export function followBackupServer(
+  options: NetworkContext,
+  transport: BackupTransport = realTransport(options.signal),
+): BackupServer {
+  const { serviceRanges, informers, clock, signal } = options;
+  const services = dnsAddressesOf(serviceRanges).filter((address) => isIPv4(address));
+  const listeners: (() => void)[] = [];
+  let backup: string | null = null;
+  const choose = async (): Promise<string | null> => {
+    const all = candidates(options);
+    const kept = all.filter((address) => address === backup);
+    for (const address of new Set([...kept, ...all.slice(0, maxCandidates)]))
+      if (await transport.answers(address)) return address;
+    // A server that has answered before may only be busy.
+    return kept[0] ?? null;
+  };
+  void (async () => {
+    await informers.of(resources.nodes).synced;
+    while (!signal.aborted) {
+      const before: string | null = backup;
+      backup = await choose();
+      if (backup !== before) for (const listener of listeners) listener();
+      await pause(clock, checkMilliseconds, signal);
+    }
+  })();
+  void (async () => {
+    while (!signal.aborted) {
+      if (backup !== null) for (const service of services) transport.sendHeartbeat(service);
+      await pause(clock, heartbeatMilliseconds, signal);
+    }
+  })();
+  return { address: () => backup, listen: (listener) => void listeners.push(listener) };
+}
+
+/** Begins with the node after this one, so that the nodes choose different servers. */
+function candidates({ nodeName, informers, members }: NetworkContext): readonly string[] {
+  const nodes = informers
+    .of(resources.nodes)
+    .lister.all()
+    .filter((node) => members.isOnline(keyOf(node)))
+    .sort((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
+  return [
+    ...nodes.filter((node) => keyOf(node) > nodeName),
+    ...nodes.filter((node) => keyOf(node) < nodeName),
+  ]
+    .flatMap((node) => addressOf(node) ?? [])
+    .filter((address) => isIPv4(address));
+}
+
+function realTransport(signal: AbortSignal): BackupTransport {
+  // Sending reports an error, because the kernel drops each heartbeat after it has counted it.
+  const socket = createSocket({ type: 'udp4', signal }).on('error', () => {});
+  const resolver = new Resolver({ timeout: answerMilliseconds, tries: 1 });
+  return {
+    sendHeartbeat: (address) => socket.send('', heartbeatPort, address),
+    answers: (address) => {
+      resolver.setServers([`${address}:${dnsPort}`]);
+      return resolver.resolve4('ns.dns.cluster.local').then(
+        () => true,
+        () => false,
+      );
+    },
+  };
+}

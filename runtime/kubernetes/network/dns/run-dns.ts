@@ -1,0 +1,139 @@
+/** Runs the cluster's DNS server on this node. It answers from local data, and needs no other node. */
+
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { stringsAt } from '../../api/objects/read-path.ts';
+import { resources } from '../../client/object-ref.ts';
+import { normalAddress, normalRange } from '../addresses.ts';
+import type { NetworkContext } from '../context.ts';
+import { lostMachines } from '../lost-machines.ts';
+import { dnsAddressesOf, dnsListener, dnsPort } from '../node-network.ts';
+import type { ServiceIndex } from '../service-index.ts';
+import { serviceNetworks } from '../service-networks.ts';
+import { type AnswerQuestion, answerFrom } from './answer-questions.ts';
+import type { ClusterNames } from './cluster-names.ts';
+import { type DnsSocket, serveDns } from './dns-server.ts';
+import { followNameServers, type NameServer } from './machine-dns.ts';
+import { openUpstream } from './upstream.ts';
+
+export interface DnsOptions extends NetworkContext {
+  /** If the list is empty, the server opens its sockets itself. */
+  readonly sockets: readonly DnsSocket[];
+  /** The name servers for names outside of the cluster. Default: those of this machine. */
+  readonly nameServers?: () => readonly NameServer[];
+  readonly onPorts?: (ports: readonly number[]) => void;
+}
+
+const retryMilliseconds = 5_000;
+/** The server's address appears on `lo` shortly after the start, so the first attempts follow quickly. */
+const firstRetryMilliseconds = 50;
+
+const ownSockets: readonly DnsSocket[] = [
+  { protocol: 'udp', address: dnsListener, port: dnsPort },
+  { protocol: 'tcp', address: dnsListener, port: dnsPort },
+];
+
+export function runDns(options: DnsOptions): void {
+  const { sockets, serviceRanges, clock, signal, services } = options;
+  const own = [dnsListener, ...dnsAddressesOf(serviceRanges)];
+  const upstream = openUpstream(options.nameServers ?? followNameServers(own, clock), clock);
+  const answer = answerFrom(clusterNames(options), upstream);
+  const listenAt = (all: readonly DnsSocket[]) =>
+    Promise.all(all.map((socket) => listen(socket, answer, options)));
+  void (async () => {
+    // Wait until all Services are known. Otherwise, the first answers would say that existing names are
+    // missing. Meanwhile, questions wait in the sockets from systemd.
+    await services.synced;
+    const given = await listenAt(sockets);
+    // After an update without a reboot, systemd may still hold the sockets of an earlier version, at port 53.
+    const needsOwn = sockets.every((socket, index) => 'fd' in socket && given[index] !== dnsPort);
+    const ports = needsOwn ? await listenAt(ownSockets) : given;
+    if (!signal.aborted) options.onPorts?.(ports);
+  })();
+}
+
+/** Tries until the socket is open, and returns its port. Returns 0 if the agent stops first. */
+async function listen(
+  socket: DnsSocket,
+  answer: AnswerQuestion,
+  { clock, log, signal }: DnsOptions,
+): Promise<number> {
+  for (let wait = firstRetryMilliseconds; !signal.aborted; wait = Math.min(2 * wait, retryMilliseconds)) {
+    try {
+      return await serveDns(socket, answer, signal);
+    } catch (error) {
+      if (wait === retryMilliseconds)
+        log.warn({ error: messageOf(error) }, 'the DNS server of the cluster cannot listen, and tries again');
+      await pause(clock, wait, signal);
+    }
+  }
+  return 0;
+}
+
+function clusterNames(options: DnsOptions): ClusterNames {
+  const { nodeName, members, informers, services } = options;
+  const nodes = informers.of(resources.nodes);
+  const look = () => {
+    const all = nodes.lister.all();
+    const texts = [
+      ...serviceNetworks(options),
+      ...all.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs')),
+    ];
+    const ranges = texts.map(normalRange).filter((range) => range !== null);
+    return { ranges, isLost: lostMachines(all, nodeName, members).isLost };
+  };
+  let seen: ReturnType<typeof look> | null = null;
+  const forget = (): void => {
+    seen = null;
+  };
+  const current = (): ReturnType<typeof look> => {
+    seen ??= look();
+    return seen;
+  };
+  nodes.listen(forget);
+  members.listen(forget);
+  services.listen(forget);
+  const byAddress = followAddresses(services);
+  return {
+    serverAddresses: dnsAddressesOf(options.serviceRanges).filter((address) => !address.includes(':')),
+    service: services.service,
+    slices: services.slices,
+    hasNamespace: services.hasNamespace,
+    servicesAt: (address) => [...(byAddress.get(address) ?? [])].sort(),
+    isLost: (name, address) => current().isLost(name, address),
+    ranges: () => current().ranges,
+  };
+}
+
+/**
+ * Returns the keys of Services by address. A headless Service has no address of its own, so it is listed
+ * under the addresses of its endpoints.
+ */
+function followAddresses(index: ServiceIndex): ReadonlyMap<string, ReadonlySet<string>> {
+  const byAddress = new Map<string, Set<string>>();
+  const known = new Map<string, readonly string[]>();
+  index.listen((key) => {
+    for (const address of known.get(key) ?? []) {
+      byAddress.get(address)?.delete(key);
+      if (byAddress.get(address)?.size === 0) byAddress.delete(address);
+    }
+    const addresses = addressesOf(key, index);
+    if (addresses.length === 0) known.delete(key);
+    else known.set(key, addresses);
+    for (const address of addresses) {
+      const keys = byAddress.get(address) ?? new Set<string>();
+      byAddress.set(address, keys.add(key));
+    }
+  });
+  return byAddress;
+}
+
+function addressesOf(key: string, index: ServiceIndex): readonly string[] {
+  const spec = index.service(key)?.spec;
+  if (spec === undefined) return [];
+  const texts =
+    spec.clusterIP === 'None'
+      ? index.slices(key).flatMap(({ endpoints }) => (endpoints ?? []).flatMap(({ addresses }) => addresses))
+      : (spec.clusterIPs ?? [spec.clusterIP ?? '']);
+  return texts.flatMap((text) => normalAddress(text)?.text ?? []);
+}

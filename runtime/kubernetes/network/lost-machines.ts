@@ -1,0 +1,38 @@
+/**
+ * Finds endpoints on lost machines (those that the cluster can no longer reach), without waiting for a
+ * controller to update the EndpointSlices. Pure.
+ */
+import type { ApiObject } from '../api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../api/objects/read-path.ts';
+import { keyOf } from '../client/object-ref.ts';
+import { normalAddress } from './addresses.ts';
+import type { Members } from './members.ts';
+
+export interface LostMachines {
+  /**
+   * Endpoints of the API server have no node name (''). Such endpoints are matched to a machine by their
+   * address.
+   */
+  readonly isLost: (nodeName: string, address: string) => boolean;
+  /** A text that changes whenever a machine is lost or returns. */
+  readonly key: string;
+}
+
+/** @param ownName the name of this node, which never counts as lost */
+export function lostMachines(
+  nodes: readonly ApiObject[],
+  ownName: string,
+  members: Pick<Members, 'isOnline'>,
+): LostMachines {
+  const lost = nodes.filter((node) => keyOf(node) !== ownName && !members.isOnline(keyOf(node)));
+  const names = new Set(lost.map(keyOf));
+  const addresses = new Set(
+    lost
+      .flatMap((node) => listAt(node, 'status', 'addresses'))
+      .map((entry) => normalAddress(stringAt(entry, 'address'))?.text ?? ''),
+  );
+  return {
+    isLost: (nodeName, address) => (nodeName === '' ? addresses.has(address) : names.has(nodeName)),
+    key: JSON.stringify([[...names].sort(), [...addresses].sort()]),
+  };
+}

@@ -1,0 +1,38 @@
+/** The addresses of a node in the pod network. */
+import { serviceNumbers } from '../../base/cluster-network.ts';
+import { addressInRange, type Family, normalRange } from './addresses.ts';
+
+/**
+ * The address at which the DNS server listens on every node. It is the same in every cluster, because systemd
+ * opens the sockets before the agent knows the cluster's Service range. No machine picks this address when it
+ * assigns itself a link-local address (RFC 3927, 2.1).
+ */
+export const dnsListener = '169.254.0.53';
+/**
+ * The port at which the DNS server listens. Port 53 stays free, because a pod with `hostNetwork` cannot
+ * listen on port 53 of all addresses while any address uses it. The rules for Services replace the port.
+ */
+export const dnsPort = 10_053;
+/** Packets to this port (`discard`) of the DNS server's Service address show that the agent runs. */
+export const heartbeatPort = 9;
+
+/** One address family of this node's pods. */
+export interface NodeRange {
+  readonly family: Family;
+  /** This node's address as its pods see it. */
+  readonly nodeAddress: string;
+}
+
+/** @param ranges the node's `spec.podCIDRs` */
+export function rangesOfNode(ranges: readonly string[]): readonly NodeRange[] {
+  return ranges.flatMap((text) => {
+    const range = normalRange(text);
+    const nodeAddress = addressInRange(text, 1);
+    return range === null || nodeAddress === null ? [] : [{ family: range.family, nodeAddress }];
+  });
+}
+
+/** The addresses of the cluster's DNS server, one for each service range that has room for it. */
+export function dnsAddressesOf(serviceRanges: readonly string[]): readonly string[] {
+  return serviceRanges.flatMap((range) => addressInRange(range, serviceNumbers.dns) ?? []);
+}

@@ -1,0 +1,38 @@
+/** Tests the network of simulated machines while an agent or the quorum is missing. */
+import t from 'tap';
+import { until } from '../../testing/until.ts';
+import { startLab } from './testing/lab.ts';
+import { whyNoMachines } from './testing/machines.ts';
+
+t.setTimeout(600_000);
+const options = { skip: whyNoMachines() };
+const lookUp = 'timeout 2 nslookup -type=a ns.dns.cluster.local 10.96.0.10';
+
+t.test('tunnel, rules and DNS come up although no write to the API succeeds', options, async (t) => {
+  const [node] = (await startLab(t, { isReadOnly: true })).machines;
+  await node.startPod('a');
+  t.match(await until('DNS answers', () => node.run(`ip netns exec a ${lookUp}`), 30), /Name:/);
+  t.match(await until('the route exists', () => node.run('ip route show 10.42.2.0/24 | grep .')), /trivet0/);
+});
+
+t.test('another node answers DNS questions while the agent sends no heartbeats', options, async (t) => {
+  const { machines, networks } = await startLab(t, { hasDnsBackup: true });
+  const [node, other] = machines;
+  await node.startPod('a');
+  const mute = `echo 'table ip test { chain in { type filter hook input priority 0; udp dport 10053 drop; }; }' | nft -f -`;
+  await node.run(mute);
+  t.match(await until('DNS answers', () => node.run(`ip netns exec a ${lookUp}`), 40), /Name:/);
+  t.match(await node.run(lookUp), /Name:/, 'also for pods with hostNetwork');
+
+  await node.run('nft delete table ip test');
+  await other.run(mute);
+  await t.rejects(node.run(`ip netns exec a ${lookUp}`));
+  const heartbeat = 'timeout 1 nslookup -port=9 beat 10.96.0.10 >/dev/null 2>&1';
+  await t.resolves(
+    until('the own server answers', () => node.run(`${heartbeat}; ip netns exec a ${lookUp}`), 20),
+  );
+
+  t.match(await other.get('10.42.1.1:1'), /refused/);
+  await networks[0]?.leave();
+  t.match(await other.get('10.42.1.1:1'), /timed out/, 'a machine that shuts down ignores probes');
+});

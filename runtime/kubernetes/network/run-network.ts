@@ -1,0 +1,72 @@
+/**
+ * Runs the network of this node's pods: Services, connections to the pods of other nodes, and the cluster's
+ * DNS server. All parts read only local data, so they work without a quorum. When the agent ends, its rules
+ * and routes stay in the kernel.
+ */
+
+import { readTunnelName, saveTunnelName, tunnelKeyFile } from '../../base/files/tunnel-files.ts';
+import type { ApiClient } from '../client/api-client.ts';
+import { type Blocking, type BlockingOptions, runBlocking } from './blocking/run-blocking.ts';
+import type { NetworkContext } from './context.ts';
+import { type BackupTransport, followBackupServer } from './dns/backup-server.ts';
+import type { DnsSocket } from './dns/dns-server.ts';
+import type { NameServer } from './dns/machine-dns.ts';
+import { runDns } from './dns/run-dns.ts';
+import { rangesOfNode } from './node-network.ts';
+import { type Machines, type Probe, probeNodes, probePort } from './node-probes.ts';
+import { openServiceIndex } from './service-index.ts';
+import { runServices } from './services/run-services.ts';
+import { silence } from './services/service-rules.ts';
+import { runTunnel } from './tunnel/run-tunnel.ts';
+
+export interface NetworkOptions
+  extends Omit<NetworkContext, 'ranges' | 'services'>,
+    Pick<BlockingOptions, 'blocked'> {
+  /** The `spec.podCIDRs` of this node. The first address of each range must already be on `lo`. */
+  readonly podRanges: readonly string[];
+  /** Default: a connection to another node's address in the pod network. */
+  readonly probe?: Probe;
+  readonly api: ApiClient;
+  /** The directory for this node's WireGuard key. */
+  readonly dataDirectory: string;
+  readonly dns: {
+    readonly sockets: readonly DnsSocket[];
+    /** The name servers for names outside of the cluster. Default: those of this machine. */
+    readonly nameServers?: () => readonly NameServer[];
+    /** Default: UDP sockets. */
+    readonly backup?: BackupTransport;
+    /** Called once, when the server is ready, with the port of each socket. */
+    readonly onPorts?: (ports: readonly number[]) => void;
+  };
+}
+
+export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
+  readonly blocking: Blocking;
+  /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
+  readonly leave: () => Promise<void>;
+}
+
+/** Returns at once, and runs until `signal` aborts. */
+export function runNetwork(options: NetworkOptions): RunningNetwork {
+  const { podRanges, informers, dns, dataDirectory, ask } = options;
+  const tunnel = readTunnelName(dataDirectory);
+  saveTunnelName(dataDirectory, tunnel);
+  const ranges = rangesOfNode(podRanges);
+  const members = probeNodes(options, options.probe);
+  const context = { ...options, tunnel, members, ranges, services: openServiceIndex(informers) };
+  runTunnel({ ...context, keyFile: tunnelKeyFile(dataDirectory) });
+  const blocking = runBlocking(context);
+  runServices({
+    ...context,
+    probed: members.probed,
+    dnsBackup: followBackupServer(context, dns.backup),
+  });
+  runDns({ ...context, ...dns });
+  return {
+    blocking,
+    isRunning: members.isRunning,
+    leave: async () => {
+      await ask({ operation: 'nft', input: ranges.map((range) => silence(range, probePort)).join('') });
+    },
+  };
+}

@@ -1,0 +1,62 @@
+/** Finds the EndpointSlices of a Service, and reports which Services have changed. */
+import type { ApiObject } from '../api/objects/object-bytes.ts';
+import type { Service } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { EndpointSlice } from '../api/schemas/generated/types/api-discovery-v1.ts';
+import type { Informers } from '../client/machinery/informers.ts';
+import { keyOf, resources } from '../client/object-ref.ts';
+
+export interface ServiceIndex {
+  readonly synced: Promise<unknown>;
+  /** The keys of all Services: `NAMESPACE/NAME`. */
+  readonly keys: () => readonly string[];
+  readonly service: (key: string) => Service | null;
+  /** Whether the namespace has a Service. */
+  readonly hasNamespace: (name: string) => boolean;
+  readonly slices: (key: string) => readonly EndpointSlice[];
+  /** Calls the listener with the key of each Service that has changed, or whose endpoints have changed. */
+  readonly listen: (listener: (key: string) => void) => void;
+}
+
+const serviceLabel = 'kubernetes.io/service-name';
+
+export function openServiceIndex(informers: Informers): ServiceIndex {
+  const services = informers.of(resources.services);
+  const slices = informers.of(resources.endpointSlices);
+  const byService = new Map<string, Map<string, ApiObject>>();
+  const listeners: ((key: string) => void)[] = [];
+  const tell = (key: string): void => {
+    for (const listener of listeners) listener(key);
+  };
+  services.listen(({ old, next }) => tell(keyOf((next ?? old) as ApiObject)));
+  slices.listen(({ old, next }) => {
+    const owners = new Set<string>();
+    if (old !== null) {
+      const owner = ownerOf(old);
+      owners.add(owner);
+      byService.get(owner)?.delete(keyOf(old));
+      if (byService.get(owner)?.size === 0) byService.delete(owner);
+    }
+    if (next !== null) {
+      const owner = ownerOf(next);
+      owners.add(owner);
+      const own = byService.get(owner) ?? new Map<string, ApiObject>();
+      byService.set(owner, own.set(keyOf(next), next));
+    }
+    for (const owner of owners) tell(owner);
+  });
+  return {
+    synced: Promise.all([services.synced, slices.synced]),
+    keys: () => services.lister.all().map(keyOf),
+    service: (key) => services.lister.byKey(key) as unknown as Service | null,
+    hasNamespace: (name) => services.lister.inNamespace(name).length > 0,
+    slices: (key) => [...(byService.get(key)?.values() ?? [])] as unknown as readonly EndpointSlice[],
+    listen: (listener) => {
+      listeners.push(listener);
+      for (const key of services.lister.all().map(keyOf)) listener(key);
+    },
+  };
+}
+
+function ownerOf({ metadata: { namespace = '', labels = {} } }: ApiObject): string {
+  return `${namespace}/${labels[serviceLabel] ?? ''}`;
+}

@@ -1,0 +1,27 @@
+import t from 'tap';
+import type { ContainerPort, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { hostPortElements } from './host-ports.ts';
+
+t.test('hostPortElements forwards host ports of the node to its pods', async (t) => {
+  const podWith = (port: Partial<ContainerPort>, spec: object = {}, phase = 'Running'): Pod => ({
+    spec: { containers: [{ name: 'c', ports: [{ containerPort: 80, ...port }] }], ...spec },
+    status: { phase, podIPs: [{ ip: '10.42.1.7' }, { ip: 'fd42::7' }] },
+  });
+  const of = (pod: Pod, family: 'ip' | 'ip6' = 'ip') => [...hostPortElements(family, [pod])];
+  const web = podWith({ hostPort: 8080 });
+  t.same(of(web), [
+    ['node-services tcp . 8080', 'goto any-1'],
+    ['node-endpoints tcp . 8080 . 0', '10.42.1.7 . 80'],
+    ['local-pairs 10.42.1.7 . 10.42.1.7', ''],
+  ]);
+  t.same(of(web, 'ip6')[1], ['node-endpoints tcp . 8080 . 0', 'fd42:0:0:0:0:0:0:7 . 80']);
+  const single = podWith({ hostPort: 53, protocol: 'UDP', hostIP: '192.0.2.1' });
+  t.same(of(single)[1], ['endpoints 192.0.2.1 . udp . 53 . 0', '10.42.1.7 . 80']);
+  t.same(of(single, 'ip6'), []);
+  for (const other of [
+    podWith({}),
+    podWith({ hostPort: 80 }, { hostNetwork: true }),
+    podWith({ hostPort: 80 }, {}, 'Failed'),
+  ])
+    t.same(of(other), []);
+});

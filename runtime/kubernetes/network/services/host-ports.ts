@@ -1,0 +1,46 @@
+/**
+ * Forwards the `hostPort` of containers: connections to such a port of this node go to the pod that declares
+ * the port. Pure.
+ */
+import type { ContainerPort, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { type Family, normalAddress } from '../addresses.ts';
+import type { Elements } from './service-elements.ts';
+
+type Entry = readonly [element: string, value: string];
+
+export function hasHostPorts(pod: Pod): boolean {
+  return hostPortsOf(pod).length > 0;
+}
+
+/** @param pods the pods of this node */
+export function hostPortElements(family: Family, pods: readonly Pod[]): Elements {
+  return new Map(pods.flatMap((pod) => elementsOfPod(family, pod)));
+}
+
+function elementsOfPod(family: Family, pod: Pod): readonly Entry[] {
+  const { phase = '', podIPs = [] } = pod.status ?? {};
+  const own = podIPs.map(({ ip }) => normalAddress(ip)).find((address) => address?.family === family)?.text;
+  // Leave out a pod that has ended, because another pod may already have its address.
+  if (own === undefined || ['Succeeded', 'Failed'].includes(phase)) return [];
+  return hostPortsOf(pod).flatMap(({ hostPort, hostIP = '', containerPort, protocol = 'TCP' }) => {
+    const key = `${protocol.toLowerCase()} . ${hostPort}`;
+    const target = `${own} . ${containerPort}`;
+    const loop: Entry = [`local-pairs ${own} . ${own}`, ''];
+    if (['', '0.0.0.0', '::'].includes(hostIP))
+      return [[`node-services ${key}`, 'goto any-1'], [`node-endpoints ${key} . 0`, target], loop];
+    const host = normalAddress(hostIP);
+    if (host?.family !== family) return [];
+    return [
+      [`services ${host.text} . ${key}`, 'goto any-1'],
+      [`endpoints ${host.text} . ${key} . 0`, target],
+      loop,
+    ];
+  });
+}
+
+/** Returns no ports for a pod with `hostNetwork`, because it listens on the host's ports itself. */
+function hostPortsOf({ spec }: Pod): readonly ContainerPort[] {
+  if (spec === undefined || spec.hostNetwork === true) return [];
+  const containers = [...(spec.initContainers ?? []), ...spec.containers];
+  return containers.flatMap(({ ports = [] }) => ports).filter(({ hostPort }) => hostPort);
+}

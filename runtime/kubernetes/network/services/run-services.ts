@@ -1,0 +1,134 @@
+/**
+ * Keeps this node's rules for Services up to date. Reads Services, EndpointSlices and Nodes, and changes the
+ * kernel through the helper. (pkg/proxy/nftables)
+ */
+
+import { networkInterfaces } from 'node:os';
+import { pause } from '../../../base/clock.ts';
+import type { TunnelName } from '../../../base/cluster-network.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { stringsAt } from '../../api/objects/read-path.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { openWorkQueue } from '../../client/machinery/work-queue.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { normalRange } from '../addresses.ts';
+import type { NetworkContext } from '../context.ts';
+import type { BackupServer } from '../dns/backup-server.ts';
+import { lostMachines } from '../lost-machines.ts';
+import { dnsAddressesOf, dnsListener, type NodeRange } from '../node-network.ts';
+import { serviceNetworks } from '../service-networks.ts';
+import type { Viewpoint } from './choose-endpoints.ts';
+import { dnsBackupElements } from './dns-rules.ts';
+import { serveHealthChecks } from './health-checks.ts';
+import { hasHostPorts, hostPortElements } from './host-ports.ts';
+import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
+import { openServiceTable } from './service-table.ts';
+import { nodePortAddresses } from './udp-routes.ts';
+
+const zoneLabel = 'topology.kubernetes.io/zone';
+/** The agent reads the machine's own addresses at this interval, because it is not told when they change. */
+const interfacesMilliseconds = 5_000;
+/** If the rules could not be written for this long, load balancers are told to avoid this node. */
+const outdatedMilliseconds = 60_000;
+const rules = 'rules';
+
+export interface ServicesOptions extends NetworkContext {
+  readonly tunnel: TunnelName;
+  readonly dnsBackup: BackupServer;
+  /** Resolves when `members` is reliable. Until then, the rules of the agent's previous run stay. */
+  readonly probed: Promise<void>;
+}
+
+export function runServices(options: ServicesOptions): void {
+  const { informers, services, pods, members, clock, log, signal, ask } = options;
+  const nodes = informers.of(resources.nodes);
+  const tables = options.ranges.map((range) => openTable(options, range));
+  const changed = new Set<string>();
+  let view = viewOf(options, nodes.lister.all());
+  let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
+  serveHealthChecks({
+    ...options,
+    hasRules: () => clock.now() - writtenAtMilliseconds < outdatedMilliseconds,
+  });
+
+  const work = async (): Promise<void> => {
+    await Promise.all([services.synced, nodes.synced, pods?.synced, options.probed]);
+    const all = nodes.lister.all();
+    const next = viewOf(options, all);
+    if (next.key !== view.key) for (const key of services.keys()) changed.add(key);
+    view = next;
+    const podRanges = all.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
+    const interfaces = (options.interfaces ?? networkInterfaces)();
+    const localPods = (pods?.lister.all() ?? []) as unknown as readonly Pod[];
+    const keys = [...changed];
+    changed.clear();
+    for (const table of tables) {
+      table.put('(nodes)', podRangeElements(table.family, podRanges));
+      table.put('(service ranges)', serviceRangeElements(table.family, serviceNetworks(options)));
+      table.put('(links)', linkElements(table.family, interfaces));
+      table.put('(dns)', dnsBackupElements(table.dns, options.dnsBackup.address()));
+      table.put('(host ports)', hostPortElements(table.family, localPods));
+      for (const key of keys) table.putService(key, services.service(key), services.slices(key), view);
+    }
+    for (const table of tables) {
+      await table.write(async (input) => {
+        await ask({ operation: 'nft', input });
+      });
+    }
+    writtenAtMilliseconds = clock.now();
+    // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
+    // connections would go to the old endpoint again.
+    for (const table of tables) {
+      await table.forgetStale(nodePortAddresses(table.family, interfaces), async (input) => {
+        await ask({ operation: 'forgetStaleConnections', input });
+      });
+    }
+  };
+  const queue = openWorkQueue({
+    clock,
+    workers: 1,
+    work,
+    signal,
+    onFailure: (_key, error, retryInMs) => {
+      const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
+      log.warn(fields, 'the rules for Services could not be written; trying again');
+    },
+  });
+  services.listen((key) => {
+    changed.add(key);
+    queue.add(rules);
+  });
+  nodes.listen(() => queue.add(rules));
+  members.listen(() => queue.add(rules));
+  options.dnsBackup.listen(() => queue.add(rules));
+  pods?.listen(({ old, next }) => {
+    if (hasHostPorts((next ?? old) as unknown as Pod)) queue.add(rules);
+  });
+  void (async () => {
+    while (!signal.aborted) {
+      queue.add(rules);
+      await pause(clock, interfacesMilliseconds, signal);
+    }
+  })();
+}
+
+function openTable({ serviceRanges, tunnel }: ServicesOptions, { family, nodeAddress }: NodeRange) {
+  const own = serviceRanges.filter((range) => normalRange(range)?.family === family);
+  const [service] = dnsAddressesOf(own);
+  // The DNS server listens only on an IPv4 address.
+  const dns = service === undefined || family !== 'ip' ? null : { service, listener: dnsListener };
+  return { family, dns, ...openServiceTable({ family, nodeAddress, dns, tunnel }) };
+}
+
+interface View extends Viewpoint {
+  /** A text that changes whenever the zone or the lost machines change. */
+  readonly key: string;
+}
+
+function viewOf({ nodeName, members }: NetworkContext, nodes: readonly ApiObject[]): View {
+  const { isLost, key } = lostMachines(nodes, nodeName, members);
+  const own = nodes.find((node) => keyOf(node) === nodeName);
+  const zone = own?.metadata.labels?.[zoneLabel] ?? '';
+  return { nodeName, zone, isLost, key: `${zone} ${key}` };
+}

@@ -1,0 +1,215 @@
+/**
+ * Translates a Service into elements of the sets and maps that `service-rules.ts` declares. Each address,
+ * protocol and port of a Service has numbered slots, called places. Each place maps to an endpoint. The
+ * kernel chooses a place for each connection. Pure.
+ */
+import type { Service, ServicePort } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
+import { contains, type Family, normalAddress, normalRange, type Range } from '../addresses.ts';
+import {
+  candidatesOf,
+  chooseAnywhere,
+  chooseLocal,
+  type Target,
+  type Viewpoint,
+} from './choose-endpoints.ts';
+
+/**
+ * Elements of sets and maps: the keys are `SET KEY`. For example, `endpoints 10.96.0.9 . tcp . 80 . 0` has
+ * the value `10.42.1.7 . 8080`. Elements of sets have the value ''.
+ */
+export type Elements = ReadonlyMap<string, string>;
+
+/** Up to this number of endpoints, each endpoint has exactly one place. */
+export const maxSinglePositions = 256;
+/**
+ * The number of places if a Service has more than `maxSinglePositions` endpoints. Each endpoint gets nearly
+ * the same number of places.
+ */
+export const sharedPositions = 4096;
+/**
+ * The first place number for clients outside of the cluster. These places are used if such clients may reach
+ * only endpoints on this node.
+ */
+export const firstOutsidePosition = 65_536;
+/**
+ * The first place number for session affinity. For each client, the kernel remembers one place from this
+ * range.
+ */
+const firstRememberedPlace = 2 ** 31;
+
+const defaultAffinitySeconds = 10_800;
+
+export function serviceElements(
+  service: Service,
+  slices: readonly EndpointSlice[],
+  family: Family,
+  view: Viewpoint,
+): Elements {
+  const { spec = {} } = service;
+  const addressType = family === 'ip' ? 'IPv4' : 'IPv6';
+  if (hasOptOutLabel(service)) {
+    const addresses = addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']);
+    return new Map(addresses.map((address) => [`handed-over ${address}`, '']));
+  }
+  if (!isForwarded(service)) return new Map();
+  if (spec.ipFamilies?.includes(addressType) === false) return new Map();
+  const own = slices.filter((slice) => slice.addressType === addressType && !hasOptOutLabel(slice));
+  return new Map((spec.ports ?? []).flatMap((port) => elementsOfPort(service, port, own, family, view)));
+}
+
+/** Whether nodes forward connections to this Service. */
+export function isForwarded(service: Service): boolean {
+  return (
+    service.spec?.type !== 'ExternalName' && service.spec?.clusterIP !== 'None' && !hasOptOutLabel(service)
+  );
+}
+
+/** The first label hands an object to another proxy, and the second says that it needs none. */
+function hasOptOutLabel({ metadata }: Service | EndpointSlice): boolean {
+  const labels = metadata?.labels ?? {};
+  return 'service.kubernetes.io/service-proxy-name' in labels || 'service.kubernetes.io/headless' in labels;
+}
+
+type Entry = readonly [element: string, value: string];
+
+function elementsOfPort(
+  service: Service,
+  { name, port, protocol = 'TCP', nodePort }: ServicePort,
+  slices: readonly EndpointSlice[],
+  family: Family,
+  view: Viewpoint,
+): readonly Entry[] {
+  const { spec = {} } = service;
+  const all = candidatesOf(slices, name ?? '', protocol, view);
+  const anywhere = chooseAnywhere(all, view.zone);
+  const local = chooseLocal(all);
+  const inside = spec.internalTrafficPolicy === 'Local' ? local : anywhere;
+  const outside = spec.externalTrafficPolicy === 'Local' ? local : null;
+  const affinitySeconds = affinityOf(service);
+  const shared = { affinitySeconds, hasEndpoints: anywhere.length > 0 };
+  const end = `${protocol.toLowerCase()} . ${port}`;
+  const keysOf = (addresses: readonly string[]) =>
+    addressesIn(family, addresses).map((address) => `${address} . ${end}`);
+  const balanced = loadBalancerAddresses(service);
+  const external = keysOf([...(spec.externalIPs ?? []), ...balanced]);
+  return [
+    ...addressesIn(family, spec.clusterIPs ?? [spec.clusterIP ?? '']).flatMap((address) =>
+      elementsOfKey('', `${address} . ${end}`, { ...shared, inside, outside: null }),
+    ),
+    ...external.flatMap((key) => elementsOfKey('', key, { ...shared, inside: anywhere, outside })),
+    ...keysOf(balanced).flatMap((key) => allowedSources(service, family, key)),
+    ...(nodePort
+      ? elementsOfKey('node-', `${protocol.toLowerCase()} . ${nodePort}`, {
+          ...shared,
+          inside: anywhere,
+          outside,
+        })
+      : []),
+    ...all
+      .filter(({ isLocal }) => isLocal)
+      .map(({ address }): Entry => [`local-pairs ${address} . ${address}`, '']),
+    ...(affinitySeconds === null
+      ? []
+      : all.map((target): Entry => {
+          const key = `${target.address} . ${protocol.toLowerCase()} . ${target.port}`;
+          return [`remembered-places ${key}`, String(rememberedPlace(target))];
+        })),
+  ];
+}
+
+interface Reached {
+  /** The endpoints for pods and for this node. */
+  readonly inside: readonly Target[];
+  /** The endpoints for all other clients. Null if they are the same as `inside`. */
+  readonly outside: readonly Target[] | null;
+  /** Whether any node has an endpoint that takes connections. If not, connections are refused. */
+  readonly hasEndpoints: boolean;
+  readonly affinitySeconds: number | null;
+}
+
+/** @param kind '' for keys with an address, and `node-` for node ports */
+function elementsOfKey(
+  kind: '' | 'node-',
+  key: string,
+  { inside, outside, hasEndpoints, affinitySeconds }: Reached,
+): readonly Entry[] {
+  if (!hasEndpoints) return [[`${kind}refused ${key}`, '']];
+  const place = ({ address, port }: Target, number: number): Entry => [
+    `${kind}endpoints ${key} . ${number}`,
+    `${address} . ${port}`,
+  ];
+  const fill = (targets: readonly Target[], first: number): readonly Entry[] =>
+    Array.from({ length: placesFor(targets.length) }, (_, index) =>
+      place(targets[index % targets.length] as Target, first + index),
+    );
+  const verdict = (targets: readonly Target[], chain: string): string =>
+    targets.length === 0 ? 'drop' : `goto ${chain}-${placesFor(targets.length)}`;
+  const remembered = affinitySeconds === null ? [] : [...inside, ...(outside ?? [])];
+  return [
+    [`${kind}services ${key}`, verdict(inside, 'any')],
+    ...fill(inside, 0),
+    ...(outside === null
+      ? []
+      : [
+          [`${kind}services-outside ${key}`, verdict(outside, 'outside')] as const,
+          ...fill(outside, firstOutsidePosition),
+        ]),
+    ...remembered.map((target) => place(target, rememberedPlace(target))),
+    ...(affinitySeconds === null
+      ? []
+      : [[`${kind}affinities ${key}`, `goto remember-${affinitySeconds}`] as const]),
+  ];
+}
+
+function placesFor(count: number): number {
+  return count <= maxSinglePositions ? count : sharedPositions;
+}
+
+/**
+ * Returns the endpoint's place for session affinity, which depends only on the endpoint's address and port.
+ * If two endpoints of a Service get the same place, clients of the first endpoint continue with the second.
+ */
+function rememberedPlace({ address, port }: Target): number {
+  let hash = 0x811c9dc5;
+  for (const character of `${address} ${port}`)
+    hash = Math.imul(hash ^ (character.codePointAt(0) as number), 0x01000193) >>> 0;
+  return firstRememberedPlace + (hash >>> 1);
+}
+
+function affinityOf({ spec }: Service): number | null {
+  if (spec?.sessionAffinity !== 'ClientIP') return null;
+  return spec.sessionAffinityConfig?.clientIP?.timeoutSeconds ?? defaultAffinitySeconds;
+}
+
+/** Returns the addresses of load balancers that pass packets on without changing their destination. */
+function loadBalancerAddresses({ status }: Service): readonly string[] {
+  return (status?.loadBalancer?.ingress ?? [])
+    .filter(({ ipMode }) => ipMode !== 'Proxy')
+    .map(({ ip }) => ip ?? '');
+}
+
+function addressesIn(family: Family, texts: readonly string[]): readonly string[] {
+  const addresses = texts.map(normalAddress).filter((address) => address?.family === family);
+  return [...new Set(addresses.map((address) => address?.text ?? ''))];
+}
+
+/** Allows only clients in `loadBalancerSourceRanges`. Packets from other clients are dropped. */
+function allowedSources({ spec }: Service, family: Family, key: string): readonly Entry[] {
+  const texts = spec?.loadBalancerSourceRanges ?? [];
+  if (texts.length === 0) return [];
+  const ranges = texts
+    .map((text) => normalRange(text.trim()))
+    .filter((range): range is Range => range?.family === family);
+  // Leave out ranges that are inside of others, because the kernel refuses ranges that overlap.
+  const widest = ranges.filter(
+    (range, index) =>
+      !ranges.some(
+        (other, at) => at !== index && contains(other, range) && (at < index || !contains(range, other)),
+      ),
+  );
+  return [
+    [`restricted ${key}`, ''],
+    ...widest.map(({ text, length }): Entry => [`allowed-sources ${key} . ${text}/${length}`, '']),
+  ];
+}

@@ -1,0 +1,215 @@
+/**
+ * The rules for Services, as text for `nft`. They never change while the node runs: Services and endpoints
+ * are only elements of sets and maps. So the cost of a connection does not depend on the number of Services.
+ * Pure.
+ *
+ * A rule chooses a place (`service-elements.ts`) and stores its number in the packet's mark, where the next
+ * rule reads it. The mark is 0 again before other rules see the packet.
+ */
+
+import { podLinkElements } from '../../../base/cluster-network.ts';
+import type { Family } from '../addresses.ts';
+import { type DnsAddresses, dnsRules } from './dns-rules.ts';
+import { firstOutsidePosition, maxSinglePositions, sharedPositions } from './service-elements.ts';
+
+export interface ServiceFacts {
+  readonly family: Family;
+  /** This node's address as its pods see it. */
+  readonly nodeAddress: string;
+  /** How pods reach the DNS server of their own node. Null if this family has none. */
+  readonly dns: DnsAddresses | null;
+  /** The interface that leads to the pods of other nodes. */
+  readonly tunnel: string;
+}
+
+export const table = 'trivet-services';
+
+/** The sets and maps that the agent fills. */
+const sets = [
+  'pod-ranges',
+  'service-ranges',
+  'handed-over',
+  'local-pairs',
+  'refused',
+  'node-refused',
+  'restricted',
+  'allowed-sources',
+  'dns-with-backup',
+];
+const maps = [
+  'links',
+  'dns-backups',
+  'services',
+  'services-outside',
+  'endpoints',
+  'affinities',
+  'node-services',
+  'node-services-outside',
+  'node-endpoints',
+  'node-affinities',
+  'remembered-places',
+];
+
+/**
+ * Returns text that writes the whole table again, without elements. Only the map `clients` keeps its
+ * elements, for session affinity. `nft` refuses the text if another version of Trivet has declared the table
+ * differently. In that case, the caller must delete the table first.
+ */
+export function serviceRules(facts: ServiceFacts): string {
+  const { family } = facts;
+  return [
+    declarations(family),
+    `flush table ${family} ${table}`,
+    ...sets.map((name) => `flush set ${family} ${table} ${name}`),
+    ...maps.map((name) => `flush map ${family} ${table} ${name}`),
+    rules(facts),
+  ].join('\n');
+}
+
+export function deletion(family: Family): string {
+  return `table ${family} ${table}\ndelete table ${family} ${table}\n`;
+}
+
+/** Returns a rule that ignores the probes of other nodes, until the table is written again. */
+export function silence(
+  { family, nodeAddress }: Pick<ServiceFacts, 'family' | 'nodeAddress'>,
+  port: number,
+): string {
+  return `add rule ${family} ${table} sources ${family} daddr ${nodeAddress} tcp dport ${port} drop\n`;
+}
+
+/** Returns a chain that remembers each client's endpoint for the given number of seconds. */
+export function rememberingChain(family: Family, seconds: number): string {
+  const client = `ct original ${family} saddr . ct original ${family} daddr`;
+  return `table ${family} ${table} {
+  chain remember-${seconds} {
+    meta mark set ${family} daddr . meta l4proto . th dport map @remembered-places
+    update @clients { ${client} . meta l4proto . ct original proto-dst timeout ${seconds}s : meta mark }
+    meta mark set 0
+  }
+}
+`;
+}
+
+function declarations(family: Family): string {
+  const address = family === 'ip' ? 'ipv4_addr' : 'ipv6_addr';
+  const service = `${address} . inet_proto . inet_service`;
+  const nodePort = 'inet_proto . inet_service';
+  return `table ${family} ${table} {
+  set pod-ranges { type ${address}; flags interval; }
+  set service-ranges { type ${address}; flags interval; }
+  set handed-over { type ${address}; }
+  set local-pairs { type ${address} . ${address}; }
+  map links { type ifname : ${address}; }
+  map services { type ${service} : verdict; }
+  map services-outside { type ${service} : verdict; }
+  map endpoints { type ${service} . mark : ${address} . inet_service; }
+  map affinities { type ${service} : verdict; }
+  map node-services { type ${nodePort} : verdict; }
+  map node-services-outside { type ${nodePort} : verdict; }
+  map node-endpoints { type ${nodePort} . mark : ${address} . inet_service; }
+  map node-affinities { type ${nodePort} : verdict; }
+  map remembered-places { type ${service} : mark; }
+  map clients { type ${address} . ${service} : mark; flags dynamic, timeout; size 262144; }
+  set refused { type ${service}; }
+  set node-refused { type ${nodePort}; }
+  set restricted { type ${service}; }
+  set allowed-sources { type ${service} . ${address}; flags interval; }
+  set dns-alive { type ${address}; flags dynamic, timeout; size 64; }
+  set dns-with-backup { type ${address}; }
+  map dns-backups { type ${address} : ${address} . inet_service; }
+  chain untracked-in { type filter hook prerouting priority raw; }
+  chain untracked-out { type route hook output priority raw; }
+  chain sources { type filter hook prerouting priority -110; }
+  chain incoming { type nat hook prerouting priority dstnat; }
+  chain outgoing { type nat hook output priority dstnat; }
+  chain incoming-done { type filter hook prerouting priority -99; }
+  chain outgoing-done { type filter hook output priority -99; }
+  chain leaving { type nat hook postrouting priority srcnat; }
+}`;
+}
+
+function rules(facts: ServiceFacts): string {
+  const { family, nodeAddress, tunnel } = facts;
+  const service = `${family} daddr . meta l4proto . th dport`;
+  const loopback = family === 'ip' ? '127.0.0.0/8' : '::1';
+  const isNodePort = `fib daddr type local ${family} daddr != ${loopback}`;
+  const isOutside = `${family} saddr != @pod-ranges`;
+  // Matches packets that have ports. `nft` requires this condition for the translation of a port.
+  const ported = 'meta l4proto { tcp, udp, sctp }';
+  const dns = dnsRules(facts.dns, nodeAddress, tunnel);
+  return `table ${family} ${table} {
+  chain translate {
+    ${ported} dnat ${family} to ${service} . meta mark map @endpoints
+    ${ported} dnat ${family} to meta l4proto . th dport . meta mark map @node-endpoints
+  }
+${places().join('\n')}
+  chain incoming {
+${dns.translated}
+    meta mark set ${family} saddr . ${service} map @clients jump translate
+    ${isOutside} ${service} vmap @services-outside
+    ${service} vmap @services
+    ${isNodePort} ${isOutside} meta l4proto . th dport vmap @node-services-outside
+    ${isNodePort} meta l4proto . th dport vmap @node-services
+  }
+  chain outgoing {
+${dns.translated}
+    meta mark set ${family} saddr . ${service} map @clients jump translate
+    ${service} vmap @services
+    ${isNodePort} meta l4proto . th dport vmap @node-services
+  }
+  chain sources {
+    iifname != { "lo", ${podLinkElements}, "${tunnel}" } ${family} saddr @pod-ranges drop
+    ct state new ${service} @restricted ${service} . ${family} saddr != @allowed-sources drop
+  }
+  chain translated {
+    meta mark set 0
+    ct original ${family} daddr . meta l4proto . ct original proto-dst vmap @affinities
+    meta l4proto . ct original proto-dst vmap @node-affinities
+  }
+  chain refuse {
+    meta l4proto tcp reject with tcp reset
+    reject
+  }
+  chain done {
+    ct status dnat goto translated
+    ${service} @refused goto refuse
+    ${isNodePort} meta l4proto . th dport @node-refused goto refuse
+    ${family} daddr @service-ranges ${family} daddr != @handed-over fib daddr type != local goto refuse
+  }
+  chain incoming-done {
+    ct state new jump done
+  }
+  chain outgoing-done {
+    ct state new jump done
+  }
+  chain own-address {
+    snat ${family} to oifname map @links
+    masquerade
+  }
+  chain leaving {
+    ct status dnat ${family} saddr . ${family} daddr @local-pairs snat to ${nodeAddress}
+    oifname "${tunnel}" ${isOutside} snat to ${nodeAddress}
+    oifname { "lo", ${podLinkElements}, "${tunnel}" } return
+    ct status dnat ${isOutside} goto own-address
+    ${family} saddr @pod-ranges ${family} daddr != @pod-ranges goto own-address
+  }
+  chain untracked-in {
+    iifname { ${podLinkElements} } fib saddr . iif oif missing drop
+${dns.incoming}
+  }
+  chain untracked-out {
+${dns.outgoing}
+  }
+}
+`;
+}
+
+/** Returns the chains that choose a place at random: two chains for each number of places. */
+function places(): readonly string[] {
+  const counts = [...Array.from({ length: maxSinglePositions }, (_, index) => index + 1), sharedPositions];
+  return counts.flatMap((count) => [
+    `  chain any-${count} { meta mark set numgen random mod ${count} goto translate; }`,
+    `  chain outside-${count} { meta mark set numgen random mod ${count} offset ${firstOutsidePosition} goto translate; }`,
+  ]);
+}

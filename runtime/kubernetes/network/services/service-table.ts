@@ -1,0 +1,82 @@
+/**
+ * Keeps the kernel's rules and elements for one address family. The first write contains everything. Later
+ * writes contain only changes.
+ */
+import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
+import type { Viewpoint } from './choose-endpoints.ts';
+import { ElementTable } from './element-table.ts';
+import { changesText } from './element-text.ts';
+import { type Elements, serviceElements } from './service-elements.ts';
+import { deletion, type ServiceFacts, serviceRules } from './service-rules.ts';
+import { type Frontends, frontendsOf, planCleanup, type UdpRoute, udpRoutesOf } from './udp-routes.ts';
+
+export interface ServiceTable {
+  /**
+   * Replaces all elements of an owner: a Service, or another source of elements such as the list of nodes.
+   */
+  readonly put: (owner: string, elements: Elements) => void;
+  /** @param service null if it was deleted */
+  readonly putService: (
+    key: string,
+    service: Service | null,
+    slices: readonly EndpointSlice[],
+    view: Viewpoint,
+  ) => void;
+  /**
+   * Calls `forget` with the UDP frontends whose connections may be stale. The first call lists all of them,
+   * because senders may have begun before the rules existed. If `forget` rejects, the next call repeats them.
+   */
+  readonly forgetStale: (
+    nodeAddresses: readonly string[],
+    forget: (input: string) => Promise<void>,
+  ) => Promise<void>;
+  /** Brings the kernel up to date. After a failure, the next call writes everything. */
+  readonly write: (run: (text: string) => Promise<void>) => Promise<void>;
+}
+
+export function openServiceTable(facts: ServiceFacts): ServiceTable {
+  const { family } = facts;
+  const elements = new ElementTable();
+  const udpRoutes = new Map<string, readonly UdpRoute[]>();
+  let cleaned: Frontends = new Map();
+  let isWritten = false;
+  let chains = new Set<number>();
+  const writeAll = async (run: (text: string) => Promise<void>): Promise<void> => {
+    chains = new Set();
+    // Another program may have removed the rules for a while. No connection is known to be correct then.
+    cleaned = new Map([...cleaned.keys()].map((frontend) => [frontend, new Set(['unknown'])]));
+    const all = changesText(family, { removed: [], added: elements.takeAll() }, chains);
+    const text = `${serviceRules(facts)}${all}`;
+    // Keep the table if possible, because it remembers the endpoints of clients. If another version of Trivet
+    // has declared the table differently, `nft` fails. Then delete the table first.
+    await run(text).catch(() => run(`${deletion(family)}${text}`));
+  };
+  const put: ServiceTable['put'] = (owner, wanted) => {
+    elements.put(owner, wanted);
+    const routes = udpRoutesOf(wanted);
+    if (routes.length === 0) udpRoutes.delete(owner);
+    else udpRoutes.set(owner, routes);
+  };
+  return {
+    put,
+    putService: (key, service, slices, view) =>
+      put(key, service === null ? new Map() : serviceElements(service, slices, family, view)),
+    forgetStale: async (nodeAddresses, forget) => {
+      const frontends = frontendsOf([...udpRoutes.values()].flat(), nodeAddresses);
+      const input = planCleanup(cleaned, frontends);
+      if (input !== '') await forget(input);
+      cleaned = frontends;
+    },
+    write: async (run) => {
+      const isFirst = !isWritten;
+      isWritten = false;
+      if (isFirst) await writeAll(run);
+      else {
+        const text = changesText(family, elements.takeChanges(), chains);
+        if (text !== '') await run(text);
+      }
+      isWritten = true;
+    },
+  };
+}

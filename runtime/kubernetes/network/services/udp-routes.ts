@@ -1,0 +1,63 @@
+/**
+ * Plans which UDP connections the kernel must forget. The rules see only the first packet of a connection, so
+ * a sender with a fixed port would never follow a change. A frontend is an address and port to which clients
+ * send. Pure.
+ */
+import type { NetworkInterfaceInfo } from 'node:os';
+import { isClusterLink } from '../../../base/cluster-network.ts';
+import { type Family, isLoopback, normalAddress } from '../addresses.ts';
+import type { Elements } from './service-elements.ts';
+
+export interface UdpRoute {
+  /** Null for all addresses of the node. */
+  readonly address: string | null;
+  readonly port: string;
+  /** `ADDRESS PORT` */
+  readonly endpoint: string;
+}
+
+/** The endpoints of each frontend. Both are written as `ADDRESS PORT`. */
+export type Frontends = ReadonlyMap<string, ReadonlySet<string>>;
+
+const udpEndpoint = /^(?:node-endpoints|endpoints (\S+) \.) udp \. (\d+) /;
+
+export function udpRoutesOf(elements: Elements): readonly UdpRoute[] {
+  return [...elements].flatMap(([element, value]) => {
+    const [, address = null, port] = udpEndpoint.exec(element) ?? [];
+    return port === undefined ? [] : [{ address, port, endpoint: value.replace(' . ', ' ') }];
+  });
+}
+
+/** Returns the machine's addresses at which node ports and host ports answer. */
+export function nodePortAddresses(
+  family: Family,
+  interfaces: NodeJS.Dict<readonly NetworkInterfaceInfo[]>,
+): readonly string[] {
+  return Object.entries(interfaces)
+    .flatMap(([link, addresses = []]) => (isClusterLink(link) ? [] : addresses))
+    .filter(({ address }) => !isLoopback(address))
+    .map(({ address }) => normalAddress(address))
+    .flatMap((address) => (address?.family === family ? [address.text] : []));
+}
+
+export function frontendsOf(routes: readonly UdpRoute[], nodeAddresses: readonly string[]): Frontends {
+  const frontends = new Map<string, Set<string>>();
+  for (const { address, port, endpoint } of routes) {
+    for (const host of address === null ? nodeAddresses : [address]) {
+      const key = `${host} ${port}`;
+      frontends.set(key, (frontends.get(key) ?? new Set<string>()).add(endpoint));
+    }
+  }
+  return frontends;
+}
+
+/** Returns the input of `forgetStaleConnections` for the frontends that are new or have lost an endpoint. */
+export function planCleanup(before: Frontends, now: Frontends): string {
+  const removed = [...before.keys()].filter((frontend) => !now.has(frontend));
+  const changed = [...now].flatMap(([frontend, endpoints]) => {
+    const earlier = before.get(frontend);
+    const keepsAll = earlier !== undefined && [...earlier].every((endpoint) => endpoints.has(endpoint));
+    return keepsAll ? [] : [...endpoints].map((endpoint) => `${frontend} ${endpoint}`);
+  });
+  return [...removed, ...changed].join('\n');
+}

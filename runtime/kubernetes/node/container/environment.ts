@@ -1,0 +1,114 @@
+/**
+ * The environment variables of a container: first the variables for Services, then `envFrom`, then `env`. A
+ * later variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
+ */
+import type {
+  ConfigMap,
+  Container,
+  EnvVar,
+  Pod,
+  Secret,
+  Service,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import { ConfigError } from './config-error.ts';
+import { fieldValue, type PodContext, resourceValue } from './downward-api.ts';
+import { expand } from './expansion.ts';
+import { serviceVariables } from './service-variables.ts';
+
+/** The objects from which the values of variables are read. */
+export interface PodSources {
+  configMap(name: string): ConfigMap | null;
+  secret(name: string): Secret | null;
+  /** The services of the pod's namespace, and `default/kubernetes`. */
+  readonly services: readonly Service[];
+}
+
+export function environmentOf(
+  pod: Pod,
+  container: Container,
+  sources: PodSources,
+  around: PodContext,
+): ReadonlyMap<string, string> {
+  const links = serviceVariables(
+    sources.services,
+    pod.metadata?.namespace ?? '',
+    pod.spec?.enableServiceLinks ?? true,
+  );
+  const result = new Map(links);
+  for (const { prefix = '', configMapRef, secretRef } of container.envFrom ?? []) {
+    const values =
+      configMapRef !== undefined
+        ? textsOfConfigMap(sources, configMapRef.name ?? '', configMapRef.optional)
+        : textsOfSecret(sources, secretRef?.name ?? '', secretRef?.optional);
+    for (const [key, value] of values ?? []) if (isName(prefix + key)) result.set(prefix + key, value);
+  }
+  for (const variable of container.env ?? []) {
+    const value = valueOfVariable(pod, container, variable, sources, around, result);
+    if (value !== null) result.set(variable.name, value);
+  }
+  return result;
+}
+
+/**
+ * Returns whether a variable can have this name. Like upstream, `envFrom` leaves out keys that are not valid
+ * names.
+ */
+function isName(text: string): boolean {
+  return /^[\x20-\x3c\x3e-\x7e]+$/.test(text);
+}
+
+/**
+ * Returns null if an optional object or key is missing. In that case, an earlier variable with this name
+ * keeps its value.
+ */
+function valueOfVariable(
+  pod: Pod,
+  container: Container,
+  { value = '', valueFrom }: EnvVar,
+  sources: PodSources,
+  around: PodContext,
+  earlier: ReadonlyMap<string, string>,
+): string | null {
+  if (valueFrom === undefined) return expand(value, earlier);
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
+  if (fieldRef !== undefined) return fieldValue(pod, fieldRef.fieldPath, around);
+  if (resourceFieldRef !== undefined) {
+    const { containerName = container.name } = resourceFieldRef;
+    const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
+    return resourceValue(
+      all.find(({ name }) => name === containerName) ?? container,
+      resourceFieldRef,
+      around,
+    );
+  }
+  const of = configMapKeyRef ?? secretKeyRef;
+  const { name = '', key = '', optional } = of ?? {};
+  const texts =
+    configMapKeyRef !== undefined
+      ? textsOfConfigMap(sources, name, optional)
+      : textsOfSecret(sources, name, optional);
+  const found = texts?.get(key);
+  if (found !== undefined) return found;
+  if (optional === true) return null;
+  const kind = configMapKeyRef === undefined ? 'Secret' : 'ConfigMap';
+  throw new ConfigError(`couldn't find key ${key} in ${kind} ${pod.metadata?.namespace ?? ''}/${name}`);
+}
+
+type Texts = ReadonlyMap<string, string>;
+
+function textsOfConfigMap({ configMap }: PodSources, name: string, optional = false): Texts | null {
+  const found = configMap(name);
+  if (found !== null) return new Map(Object.entries(found.data ?? {}));
+  if (optional) return null;
+  throw new ConfigError(`configmap "${name}" not found`);
+}
+
+function textsOfSecret({ secret }: PodSources, name: string, optional = false): Texts | null {
+  const found = secret(name);
+  if (found !== null) {
+    const decode = (text: string): string => Buffer.from(text, 'base64').toString('utf8');
+    return new Map(Object.entries(found.data ?? {}).map(([key, text]) => [key, decode(text)]));
+  }
+  if (optional) return null;
+  throw new ConfigError(`secret "${name}" not found`);
+}

@@ -1,0 +1,111 @@
+/**
+ * Reads the preloaded container images, which are stored unpacked in the root file system. The build of the
+ * root file system writes a directory for each image, with these entries:
+ * - `rootfs/` has the image's files.
+ * - `config.json` and `manifest.json` are the documents of an OCI image with one layer.
+ * - `image.json` has the image's name and all digests:
+ *   `{ format: 1, reference, digest, configDigest, diffId }`.
+ */
+import { createHash } from 'node:crypto';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { messageOf } from '../../../base/message-of.ts';
+
+export interface RootImage {
+  /** The complete name, with registry and tag. */
+  readonly name: string;
+  /** The directory with the image's files. */
+  readonly directory: string;
+  /** The digest of the files as a tar archive. */
+  readonly layer: string;
+  readonly config: ImageDocument;
+  readonly manifest: ImageDocument;
+}
+
+export interface ImageDocument {
+  readonly digest: string;
+  readonly bytes: Uint8Array;
+}
+
+export interface RootImages {
+  /** Sorted by the names of their directories. */
+  readonly images: readonly RootImage[];
+  /** One sentence for each image that cannot be used. */
+  readonly problems: readonly string[];
+}
+
+const supportedFormat = 1;
+/** A name with a registry and a tag. Without a registry, containerd would use Docker's. */
+const completeName = /^[^/\s]+\/\S+:[^/\s]+$/;
+const digestPattern = /^sha256:[0-9a-f]{64}$/;
+
+/** @param directory for example `/usr/lib/trivet/images`. If it does not exist, there are no images. */
+export function readRootImages(directory: string): RootImages {
+  const images: RootImage[] = [];
+  const problems: string[] = [];
+  for (const entry of entriesOf(directory)) {
+    const place = path.join(directory, entry);
+    try {
+      const image = readImage(place);
+      const other = images.find(({ name }) => name === image.name);
+      if (other)
+        throw new Error(`"reference" is already used by ${path.dirname(other.directory)}: choose another`);
+      images.push(image);
+    } catch (error) {
+      problems.push(`${path.join(place, 'image.json')}: ${messageOf(error)}`);
+    }
+  }
+  return { images, problems };
+}
+
+function entriesOf(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).sort();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    throw error;
+  }
+}
+
+function readImage(place: string): RootImage {
+  const description: unknown = JSON.parse(readFileSync(path.join(place, 'image.json'), 'utf8'));
+  if (typeof description !== 'object' || description === null) throw new Error('must be a JSON object');
+  const fields = description as Readonly<Record<string, unknown>>;
+  if (fields.format !== supportedFormat) throw new Error(`"format" must be ${supportedFormat}`);
+  const name = textOf(
+    fields,
+    'reference',
+    completeName,
+    'a name with registry and tag, like trivet.local/pause:1',
+  );
+  const digestOf = (field: string): string =>
+    textOf(fields, field, digestPattern, '"sha256:" and 64 hexadecimal digits');
+  const directory = path.join(place, 'rootfs');
+  if (!statSync(directory, { throwIfNoEntry: false })?.isDirectory()) {
+    throw new Error(`the directory ${directory} with the image's files is missing`);
+  }
+  return {
+    name,
+    directory,
+    layer: digestOf('diffId'),
+    config: readDocument(path.join(place, 'config.json'), digestOf('configDigest')),
+    manifest: readDocument(path.join(place, 'manifest.json'), digestOf('digest')),
+  };
+}
+
+function textOf(
+  fields: Readonly<Record<string, unknown>>,
+  field: string,
+  pattern: RegExp,
+  expected: string,
+): string {
+  const value = fields[field];
+  if (typeof value === 'string' && pattern.test(value)) return value;
+  throw new Error(`"${field}" must be ${expected}`);
+}
+
+function readDocument(file: string, digest: string): ImageDocument {
+  const bytes = readFileSync(file);
+  if (`sha256:${createHash('sha256').update(bytes).digest('hex')}` === digest) return { digest, bytes };
+  throw new Error(`${file} does not have the digest ${digest}: build the image again`);
+}

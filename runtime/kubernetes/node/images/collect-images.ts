@@ -1,0 +1,71 @@
+/** When the disk is nearly full, removes images that no container uses. */
+
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import type { MachineState } from '../pressure/machine-state.ts';
+import { chooseUnused } from './choose-unused.ts';
+import { plentifulDiskBytes } from './plentiful-disk.ts';
+
+export interface ImageCollectorOptions {
+  readonly engine: CriClient;
+  readonly readState: () => MachineState;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+const intervalMilliseconds = 300_000;
+/** If more than `highShare` of the disk is in use, images are removed until `lowShare` is reached. */
+const highShare = 0.85;
+const lowShare = 0.8;
+
+export class ImageCollector {
+  readonly #options: ImageCollectorOptions;
+  /** The time at which each image was last seen in use, or first seen at all, by image ID. */
+  readonly #lastUsedMilliseconds = new Map<string, number>();
+
+  constructor(options: ImageCollectorOptions) {
+    this.#options = options;
+  }
+
+  /** Resolves when the signal is aborted. */
+  async run(): Promise<void> {
+    const { clock, log, signal } = this.#options;
+    while (!signal.aborted) {
+      await this.collect().catch((error: unknown) =>
+        log.debug({ error: messageOf(error) }, 'unused images could not be removed'),
+      );
+      await pause(clock, intervalMilliseconds, signal);
+    }
+  }
+
+  /** @throws CriError */
+  async collect(): Promise<void> {
+    const { engine, readState, clock, log } = this.#options;
+    const { images } = await engine.listImages({});
+    const { containers } = await engine.listContainers({});
+    const used = new Set(
+      containers.flatMap(({ imageRef, imageId, image }) => [imageRef, imageId, image?.image]),
+    );
+    const nowMilliseconds = clock.now();
+    const known = images.map(({ id, repoTags, repoDigests, size, pinned }) => {
+      const isUsed = [id, ...repoTags, ...repoDigests].some((name) => used.has(name));
+      const lastUsedMilliseconds = isUsed
+        ? nowMilliseconds
+        : (this.#lastUsedMilliseconds.get(id) ?? nowMilliseconds);
+      return { id, bytes: size, isPinned: pinned, isUsed, lastUsedMilliseconds, name: repoTags[0] ?? id };
+    });
+    this.#lastUsedMilliseconds.clear();
+    for (const { id, lastUsedMilliseconds } of known)
+      this.#lastUsedMilliseconds.set(id, lastUsedMilliseconds);
+    const { usedDisk, diskBytes } = readState();
+    if (usedDisk < highShare || (1 - usedDisk) * diskBytes >= plentifulDiskBytes) return;
+    for (const { id } of chooseUnused(known, (usedDisk - lowShare) * diskBytes, nowMilliseconds)) {
+      await engine.removeImage({ image: { image: id } });
+      const name = known.find((one) => one.id === id)?.name;
+      log.info({ image: name }, 'an unused image was removed, because the disk is nearly full');
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** Opens the informers of the node agent and its network, all through the local copy. */
+
+import type { Clock } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Informer } from '../../client/machinery/informer.ts';
+import { type Informers, openInformers } from '../../client/machinery/informers.ts';
+import { type ResourceName, resources } from '../../client/object-ref.ts';
+import type { NodeClients } from '../node-clients.ts';
+import { podsOfNode, type RunPodsOptions } from '../run-pods.ts';
+import { completeCopy } from './complete-copy.ts';
+import type { LocalCopy } from './local-copy.ts';
+import { followOwnEndpoints } from './own-endpoints.ts';
+import type { Quorum } from './quorum.ts';
+import { reserveAddresses } from './reserve-addresses.ts';
+
+export interface FollowObjectsOptions {
+  readonly nodeName: string;
+  readonly clients: Omit<NodeClients, 'volumes'>;
+  readonly copy: LocalCopy;
+  readonly quorum: Quorum;
+  /** The directory in which the network plugin records the addresses of pods. */
+  readonly addressDirectory: string;
+  readonly hostAddresses: () => readonly string[];
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+export interface NodeObjects {
+  readonly forPods: Pick<RunPodsOptions, 'pods' | 'services' | 'endpointSlices' | 'copy' | 'onObserved'>;
+  /** Every resource that the network asks for becomes a part of the copy. */
+  readonly forNetwork: { readonly pods: Informer; readonly informers: Informers };
+}
+
+export function followObjects(options: FollowObjectsOptions): NodeObjects {
+  const { nodeName, clients, copy, clock, log, signal } = options;
+  const context = { clock, random: Math.random, log, signal };
+  const ofCluster = openInformers({ ...context, client: clients.reader });
+  const open = new Map<string, Informer>();
+  const of = (name: ResourceName): Informer => {
+    const informer = open.get(name.resource) ?? copy.follow(name.resource, ofCluster.of(name));
+    open.set(name.resource, informer);
+    return informer;
+  };
+  const pods = copy.follow('pods', podsOfNode(openInformers({ ...context, client: clients.api }), nodeName));
+  const services = of(resources.services);
+  const slices = of(resources.endpointSlices);
+  const own = followOwnEndpoints({ ...options, pods, services, slices });
+  open.set(resources.endpointSlices.resource, own.slices);
+  completeCopy({ ...context, copy, pods, api: clients.master });
+  pods.synced
+    .then(() => reserveAddresses(options.addressDirectory, pods.lister.all() as readonly Pod[]))
+    .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'pods may get new addresses'));
+  return {
+    forPods: { pods, services, endpointSlices: slices, copy, onObserved: own.observe },
+    forNetwork: { pods: own.pods, informers: { of } },
+  };
+}

@@ -1,0 +1,121 @@
+/**
+ * The node's copy of what its pods need. It records what the node reads from the API, and answers in place
+ * of the API while there is no quorum. `keep-copy.ts` writes it to disk.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import type { Informer } from '../../client/machinery/informer.ts';
+import type { ObjectRef } from '../../client/object-ref.ts';
+import { isOutage } from '../status/status-writer.ts';
+import { informerView } from './informer-view.ts';
+import { podResources, type Records, recordKey, recordOf, resourceOf, unneededKeys } from './records.ts';
+
+export class LocalCopy {
+  readonly #records: Map<string, unknown>;
+  readonly #listeners: (() => void)[] = [];
+  readonly #use = Promise.withResolvers<void>();
+  readonly #confirmation = Promise.withResolvers<void>();
+  #state: 'waiting' | 'inUse' | 'confirmed' = 'waiting';
+
+  /** @param saved the records of the agent's last run */
+  constructor(saved: Records = new Map()) {
+    this.#records = new Map(saved);
+  }
+
+  get records(): Records {
+    return this.#records;
+  }
+
+  /**
+   * Where the node's list of pods comes from. `waiting`: there is none yet. `inUse`: from the saved records,
+   * so it may be outdated and incomplete. `confirmed`: from the API.
+   */
+  get state(): 'waiting' | 'inUse' | 'confirmed' {
+    return this.#state;
+  }
+
+  /** Resolves when the API has listed the node's pods. */
+  get confirmed(): Promise<void> {
+    return this.#confirmation.promise;
+  }
+
+  /** Stops waiting for the API: each informer shows its saved objects until its first list arrives. */
+  use(): void {
+    if (this.#state === 'waiting') this.#state = 'inUse';
+    this.#use.resolve();
+  }
+
+  /** Calls the listener after each change of a record. */
+  listen(listener: () => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** @param value undefined removes the record */
+  put(key: string, value: unknown): void {
+    if (this.#records.get(key) === value) return;
+    if (value === undefined) this.#records.delete(key);
+    else this.#records.set(key, value);
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** @throws ApiError that counts as an outage, if the copy lacks the record */
+  read(key: string): unknown {
+    if (this.#records.has(key)) return this.#records.get(key);
+    throw new ApiError('ServiceUnavailable', `the API does not answer, and this node has no copy of ${key}`);
+  }
+
+  /** Forgets the records that no pod of this node needs. */
+  prune(): void {
+    for (const key of unneededKeys(this.#records)) this.#records.delete(key);
+  }
+
+  /** Records all objects of an informer. Returns the informer that the node must use in its place. */
+  follow(resource: string, source: Informer): Informer {
+    const view = informerView(source);
+    const saved = () => [...this.#records].filter(([key]) => resourceOf(key) === resource);
+    void this.#use.promise.then(() => {
+      if (!source.hasSynced()) view.show(saved().map(([, object]) => object as ApiObject));
+    });
+    void source.synced.then(() => {
+      for (const [key] of saved()) this.put(key, undefined);
+      source.listen(({ old, next }) => {
+        const { metadata } = (next ?? old) as ApiObject;
+        this.put(recordKey(resource, metadata), (next && recordOf(resource, next)) ?? undefined);
+      });
+      view.show(null);
+      if (resource !== 'pods') return;
+      this.#state = 'confirmed';
+      this.#confirmation.resolve();
+    });
+    return view;
+  }
+
+  /** Returns a client that records the objects which it reads for pods. */
+  recording(client: ApiClient): ApiClient {
+    const record = <T extends ApiObject | null>(ref: ObjectRef, object: T): T => {
+      const { resource } = ref;
+      if (podResources.has(resource))
+        this.put(recordKey(resource, ref), object && recordOf(resource, object));
+      return object;
+    };
+    return {
+      ...client,
+      get: async (ref) => record(ref, await client.get(ref)),
+      find: async (ref) => record(ref, await client.find(ref)),
+    };
+  }
+
+  /** Returns a client that reads objects from the copy if the API is unavailable. */
+  withFallback(client: ApiClient): ApiClient {
+    const saved = (ref: ObjectRef, error: unknown): ApiObject | null => {
+      if (!isOutage(error) || this.#state === 'waiting') throw error;
+      return this.read(recordKey(ref.resource, ref)) as ApiObject | null;
+    };
+    return {
+      ...client,
+      get: (ref) => client.get(ref).catch((error) => saved(ref, error) ?? Promise.reject(error)),
+      find: (ref) => client.find(ref).catch((error) => saved(ref, error)),
+    };
+  }
+}

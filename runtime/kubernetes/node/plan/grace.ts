@@ -1,0 +1,19 @@
+/** Decides how long a container may take to end before it is killed. Pure. */
+import type { Container } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ObservedPod } from './observed.ts';
+import type { EndAction } from './plan-end.ts';
+
+const defaultSeconds = 30;
+
+export function graceSecondsOf(
+  { pod: { metadata, spec }, probes, end }: ObservedPod,
+  container: Container | null,
+  { containerId, cause }: Extract<EndAction, { readonly kind: 'endContainer' }>,
+): number {
+  const ofDeletion = cause === 'podEnds' ? metadata?.deletionGracePeriodSeconds : undefined;
+  if (cause === 'podEnds' && end?.graceSeconds != null) return end.graceSeconds;
+  const { livenessProbe, startupProbe } = container ?? {};
+  const probe = probes.get(containerId)?.started === false ? startupProbe : livenessProbe;
+  const ofProbe = cause === 'probeFailed' ? probe?.terminationGracePeriodSeconds : undefined;
+  return Number(ofDeletion ?? ofProbe ?? spec?.terminationGracePeriodSeconds ?? defaultSeconds);
+}

@@ -1,0 +1,39 @@
+/**
+ * Renews the tokens of pods early: when the clock is set, and when the cluster drops the key that signed
+ * them.
+ */
+
+import { type Clock, pause } from '../../../base/clock.ts';
+import { readToken } from '../../apiserver/authentication/jwt.ts';
+import { followClockSteps } from '../../client/machinery/clock-steps.ts';
+import type { PodTokens } from './read-sources.ts';
+
+export interface ExpireTokensOptions {
+  readonly tokens: PodTokens;
+  /** The IDs of the keys whose tokens the API accepts. Default: keys never change. */
+  readonly keyIds?: (() => readonly string[]) | undefined;
+  /** Called with the UID of a pod that needs a new token. */
+  readonly onChange: (uid: string) => void;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+const everyMilliseconds = 5_000;
+
+/** Resolves when `signal` is aborted. */
+export async function expireTokens({
+  tokens,
+  keyIds,
+  onChange,
+  clock,
+  signal,
+}: ExpireTokensOptions): Promise<void> {
+  const expire = (matches: (token: string) => boolean): void => {
+    for (const uid of tokens.expire(matches)) onChange(uid);
+  };
+  void followClockSteps(clock, signal, () => expire(() => true));
+  while (keyIds !== undefined && !signal.aborted) {
+    expire((token) => !keyIds().includes(readToken(token)?.keyId ?? ''));
+    await pause(clock, everyMilliseconds, signal);
+  }
+}

@@ -1,0 +1,84 @@
+/**
+ * Observes one pod of this node: its object in the API, its containers, and the results of probes and hooks.
+ */
+import { existsSync } from 'node:fs';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PodAdmission } from '../admission/pod-admission.ts';
+import type { StartHooks } from '../hooks/start-hooks.ts';
+import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
+import type { PodEnds } from '../pressure/pod-ends.ts';
+import type { Probes } from '../probes/run-probes.ts';
+import type { VolumeSources } from '../volumes/follow-sources.ts';
+import { isPublished } from '../volumes/kubelet-layout.ts';
+import type { PodVolumes } from '../volumes/pod-volumes.ts';
+import { showsObjects } from '../volumes/source-names.ts';
+import type { ExitCodes } from './exit-codes.ts';
+import { type PodDirectories, podPathsOf } from './paths.ts';
+import type { PodEngine } from './pod-engine.ts';
+import type { StartProblems } from './problems.ts';
+import type { PodTokens } from './read-sources.ts';
+import type { RunRecords } from './run-records.ts';
+import { endByShutdown } from './stop-pods.ts';
+import { terminationMessage } from './termination-message.ts';
+
+export interface PodObserverParts {
+  /** The pod in the API; null if there is none with this UID. */
+  readonly findPod: (uid: string) => Pod | null;
+  readonly admission: PodAdmission;
+  readonly volumes: PodVolumes;
+  readonly podEngine: PodEngine;
+  readonly exits: ExitCodes;
+  readonly runs: RunRecords;
+  readonly directories: PodDirectories;
+  readonly probes: Probes;
+  readonly startHooks: StartHooks;
+  readonly problems: StartProblems;
+  readonly sources: VolumeSources;
+  readonly tokens: PodTokens;
+  readonly podEnds: PodEnds;
+  readonly hostAddresses: () => readonly string[];
+}
+
+/** Returns null if the pod exists neither in the API nor in the container engine. */
+export async function observePod(parts: PodObserverParts, uid: string): Promise<ObservedPod | null> {
+  const { findPod, podEngine, directories, probes, startHooks, problems } = parts;
+  const found = await podEngine.observe(uid);
+  const pod = findPod(uid) ?? found.lostPod;
+  if (pod === null) return null;
+  const paths = podPathsOf(directories, pod);
+  const declared = allContainersOf(pod);
+  const corrected = found.containers.map((run) => parts.exits.complete(pod, run));
+  const containers = (await parts.runs.complete(pod, corrected)).map((one) => {
+    const container = declared.find(({ name }) => name === one.name);
+    if (one.state !== 'exited') return one;
+    const mustRestart = existsSync(paths.restartMark(one.name, one.restarts));
+    return { ...one, mustRestart, message: terminationMessage(one, container, paths) };
+  });
+  const { sandboxes } = found;
+  const hasFiles = existsSync(paths.directory);
+  const refused = await parts.admission.decide(pod, hasFiles || sandboxes.length > 0);
+  const hooks = startHooks.follow(uid, containers);
+  // The probes of a container begin after its `postStart` hook has succeeded.
+  const probed = containers.filter(({ id }) => !hooks.has(id));
+  return {
+    pod,
+    sandboxes,
+    containers,
+    hasFiles,
+    hasVolumes: isPublished(paths) || paths.volumeDirectories.some((directory) => existsSync(directory)),
+    probes: probes.follow(pod, probed, () =>
+      addressOf({ pod, sandboxes }, pod.spec?.hostNetwork === true ? parts.hostAddresses() : []),
+    ),
+    startHooks: hooks,
+    problems: problems.of(pod),
+    refreshInMilliseconds: refreshInMilliseconds(parts, pod),
+    end: parts.podEnds.of(pod) ?? endByShutdown(directories, pod) ?? refused,
+    deadlineInMilliseconds: parts.podEnds.inMilliseconds(pod),
+  };
+}
+
+function refreshInMilliseconds({ sources, tokens, volumes }: PodObserverParts, pod: Pod): number | null {
+  if (!volumes.knows(pod.metadata?.uid ?? '')) return 0;
+  if (!(pod.spec?.volumes ?? []).some(showsObjects)) return null;
+  return sources.isStale(pod) ? 0 : tokens.renewInMilliseconds(pod.metadata?.uid ?? '');
+}

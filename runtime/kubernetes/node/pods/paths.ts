@@ -1,0 +1,58 @@
+/** The paths of a pod's directories and files on the node. */
+import path from 'node:path';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+
+export interface PodDirectories {
+  /** For example `/var/lib/trivet/pods`. */
+  readonly pods: string;
+  /** For example `/var/log/pods`, where log collectors expect the logs. */
+  readonly logs: string;
+  /** For example `/var/lib/kubelet`, where backup tools expect the volumes of pods. */
+  readonly kubelet: string;
+}
+
+export interface PodPaths {
+  /** The directory for all files of the pod except its logs. It is removed together with the pod. */
+  readonly directory: string;
+  readonly logs: string;
+  /** The pod's directory in the kubelet's layout. It has only mount points (`volumes/kubelet-layout.ts`). */
+  readonly published: string;
+  /** Exists unless a version before 0.3.0 has started the pod (`admission/earlier-workloads.ts`). */
+  readonly admittedMark: string;
+  readonly hostsFile: string;
+  /** The directories that contain the pod's volumes and the mounts for `subPath`. */
+  readonly volumeDirectories: readonly string[];
+  readonly volume: (name: string) => string;
+  /** The path at which the node mounts the `subPath` of a volume for a container. */
+  readonly part: (container: string, mount: number) => string;
+  /** The file into which a container can write why it ends (`terminationMessagePath`). */
+  readonly terminationMessage: (container: string, restarts: number) => string;
+  /** This file exists if the node has ended a run in order to start a new one. */
+  readonly restartMark: (container: string, restarts: number) => string;
+}
+
+export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }: Pod): PodPaths {
+  const { name = '', namespace = '', uid = '' } = metadata ?? {};
+  const directory = path.join(pods, uid);
+  const volumes = path.join(directory, 'volumes');
+  const parts = path.join(directory, 'parts');
+  return {
+    directory,
+    logs: path.join(logs, `${namespace}_${name}_${uid}`),
+    published: path.join(kubelet, 'pods', uid),
+    admittedMark: path.join(directory, 'admitted'),
+    hostsFile: path.join(directory, 'etc-hosts'),
+    volumeDirectories: [parts, volumes],
+    volume: (volume) => path.join(volumes, volume),
+    part: (container, mount) => path.join(parts, container, String(mount)),
+    terminationMessage: (container, restarts) =>
+      path.join(directory, 'containers', container, String(restarts)),
+    restartMark: (container, restarts) =>
+      path.join(directory, 'containers', container, `${restarts}.restart`),
+  };
+}
+
+/** The path of a container's log below the pod's log directory. */
+export function logPath(container: string, restarts: number): string {
+  return `${container}/${restarts}.log`;
+}

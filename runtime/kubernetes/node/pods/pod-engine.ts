@@ -1,0 +1,138 @@
+/** Observes the sandboxes and containers of pods in the container engine. */
+import os from 'node:os';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import { CriError } from '../engine/cri-error.ts';
+import { type CriMessage, cri } from '../engine/cri-messages.ts';
+import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
+import { lostPod, podUidLabel, shortRunsAnnotation, wantedImageAnnotation } from './labels.ts';
+import { groupAnnotation } from './shim-groups.ts';
+
+export interface EngineParts {
+  readonly sandboxes: readonly ObservedSandbox[];
+  readonly containers: readonly ObservedContainer[];
+  /** A substitute for the pod if the API no longer has it. Null if the engine has no sandbox of the pod. */
+  readonly lostPod: Pod | null;
+}
+
+export interface PodEngine {
+  readonly observe: (uid: string) => Promise<EngineParts>;
+  /**
+   * Returns the UIDs of all pods that have sandboxes or containers in the engine. Each UID maps to a string
+   * that changes whenever the state of the pod changes.
+   */
+  readonly all: () => Promise<ReadonlyMap<string, string>>;
+}
+
+const nanosecondsPerMillisecond = 1_000_000;
+/** The exit code for containers whose real exit code the engine has lost. */
+const unseenExitCode = 137;
+
+/** containerd's message if the agent has gone away during a start, before the container's program ran. */
+const abandonedStart = /^failed to (create|wait for) containerd task.*context canceled/s;
+
+/** @param now monotonic milliseconds */
+export function openPodEngine(client: CriClient, now: () => number): PodEngine {
+  /** The final states of ended containers, and the times at which this agent first saw them. */
+  const ended = new Map<
+    string,
+    { readonly status: CriMessage<'ContainerStatus'>; readonly seenMilliseconds: number }
+  >();
+  const statusOf = async (id: string): Promise<ObservedContainer | null> => {
+    const known = ended.get(id);
+    if (known !== undefined) return containerOf(known.status, now() - known.seenMilliseconds);
+    const { status } = await client.containerStatus({ containerId: id }).catch(ifMissing({ status: null }));
+    if (status === null) return null;
+    if (status.state === cri.containerState.exited) ended.set(id, { status, seenMilliseconds: now() });
+    return containerOf(status, 0);
+  };
+  return {
+    observe: async (uid) => {
+      const labelSelector = { [podUidLabel]: uid };
+      const { items } = await client.listPodSandbox({ filter: { labelSelector } });
+      const { containers } = await client.listContainers({ filter: { labelSelector } });
+      const states = await Promise.all(
+        containers.map(async ({ id, podSandboxId }) => {
+          const state = await statusOf(id);
+          return state === null ? [] : [{ ...state, sandboxId: podSandboxId }];
+        }),
+      );
+      const sandboxes = await Promise.all(items.map(({ id }) => sandboxOf(client, id)));
+      const [first] = items;
+      return {
+        sandboxes: sandboxes.flat(),
+        containers: states.flat(),
+        lostPod: first === undefined ? null : lostPod(first.labels, first.annotations),
+      };
+    },
+    all: async () => {
+      const { items } = await client.listPodSandbox({});
+      const { containers } = await client.listContainers({});
+      for (const id of ended.keys()) if (!containers.some((one) => one.id === id)) ended.delete(id);
+      const states = new Map<string, string>();
+      for (const { id, state, labels } of [...items, ...containers]) {
+        const uid = labels[podUidLabel];
+        if (uid !== undefined) states.set(uid, `${states.get(uid) ?? ''} ${id}=${state}`);
+      }
+      return states;
+    },
+  };
+}
+
+/** Ignores `notFound`, because a listed sandbox or container may be removed before its status is read. */
+function ifMissing<T>(value: T): (error: unknown) => T {
+  return (error) => {
+    if (error instanceof CriError && error.code === 'notFound') return value;
+    throw error;
+  };
+}
+
+async function sandboxOf(client: CriClient, podSandboxId: string): Promise<readonly ObservedSandbox[]> {
+  const { status } = await client.podSandboxStatus({ podSandboxId }).catch(ifMissing({ status: null }));
+  if (status === null) return [];
+  const { ip = '', additionalIps = [] } = status.network ?? {};
+  return [
+    {
+      id: status.id,
+      attempt: status.metadata?.attempt ?? 0,
+      shimGroup: status.annotations[groupAnnotation],
+      isReady: status.state === cri.sandboxState.ready,
+      addresses: [ip, ...additionalIps.map((one) => one.ip)].filter((address) => address !== ''),
+    },
+  ];
+}
+
+/**
+ * Returns the duration of a run. On many small machines, the clock begins in 1970 and is set later. A run
+ * would then seem to last for decades, so the result is limited to the machine's uptime.
+ */
+function ranMilliseconds({ startedAt, finishedAt }: CriMessage<'ContainerStatus'>): number {
+  if (startedAt === 0) return 0;
+  return Math.min((finishedAt - startedAt) / nanosecondsPerMillisecond, os.uptime() * 1000);
+}
+
+function containerOf(status: CriMessage<'ContainerStatus'>, endedForMilliseconds: number): ObservedContainer {
+  const isLost = status.state === cri.containerState.unknown;
+  const state = abandonedStart.test(status.message)
+    ? 'created'
+    : (['created', 'running', 'exited'] as const)[status.state];
+  const millisecondsOf = (nanoseconds: number): number => Math.floor(nanoseconds / nanosecondsPerMillisecond);
+  return {
+    id: status.id,
+    name: status.metadata?.name ?? '',
+    sandboxId: '',
+    restarts: status.metadata?.attempt ?? 0,
+    shortRuns: Number(status.annotations[shortRunsAnnotation] ?? 0),
+    state: isLost ? 'exited' : (state ?? 'exited'),
+    exitCode: isLost ? unseenExitCode : status.exitCode,
+    reason: isLost ? 'ContainerStatusUnknown' : status.reason,
+    message: status.message,
+    startedMilliseconds: millisecondsOf(Number(status.startedAt)),
+    finishedMilliseconds: millisecondsOf(Number(status.finishedAt)),
+    ranMilliseconds: ranMilliseconds(status),
+    endedForMilliseconds,
+    image: status.image?.image ?? '',
+    imageId: status.imageRef,
+    wantedImage: status.annotations[wantedImageAnnotation] ?? '',
+  };
+}

@@ -1,0 +1,176 @@
+/** Starts a container of a pod, with its image, volumes and variables. */
+import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Container } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { ApiError } from '../../api/status.ts';
+import { ConfigError } from '../container/config-error.ts';
+import { environmentOf } from '../container/environment.ts';
+import { withDevices } from '../devices/device-grant.ts';
+import { CriError } from '../engine/cri-error.ts';
+import type { CriDraft } from '../engine/cri-messages.ts';
+import type { Image } from '../images/provide-image.ts';
+import { addressOf, lastRun, type ObservedPod, type ObservedSandbox } from '../plan/observed.ts';
+import type { PodAction } from '../plan/plan-pod.ts';
+import {
+  blockDevices,
+  type MountContext,
+  prepareMounts,
+  releaseMounts,
+} from '../volumes/container-mounts.ts';
+import type { PodActorParts } from './actor-parts.ts';
+import { containerConfig } from './container-config.ts';
+import { hostsFile } from './hosts-file.ts';
+import { podPathsOf } from './paths.ts';
+import { StartError } from './start-error.ts';
+import { sandboxOnThisMachine } from './start-sandbox.ts';
+
+type StartContainer = Extract<PodAction, { readonly kind: 'startContainer' }>;
+
+interface Start extends StartContainer {
+  readonly seen: ObservedPod;
+  readonly sandbox: ObservedSandbox;
+}
+
+/** @throws StartError, CriError, ApiError */
+export async function startContainer(
+  parts: PodActorParts,
+  seen: ObservedPod,
+  action: StartContainer,
+): Promise<void> {
+  const { pod, sandboxes } = seen;
+  const start = {
+    ...action,
+    seen,
+    sandbox: sandboxes.find(({ id }) => id === action.sandboxId) as ObservedSandbox,
+  };
+  // Check for missing objects before the pull. Otherwise, each failed start would pull the image again.
+  const check = async () => void (await gather(parts, start));
+  const last = lastRun(seen.containers, action.container.name);
+  const lastId = last !== null && last.wantedImage === action.container.image ? last.imageId : '';
+  const image = await parts.images.provide(pod, action.container, check, lastId).catch(toStartError);
+  const context = await gather(parts, start).catch(toStartError);
+  const grants = (await parts.grantDevices?.(pod, action.container)) ?? [];
+  // Containers go before sandboxes. Otherwise, the first of many pods would wait for all their sandboxes.
+  await parts.startLimit.takeFirst(async () => {
+    try {
+      const config = await configure(parts, start, context, image).catch(toStartError);
+      await run(parts, start, withDevices(config, grants));
+    } finally {
+      await releaseMounts(context);
+    }
+  });
+}
+
+/** Reads the container's variables, and brings the pod's volumes up to date. */
+async function gather(
+  parts: PodActorParts,
+  { seen: { pod }, container, sandbox }: Start,
+): Promise<MountContext> {
+  const { hostAddresses, allocatable } = parts.node();
+  const podAddresses = pod.spec?.hostNetwork === true ? hostAddresses : sandbox.addresses;
+  parts.sources.follow(pod);
+  const sources = await parts.startSources.read(pod, parts.services());
+  return {
+    pod,
+    container,
+    paths: podPathsOf(parts.directories, pod),
+    volumes: await parts.volumes.provide(pod, sources, 'container'),
+    environment: environmentOf(pod, container, sources, { hostAddresses, podAddresses, allocatable }),
+    ask: parts.ask,
+    refuse: (message) => parts.earlier.refuse(pod, message),
+  };
+}
+
+async function configure(
+  { node, directories, earlier }: PodActorParts,
+  { seen, sandbox, restarts, shortRuns }: Start,
+  context: MountContext,
+  image: Image,
+): Promise<CriDraft<'ContainerConfig'>> {
+  const { pod, container, paths } = context;
+  const { machine, allocatable } = node();
+  putFile(paths.hostsFile, hostsFile(pod, sandbox.addresses, textOf('/etc/hosts') ?? ''), 0o644);
+  putFile(paths.terminationMessage(container.name, restarts), '', 0o666);
+  return containerConfig({
+    ...context,
+    restarts,
+    shortRuns,
+    image,
+    machine,
+    // Earlier versions let containers use huge pages without asking for them.
+    allocatable: earlier.has(pod) ? {} : allocatable,
+    targetId: targetOf(seen, container),
+    profileDirectory: path.join(directories.kubelet, 'seccomp'),
+    devices: blockDevices(context),
+    mounts: await prepareMounts(context),
+  });
+}
+
+async function run(
+  parts: PodActorParts,
+  { seen, sandbox, container }: Start,
+  config: CriDraft<'ContainerConfig'>,
+): Promise<void> {
+  const { engine, tell, directories } = parts;
+  const { pod } = seen;
+  const { dnsAddress, hostAddresses } = parts.node();
+  // The engine allows a privileged container by this configuration, not by the one that started the sandbox.
+  // So a privileged ephemeral container can join any pod.
+  const sandboxConfig = sandboxOnThisMachine(pod, sandbox, podPathsOf(directories, pod).logs, dnsAddress);
+  const { containerId } = await engine
+    .createContainer({ podSandboxId: sandbox.id, config, sandboxConfig })
+    .catch((error: unknown) => {
+      throw new StartError('CreateContainerError', messageOf(error));
+    });
+  const { name } = container;
+  tell(pod, { type: 'Normal', reason: 'Created', message: `Created container: ${name}`, container: name });
+  try {
+    await engine.startContainer({ containerId });
+    tell(pod, { type: 'Normal', reason: 'Started', message: `Started container ${name}`, container: name });
+    parts.startHooks.start(pod, { containerId, container, host: addressOf(seen, hostAddresses) });
+  } catch (error) {
+    // If the engine cannot start the container, the container counts as ended, with the reason `StartError`,
+    // and its restart policy applies. In that case, only write an event. Rethrow all other errors.
+    if (!(error instanceof CriError) || error.code === 'unavailable') throw error;
+    tell(pod, { type: 'Warning', reason: 'Failed', message: `Error: ${error.message}`, container: name });
+  } finally {
+    // The container may run even if the engine has died during the call.
+    parts.exits.follow(pod, name, containerId);
+  }
+}
+
+/** Returns the ID of the container that `kubectl debug --target` names; '' if there is no target. */
+function targetOf({ pod, containers }: ObservedPod, { name }: Container): string {
+  const target = pod.spec?.ephemeralContainers?.find((one) => one.name === name)?.targetContainerName;
+  if (!target) return '';
+  const found = lastRun(containers, target);
+  if (found?.state !== 'running') throw new ConfigError(`the target container "${target}" is not running`);
+  return found.id;
+}
+
+/**
+ * Converts an error to a `StartError`, so that the pod's status shows it. Errors of the API and the engine
+ * are not converted, because they say nothing about the pod.
+ */
+function toStartError(error: unknown): never {
+  const isKnown = error instanceof StartError || error instanceof ApiError || error instanceof CriError;
+  throw isKnown ? error : new StartError('CreateContainerConfigError', messageOf(error));
+}
+
+/**
+ * Writes a file that containers mount. An unchanged file is not written, because containers may be reading
+ * it.
+ */
+function putFile(file: string, text: string, mode: number): void {
+  mkdirSync(path.dirname(file), { recursive: true });
+  // Compare the size first, because a container can make the file very large.
+  const size = statSync(file, { throwIfNoEntry: false })?.size;
+  if (size !== Buffer.byteLength(text) || textOf(file) !== text) writeFileSync(file, text);
+  // The umask has removed permissions that all users in the container need.
+  chmodSync(file, mode);
+}
+
+function textOf(file: string): string | null {
+  return existsSync(file) ? readFileSync(file, 'utf8') : null;
+}

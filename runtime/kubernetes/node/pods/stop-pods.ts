@@ -1,0 +1,105 @@
+/**
+ * Ends all containers before the machine shuts down. Their pods stay in the API, and most of them start again
+ * after the reboot. (pkg/kubelet/nodeshutdown)
+ */
+import { existsSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import { cri } from '../engine/cri-messages.ts';
+import { ContainerEnds } from '../hooks/end-containers.ts';
+import { allContainersOf, type PodEnd } from '../plan/observed.ts';
+import { endRank } from '../plan/plan-end.ts';
+import { podUidLabel } from './labels.ts';
+import { type PodDirectories, podPathsOf } from './paths.ts';
+
+export interface StopPodsOptions {
+  readonly engine: CriClient;
+  /** The pods of this node. */
+  readonly pods: readonly Pod[];
+  readonly directories: PodDirectories;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly limitMilliseconds: number;
+}
+
+/** Pods with at least this priority (`system-cluster-critical`) end last, because others may need them. */
+const criticalPriority = 2_000_000_000;
+/** The fraction of the time limit that pods below `criticalPriority` may use. */
+const ordinaryShare = 0.7;
+const defaultGraceSeconds = 30;
+
+/** Resolves when all containers have ended, or at the limit. */
+export async function stopPods(options: StopPodsOptions): Promise<void> {
+  const { pods, clock, limitMilliseconds, log } = options;
+  const isCritical = ({ spec }: Pod): boolean => (spec?.priority ?? 0) >= criticalPriority;
+  const endMilliseconds = clock.now() + limitMilliseconds;
+  log.info({ pods: pods.length }, 'the machine is shutting down: stopping its pods');
+  await stopSome(
+    options,
+    pods.filter((pod) => !isCritical(pod)),
+    limitMilliseconds * ordinaryShare,
+  );
+  await stopSome(options, pods.filter(isCritical), endMilliseconds - clock.now());
+}
+
+async function stopSome(
+  options: StopPodsOptions,
+  pods: readonly Pod[],
+  waitMilliseconds: number,
+): Promise<void> {
+  const { engine, directories, clock, log } = options;
+  const ending = new AbortController();
+  const state = { state: cri.containerState.running };
+  const { containers } = await engine.listContainers({ filter: { state } });
+  const running = containers.flatMap((one) => {
+    const pod = pods.find(({ metadata }) => metadata?.uid === one.labels[podUidLabel]);
+    return pod === undefined ? [] : [{ pod, id: one.id, name: one.metadata?.name ?? '' }];
+  });
+  let left = running.length;
+  if (left === 0) return;
+  const { promise: allEnded, resolve } = Promise.withResolvers<void>();
+  const onChange = (): void => {
+    left -= 1;
+    if (left === 0) resolve();
+  };
+  const ends = new ContainerEnds({ engine, clock, log, tell: () => {}, onChange, signal: ending.signal });
+  running.sort((a, b) => endRank(a.pod, a.name) - endRank(b.pod, b.name));
+  for (const { pod, id, name } of running) {
+    if (pod.spec?.restartPolicy !== 'Always') rememberStop(directories, pod);
+    const graceSeconds = Number(pod.spec?.terminationGracePeriodSeconds ?? defaultGraceSeconds);
+    ends.end({
+      pod,
+      containerId: id,
+      name,
+      container: allContainersOf(pod).find((one) => one.name === name) ?? null,
+      host: pod.status?.podIP ?? '127.0.0.1',
+      graceSeconds: Math.min(graceSeconds, waitMilliseconds / 1000),
+      isWholePod: true,
+      message: '',
+    });
+  }
+  await Promise.race([allEnded, pause(clock, waitMilliseconds, ending.signal)]);
+  ending.abort();
+}
+
+function markOf(directories: PodDirectories, pod: Pod): string {
+  return path.join(podPathsOf(directories, pod).directory, 'stopped-by-shutdown');
+}
+
+/**
+ * Marks a pod as interrupted by the shutdown. The pod's program may exit with code 0 after SIGTERM. Without
+ * the mark, the pod would then count as successful, although its work is not finished.
+ */
+function rememberStop(directories: PodDirectories, pod: Pod): void {
+  writeFileSync(markOf(directories, pod), '');
+}
+
+/** If a shutdown has interrupted the pod, returns the reason for its end. Null if the pod may start again. */
+export function endByShutdown(directories: PodDirectories, pod: Pod): PodEnd | null {
+  if (pod.spec?.restartPolicy === 'Always' || !existsSync(markOf(directories, pod))) return null;
+  const message = 'Pod was terminated in response to imminent node shutdown.';
+  return { reason: 'Terminated', message, graceSeconds: null };
+}

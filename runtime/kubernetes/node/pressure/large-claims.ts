@@ -1,0 +1,80 @@
+/** Names the claims that fill a node's disk. No eviction frees their space, so a person must act. */
+import { readdir } from 'node:fs/promises';
+import path from 'node:path';
+import type { Clock } from '../../../base/clock.ts';
+import type {
+  ObjectReference,
+  PersistentVolume,
+  Pod,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import { resources } from '../../client/object-ref.ts';
+import { withApiLimit } from '../api-limit.ts';
+import type { TellEvent } from '../events.ts';
+import { claimsDirectory } from '../volumes/claim-volumes.ts';
+import { type MeasureOptions, measurePath } from './measure-pods.ts';
+import { mebibytes } from './shortage.ts';
+
+export interface LargeClaimsOptions extends MeasureOptions {
+  /** A client that may read all PersistentVolumes. */
+  readonly volumeReader: Pick<ApiClient, 'find'>;
+  /** The pods of this node that have not ended. */
+  readonly pods: () => readonly Pod[];
+  readonly tell: TellEvent;
+  readonly clock: Clock;
+}
+
+const maxClaims = 3;
+
+/** Returns a sentence about each of the largest claims, and gives their pods an event. */
+export async function reportLargeClaims(
+  options: LargeClaimsOptions,
+  minBytes: number,
+): Promise<readonly string[]> {
+  const large = (await measureClaims(options, minBytes)).toSorted((a, b) => b.bytes - a.bytes);
+  return large.slice(0, maxClaims).map((claim) => report(options, claim));
+}
+
+export interface ClaimUse {
+  readonly volume: string;
+  /** Undefined if the API does not answer. */
+  readonly claim: ObjectReference | undefined;
+  readonly bytes: number;
+}
+
+export async function measureClaims(
+  { directories, ask, volumeReader, clock }: LargeClaimsOptions,
+  minBytes = 0,
+): Promise<readonly ClaimUse[]> {
+  const directory = claimsDirectory(directories.pods);
+  const withClaim = async (name: string, bytes: number): Promise<ClaimUse> => {
+    const reading = volumeReader.find({ ...resources.persistentVolumes, namespace: '', name });
+    const found = (await withApiLimit(clock, reading).catch(() => null)) as PersistentVolume | null;
+    return { volume: name, claim: found?.spec?.claimRef, bytes };
+  };
+  const uses: Promise<ClaimUse>[] = [];
+  for (const name of await readdir(directory).catch(() => [])) {
+    const bytes = await measurePath(ask, path.join(directory, name));
+    if (bytes >= minBytes) uses.push(withClaim(name, bytes));
+  }
+  return await Promise.all(uses);
+}
+
+function report({ pods, tell }: LargeClaimsOptions, { volume, claim, bytes }: ClaimUse): string {
+  if (claim === undefined) return `The volume ${volume} uses ${mebibytes(bytes)}.`;
+  const sentence = `The claim ${claim.namespace}/${claim.name} uses ${mebibytes(bytes)}: delete files in it, or the claim.`;
+  for (const pod of pods()) {
+    const names = (pod.spec?.volumes ?? []).map((one) =>
+      one.ephemeral === undefined
+        ? one.persistentVolumeClaim?.claimName
+        : `${pod.metadata?.name}-${one.name}`,
+    );
+    if (pod.metadata?.namespace === claim.namespace && names.includes(claim.name))
+      tell(pod, {
+        type: 'Warning',
+        reason: 'ClaimFillsDisk',
+        message: `The node's disk is nearly full. ${sentence}`,
+      });
+  }
+  return sentence;
+}

@@ -1,0 +1,95 @@
+/** Runs one probe of a container. (pkg/kubelet/prober, pkg/probe) */
+import net from 'node:net';
+import { messageOf } from '../../../base/message-of.ts';
+import type { HTTPGetAction, Probe } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { expand } from '../container/expansion.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import { CriError } from '../engine/cri-error.ts';
+import { getHttp } from './get-http.ts';
+import { askGrpcHealth } from './grpc-health.ts';
+import { type Probed, ProbeError, portOf } from './probed.ts';
+
+export type ProbeResult =
+  /** `skipped`: the engine itself has failed, so nothing is known about the container. */
+  | { readonly kind: 'passed' | 'skipped' }
+  /** `warning` counts as passed. `errored` counts neither way: the probe's port or program does not exist. */
+  | { readonly kind: 'failed' | 'warning' | 'errored'; readonly why: string };
+
+/** Runs a probe once. Never rejects. */
+export async function askProbe(engine: CriClient, probe: Probe, probed: Probed): Promise<ProbeResult> {
+  try {
+    if (probe.httpGet !== undefined)
+      return await askHttp(probe.httpGet, probed, (probe.timeoutSeconds ?? 1) * 1000);
+    const why = await whyFailed(engine, probe, probed);
+    return why === null ? { kind: 'passed' } : { kind: 'failed', why };
+  } catch (error) {
+    if (error instanceof CriError) return { kind: 'skipped' };
+    return { kind: error instanceof ProbeError ? 'errored' : 'failed', why: messageOf(error) };
+  }
+}
+
+/** Returns null if the probe has passed, otherwise the reason for its failure. */
+async function whyFailed(engine: CriClient, probe: Probe, probed: Probed): Promise<string | null> {
+  const { timeoutSeconds = 1, exec, tcpSocket, grpc } = probe;
+  const milliseconds = timeoutSeconds * 1000;
+  if (exec !== undefined) return await askCommand(engine, probed, exec.command ?? [], timeoutSeconds);
+  if (tcpSocket !== undefined) {
+    const host = tcpSocket.host || probed.host;
+    return await connects(host, portOf(tcpSocket.port, probed.container), milliseconds);
+  }
+  if (grpc !== undefined)
+    return await askGrpcHealth(probed.host, grpc.port, grpc.service ?? '', milliseconds);
+  return null;
+}
+
+/** @throws CriError if the engine itself has failed */
+async function askCommand(
+  engine: CriClient,
+  { containerId, container }: Probed,
+  command: readonly string[],
+  timeout: number,
+): Promise<string | null> {
+  // Only literal values are inserted. A variable with `valueFrom` is empty here, as it is for the kubelet.
+  const variables = new Map((container.env ?? []).map(({ name, value = '' }) => [name, value]));
+  const cmd = command.map((word) => expand(word, variables));
+  try {
+    const { exitCode, stdout, stderr } = await engine.execSync({ containerId, cmd, timeout });
+    if (exitCode === 0) return null;
+    return Buffer.concat([stdout, stderr]).toString('utf8', 0, maxText) || `exit code ${exitCode}`;
+  } catch (error) {
+    if (error instanceof CriError && error.code === 'deadlineExceeded')
+      return `command timed out after ${timeout}s`;
+    if (missingProgram.test(messageOf(error))) throw new ProbeError(messageOf(error));
+    throw error;
+  }
+}
+
+/** Matches the engine's error if the program is missing in the container, or has no permission to run. */
+const missingProgram = /OCI runtime exec failed.*(not found|no such file|permission denied)/is;
+
+const maxText = 1_024;
+
+async function askHttp(action: HTTPGetAction, probed: Probed, milliseconds: number): Promise<ProbeResult> {
+  const answer = await getHttp(action, probed, milliseconds);
+  if (typeof answer === 'string') return { kind: 'failed', why: answer };
+  const { code, body } = answer;
+  if (code < 200 || code >= 400) return { kind: 'failed', why: `HTTP probe failed with statuscode: ${code}` };
+  if (code < 300) return { kind: 'passed' };
+  return { kind: 'warning', why: `Probe terminated redirects, Response body: ${body.slice(0, maxText)}` };
+}
+
+function connects(host: string, port: number, milliseconds: number): Promise<string | null> {
+  return new Promise((resolve) => {
+    const socket = net.connect({ host, port });
+    const settle = (why: string | null): void => {
+      clearTimeout(timer);
+      socket.destroy();
+      resolve(why);
+    };
+    const timer = setTimeout(
+      () => settle(`dial tcp ${host.includes(':') ? `[${host}]` : host}:${port}: i/o timeout`),
+      milliseconds,
+    );
+    socket.once('connect', () => settle(null)).on('error', (error) => settle(error.message));
+  });
+}

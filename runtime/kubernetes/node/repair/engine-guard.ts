@@ -1,0 +1,236 @@
+/**
+ * Keeps pods away from each run of containerd until it is checked, and carries out the steps of
+ * `plan-repair.ts` if it fails. Needs neither the API nor a registry.
+ */
+import { existsSync, rmSync, statfsSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { withClient } from '../engine/containerd-api.ts';
+import type { CriClient } from '../engine/cri-client.ts';
+import { CriError } from '../engine/cri-error.ts';
+import { registerImages } from '../engine/register-images.ts';
+import { type RootImage, readRootImages } from '../engine/root-images.ts';
+import { Semaphore } from '../pods/semaphore.ts';
+import { type CheckContext, checkEngine, dropLayers, importAwaited, readLayers } from './engine-check.ts';
+import {
+  hasRunningContainers,
+  killEngine,
+  type OwnEngine,
+  readOwnEngine,
+  requestDiscard,
+} from './engine-files.ts';
+import { ImageCatalog } from './image-catalog.ts';
+import type { ImageRecord } from './image-record.ts';
+import { type EngineFailure, planRepair } from './plan-repair.ts';
+import { RepairReports } from './repair-reports.ts';
+
+export interface EngineGuardOptions {
+  readonly cri: CriClient;
+  readonly socket: string;
+  /** containerd's directory in memory. */
+  readonly state: string;
+  /** The directory of the root file system that contains container images. */
+  readonly images: string;
+  readonly dataDirectory: string;
+  /** Default: `killEngine`. */
+  readonly restart?: (engine: OwnEngine) => Promise<void>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+const watchMilliseconds = 5_000;
+const upkeepMilliseconds = 300_000;
+const retryStepMilliseconds = 25;
+const maxRetryMilliseconds = 1_000;
+const minFreeBytes = 16 * 2 ** 20;
+const maxReasonLength = 200;
+
+export class EngineGuard {
+  readonly reports: RepairReports;
+  readonly #options: EngineGuardOptions;
+  readonly #catalog: ImageCatalog;
+  readonly #rootImages: readonly RootImage[];
+  readonly #catalogTurns = new Semaphore(1);
+  readonly #readingTurns = new Semaphore(1);
+  readonly #warned = new Set<string>();
+  #checkedRun: string | null = null;
+  #checking: Promise<void> | null = null;
+  #failure = '';
+  #problem = '';
+  #failingSince: { readonly starts: number; readonly ms: number } | null = null;
+  /** The images from before the boot whose content has not been read yet. */
+  #suspects: readonly ImageRecord[] = [];
+  #damagedLayers: ReadonlySet<string> = new Set();
+
+  constructor(options: EngineGuardOptions) {
+    const { dataDirectory, clock, log } = options;
+    this.#options = options;
+    this.reports = new RepairReports(path.join(dataDirectory, 'engine-repairs.json'), clock, log);
+    this.#catalog = new ImageCatalog(path.join(dataDirectory, 'image-catalog'));
+    const { images, problems } = readRootImages(options.images);
+    for (const problem of problems) log.error(`a container image of the system cannot be used: ${problem}`);
+    this.#rootImages = images;
+    void this.#repeat(watchMilliseconds, () => this.usable());
+    void this.#repeat(upkeepMilliseconds, () => this.recordImages());
+  }
+
+  /** The error of the last check; '' after a successful one. */
+  get failure(): string {
+    return this.#failure;
+  }
+
+  /** Returns full sentences for `trivet status`. */
+  warnings(): readonly string[] {
+    return [...(this.#problem === '' ? [] : [this.#problem]), ...this.reports.warnings()];
+  }
+
+  /** Resolves when the current run of containerd is checked, or when the signal is aborted. */
+  async usable(): Promise<void> {
+    if (this.#checking === null && this.#checkedRun === this.#run()) return;
+    this.#checking ??= this.#checkUntilUsable().finally(() => {
+      this.#checking = null;
+    });
+    await this.#checking;
+  }
+
+  /** Resolves when the catalog has containerd's images. Their checksums follow. Never rejects. */
+  async recordImages(): Promise<void> {
+    const warn = (error: unknown): void => this.#warn('images could not be recorded or verified', error);
+    await this.usable();
+    const context = this.#context();
+    if (context === null || this.#options.signal.aborted) return;
+    const follow = async (): Promise<void> => {
+      await withClient(context.socket, (api) => this.#catalog.follow(api, context.engine));
+      // A full disk may have interrupted an import.
+      await importAwaited(context);
+    };
+    await this.#catalogTurns.take(follow).catch(warn);
+    this.#readingTurns.take(() => this.#readLayers(context)).catch(warn);
+  }
+
+  async #readLayers(context: CheckContext): Promise<void> {
+    const damaged = await readLayers(context, this.#suspects);
+    this.#suspects = [];
+    if (damaged.size === 0) return;
+    await this.usable();
+    [this.#damagedLayers, this.#checkedRun] = [damaged, null];
+    await this.usable();
+  }
+
+  async #checkUntilUsable(): Promise<void> {
+    const { clock, signal } = this.#options;
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      const [run, context] = [this.#run(), this.#context()];
+      const isUsable = await this.#catalogTurns
+        .take(() => this.#check(context))
+        .catch(
+          (error: unknown) =>
+            !signal.aborted && run === this.#run() && this.#onFailure(context?.engine, error),
+        )
+        .catch((error: unknown) => this.#warn('a repair of the engine failed', error));
+      if (isUsable === true && run === this.#run()) {
+        [this.#checkedRun, this.#failingSince, this.#problem] = [run, null, ''];
+        this.#failure = '';
+        this.#warned.clear();
+        return void this.recordImages().catch(() => {});
+      }
+      await pause(clock, Math.min(attempt * retryStepMilliseconds, maxRetryMilliseconds), signal);
+    }
+  }
+
+  async #check(context: CheckContext | null): Promise<boolean> {
+    const { cri, socket, restart = killEngine } = this.#options;
+    await cri.version({});
+    // The script may have started containerd only now.
+    if (context?.engine.starts !== this.#context()?.engine.starts) return false;
+    if (context === null) return await registerImages(socket, this.#rootImages).then(() => true);
+    const { engine } = context;
+    const isAfterBoot = existsSync(engine.uncheckedMark);
+    if (!existsSync(engine.discardedMark)) await dropLayers(context, this.#damagedLayers);
+    this.#damagedLayers = new Set();
+    if ((await checkEngine(context)) === 'restart') {
+      await restart(engine);
+      return false;
+    }
+    // The engine has recovered before its next start could discard the data.
+    rmSync(engine.discardRequest, { force: true });
+    if (isAfterBoot) this.#suspects = this.#catalog.all().filter(({ checksums }) => checksums?.length);
+    return true;
+  }
+
+  /** Returns whether pods may use the engine in spite of the error. */
+  async #onFailure(engine: OwnEngine | undefined, error: unknown): Promise<boolean> {
+    const { state, clock, restart = killEngine } = this.#options;
+    const why = messageOf(error).replace(/\p{C}/gu, ' ').slice(0, maxReasonLength);
+    const kind = kindOf(error);
+    this.#failure = why;
+    this.#failingSince ??= engine === undefined ? null : { starts: engine.starts, ms: clock.now() };
+    const restarts = (engine?.starts ?? 0) - (this.#failingSince?.starts ?? 0);
+    if (kind !== 'absent' || restarts > 1)
+      this.#problem = `The container engine does not work (${why}). See: trivet logs containerd`;
+    if (engine === undefined || this.#failingSince === null) return false;
+    const { bavail, bsize } = statfsSync(engine.root);
+    const step = planRepair({
+      kind,
+      restarts,
+      failingMilliseconds: clock.now() - this.#failingSince.ms,
+      hasRunningContainers: hasRunningContainers(state),
+      isDiskFull: bavail * bsize < minFreeBytes,
+      isDiscarded: existsSync(engine.discardedMark),
+    });
+    if (step === 'wait' || (kind === 'absent' && existsSync(engine.discardRequest))) return false;
+    this.#warn(`the container engine has failed its check (next step: ${step})`, why);
+    if (step === 'tolerate') {
+      // Pods need at least an engine that answers, and the image of their sandboxes.
+      await this.#options.cri.version({});
+      await registerImages(this.#options.socket, this.#rootImages).catch(() => {});
+      return true;
+    }
+    if (step === 'discard')
+      requestDiscard(engine, kind === 'absent' ? 'containerd crashed at each start' : why);
+    if (kind !== 'absent') await restart(engine);
+    return false;
+  }
+
+  /** Identifies a run of containerd. Without the script's count, its socket serves: each start makes one. */
+  #run(): string {
+    const socket = statSync(this.#options.socket, { throwIfNoEntry: false });
+    return `${readOwnEngine(this.#options.state)?.starts ?? `${socket?.ino} ${socket?.ctimeMs}`}`;
+  }
+
+  /** Null if the engine is not Trivet's own. */
+  #context(): CheckContext | null {
+    const { socket, cri, state } = this.#options;
+    const engine = readOwnEngine(state);
+    const report = (message: string): void => this.reports.add(message);
+    return engine && { socket, cri, engine, catalog: this.#catalog, rootImages: this.#rootImages, report };
+  }
+
+  /** Logs each message only once until the next successful check, because failed steps are repeated. */
+  #warn(message: string, error: unknown): void {
+    const { log, signal } = this.#options;
+    if (!signal.aborted && !this.#warned.has(message)) log.warn({ error: messageOf(error) }, message);
+    this.#warned.add(message);
+  }
+
+  async #repeat(milliseconds: number, run: () => Promise<void>): Promise<void> {
+    const { clock, signal } = this.#options;
+    while (!signal.aborted) {
+      await run().catch((error: unknown) => this.#warn('the engine was not checked', error));
+      await pause(clock, milliseconds, signal);
+    }
+  }
+}
+
+function kindOf(error: unknown): EngineFailure['kind'] {
+  if (/no space left|too many open files|memory/.test(messageOf(error))) return 'shortage';
+  if (!(error instanceof CriError)) return 'faulty';
+  if (error.code === 'dataLoss') return 'lost';
+  const isStarting = /not initialized yet|Connection dropped|RST_STREAM/.test(error.message);
+  return isStarting || ['unavailable', 'cancelled', 'deadlineExceeded'].includes(error.code)
+    ? 'absent'
+    : 'faulty';
+}

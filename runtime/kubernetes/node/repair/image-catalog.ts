@@ -1,0 +1,89 @@
+/** Keeps a record of each pulled image outside of containerd's data, one file for each. */
+import { existsSync, rmSync } from 'node:fs';
+import path from 'node:path';
+import { makeDirectoryDurably } from '../../../base/files/durable.ts';
+import { RecordFile } from '../../../base/files/record-file.ts';
+import type { ContainerdApi } from '../engine/containerd-api.ts';
+import { rootImageLabel } from '../engine/register-images.ts';
+import { namesIn } from '../logs/log-files.ts';
+import type { OwnEngine } from './engine-files.ts';
+import { type ImageRecord, imageRecordSchema, readImageParts } from './image-record.ts';
+
+/** This lease protects nothing. If it is missing, containerd has replaced an empty database by a new one. */
+export const catalogLease = 'trivet-catalog';
+
+export class ImageCatalog {
+  readonly #directory: string;
+  /** By the name of the file. */
+  readonly #files = new Map<string, RecordFile<ImageRecord>>();
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    for (const name of namesIn(directory)) if (name.endsWith('.json')) this.#open(name);
+  }
+
+  /** False until `create` is called, for example after an update from a version without a catalog. */
+  get exists(): boolean {
+    return existsSync(this.#directory);
+  }
+
+  create(): void {
+    makeDirectoryDurably(this.#directory);
+  }
+
+  all(): readonly ImageRecord[] {
+    return [...this.#files.values()].flatMap(({ value }) => value ?? []);
+  }
+
+  /** Does nothing if the image was removed meanwhile. */
+  async change(image: ImageRecord, changes: Partial<ImageRecord>): Promise<void> {
+    const file = this.#files.get(fileName(image.target.digest));
+    if (file?.value) await file.write({ ...file.value, ...changes });
+  }
+
+  remove({ target }: ImageRecord): void {
+    this.#files.delete(fileName(target.digest));
+    rmSync(path.join(this.#directory, fileName(target.digest)), { force: true });
+  }
+
+  /**
+   * Makes the catalog agree with containerd's images.
+   * @returns the images that cannot be recorded, because their documents are damaged
+   */
+  async follow(api: ContainerdApi, engine: OwnEngine): Promise<readonly ImageRecord[]> {
+    const { images } = await api.call('listImages', {});
+    // This call fails with a new database, whose empty list must not erase the catalog.
+    await api.call('listLeaseResources', { id: catalogLease });
+    const pulled = images.filter(({ labels, target }) => target && labels[rootImageLabel] === undefined);
+    const byDigest = Map.groupBy(pulled, ({ target }) => target!.digest);
+    for (const image of this.all())
+      if (!image.awaitsImport && !byDigest.has(image.target.digest)) this.remove(image);
+    const damaged: ImageRecord[] = [];
+    for (const [digest, entries] of byDigest) {
+      const names = entries.map(({ name, labels }) => ({
+        name,
+        labels: Object.fromEntries(Object.entries(labels).sort()),
+      }));
+      const file = this.#open(fileName(digest));
+      if (file.value !== null) {
+        if (!file.value.awaitsImport) await file.write({ ...file.value, names });
+        continue;
+      }
+      const base = { target: entries[0]!.target!, names, checksums: null, awaitsImport: false };
+      const parts = await readImageParts(engine, digest);
+      if (parts === 'damaged') damaged.push({ ...base, documents: [], layers: [] });
+      else if (parts !== 'unsupported') await file.write({ ...base, ...parts });
+    }
+    return damaged;
+  }
+
+  #open(name: string): RecordFile<ImageRecord> {
+    const file = this.#files.get(name) ?? new RecordFile(path.join(this.#directory, name), imageRecordSchema);
+    this.#files.set(name, file);
+    return file;
+  }
+}
+
+function fileName(digest: string): string {
+  return `${digest.replace(':', '-')}.json`;
+}

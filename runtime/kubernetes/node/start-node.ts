@@ -1,0 +1,340 @@
+/**
+ * Runs containers on this node: starts the container engine, registers the images of the root file system,
+ * prepares the pod network, and then runs the pods that are assigned to the node.
+ */
+
+import { mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { Clock } from '../../base/clock.ts';
+import { pause } from '../../base/clock.ts';
+import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
+import { readTextIfPresent } from '../../base/files/durable.ts';
+import { askHelper } from '../../base/helper.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { Registry } from '../../config/registries-schema.ts';
+import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiServer } from '../apiserver/http/api-server.ts';
+import type { CountedResources } from '../controllers/nodes/node-object.ts';
+import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
+import type { Members } from '../network/members.ts';
+import { type NetworkOptions, runNetwork } from '../network/run-network.ts';
+import type { LocalPods } from './connections/local-pods.ts';
+import type { Machine } from './container/resources.ts';
+import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
+import { NodeDevices } from './devices/node-devices.ts';
+import { type CriClient, openCriClient } from './engine/cri-client.ts';
+import { followEngineHealth } from './engine-health.ts';
+import { followObjects } from './local-copy/follow-objects.ts';
+import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
+import type { LocalCopy } from './local-copy/local-copy.ts';
+import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
+import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
+import { nodeClients } from './node-clients.ts';
+import { isShuttingDown } from './pods/is-shutting-down.ts';
+import { EngineGuard } from './repair/engine-guard.ts';
+import { type RunningPods, runPods } from './run-pods.ts';
+import { removeDeletedClaims } from './volumes/remove-claims.ts';
+
+export interface NodePaths {
+  /** containerd's socket. */
+  readonly engine: string;
+  /** If this file exists, systemd starts containerd. */
+  readonly request: string;
+  readonly helper: string;
+  /** The directory of the root file system that contains container images. */
+  readonly images: string;
+  readonly pods: string;
+  readonly logs: string;
+  /** The directory with the configuration of the pod network. */
+  readonly network: string;
+  /** The directory in which containerd looks for the settings of registries. */
+  readonly registries: string;
+  /** The directory in which charts expect the files and sockets of a kubelet. */
+  readonly kubelet: string;
+}
+
+export interface NodeOptions {
+  readonly server: Pick<ApiServer, 'handleAs'>;
+  readonly serving: QuorumSource;
+  readonly localCopy: Pick<KeepCopyOptions, 'files' | 'isWanted'>;
+  readonly paths: NodePaths;
+  /** Facts about this machine; null until it is a member of a cluster. */
+  readonly observe: () => ObservedNode | null;
+  /** Called when the status of the Node should be reported again. */
+  readonly onChange: () => void;
+  /** Tells which members of the cluster are online. Default: all. */
+  readonly members?: Members;
+  /** The cluster's ranges of addresses. */
+  readonly ranges: () => NodeRanges;
+  /** The setting in force. */
+  readonly registries: () => readonly Registry[];
+  readonly blocked: NetworkOptions['blocked'];
+  /** The sysctls that pods may set besides the safe ones. */
+  readonly allowedSysctls: readonly string[];
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds: () => readonly string[];
+  readonly machine: Machine;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface NodeRanges {
+  /** Null while the cluster has no range for pods. */
+  readonly pods: string | null;
+  readonly services: string | null;
+  /** Whether a network outside the cluster uses addresses of the range for Services. */
+  readonly isShared: boolean;
+  /** Says why a range is missing, and what to do; '' if the reason is unknown. */
+  readonly problem: string;
+}
+
+export interface ObservedNode {
+  readonly name: string;
+  readonly bootId: string;
+  readonly addresses: readonly string[];
+  readonly allocatable: Readonly<Record<string, string>>;
+}
+
+export interface RunningNode {
+  /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
+  readonly engineVersion: () => string;
+  /** The reason why this node cannot run containers now; '' if it can. */
+  readonly problem: () => string;
+  /** Returns full sentences for `trivet status`. */
+  readonly warnings: () => readonly string[];
+  /** Whether another machine still runs its pods, although its agent may be offline. */
+  readonly isRunning: (nodeName: string) => boolean;
+  readonly devices: () => CountedResources;
+  /** Null until the pods run. */
+  readonly use: () => RunningPods['use'] | null;
+  readonly localPods: () => LocalPods;
+  /**
+   * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
+   * that case, they get `shutdownMilliseconds` to end.
+   */
+  readonly stop: () => Promise<void>;
+}
+
+interface NodeState {
+  readonly copy: LocalCopy;
+  readonly quorum: Quorum;
+  version: string;
+  problem: string;
+  readonly guard: EngineGuard;
+  devices: NodeDevices | null;
+  connected: Awaited<ReturnType<typeof connect>> | null;
+}
+
+/** The pause between attempts to start grows by this step, up to the limit. */
+const retryStepMilliseconds = 25;
+const maxRetryMilliseconds = 1_000;
+/** systemd gives the agent 30 seconds to stop. The other parts of the agent need the remaining 10. */
+const shutdownMilliseconds = 20_000;
+/** Until its own probes run, a node assumes for this long that the other machines answer. */
+const firstProbeMilliseconds = 30_000;
+/** Observing the machine reads many files, and each step of each pod needs the result. So it is reused. */
+const maxObservationMilliseconds = 1_000;
+const selfKey = 'self//';
+const allOnline: Members = { isOnline: () => true, listen: () => {} };
+
+export function startNode(options: NodeOptions): RunningNode {
+  const { paths, clock, log } = options;
+  const beganMilliseconds = clock.now();
+  const ending = new AbortController();
+  const { signal } = ending;
+  const engine = openCriClient(paths.engine);
+  const quorum = new Quorum(options.serving, clock, signal);
+  const kept = keepCopy({ ...options.localCopy, quorum, clock, log, signal });
+  const state: NodeState = {
+    copy: kept.copy,
+    quorum,
+    version: '',
+    problem: 'the container engine is starting',
+    guard: new EngineGuard({
+      cri: engine,
+      socket: paths.engine,
+      state: path.dirname(paths.engine),
+      images: paths.images,
+      dataDirectory: path.dirname(paths.pods),
+      clock,
+      log,
+      signal,
+    }),
+    devices: null,
+    connected: null,
+  };
+  mkdirSync(path.dirname(paths.request), { recursive: true });
+  writeFileSync(paths.request, '');
+  let pods: RunningPods | null = null;
+  const onHealth = (problem: string): void => {
+    state.problem = problem;
+    if (problem === '') log.info('the container engine answers again');
+    else log.error(problem);
+    options.onChange();
+  };
+  const run = async (): Promise<void> => {
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        pods = await start(options, engine, state, signal);
+        void followEngineHealth({ engine, onChange: onHealth, clock, signal });
+        return options.onChange();
+      } catch (error) {
+        if (signal.aborted) return;
+        if (state.problem !== messageOf(error))
+          log.info({ error: messageOf(error) }, 'containers cannot run yet');
+        state.problem = messageOf(error);
+        await pause(clock, Math.min(attempt * retryStepMilliseconds, maxRetryMilliseconds), signal);
+      }
+    }
+  };
+  void run();
+  return {
+    engineVersion: () => state.version,
+    problem: () => (pods === null && state.guard.failure) || state.problem,
+    warnings: () => {
+      if (pods === null || state.problem === '')
+        return [
+          ...state.guard.warnings(),
+          ...kept.warnings(),
+          ...(pods?.warnings() ?? []),
+          ...(state.connected?.network.blocking.warnings() ?? []),
+        ];
+      return [`This node is not ready: ${state.problem}`];
+    },
+    isRunning: (name) =>
+      state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
+    devices: () => state.devices?.counts() ?? {},
+    use: () => pods?.use ?? null,
+    localPods: () => ({
+      engine,
+      directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+      nowMilliseconds: clock.wallNow,
+    }),
+    stop: async () => {
+      ending.abort();
+      try {
+        if (pods !== null && (await isShuttingDown())) {
+          // If this fails, the other nodes notice the shutdown a few seconds later.
+          state.connected?.network.leave().catch(() => {});
+          await pods.stopAll(shutdownMilliseconds);
+        }
+      } catch (error) {
+        log.warn({ error: messageOf(error) }, 'the pods could not be ended before the machine shuts down');
+      }
+      engine.close();
+      await kept.closed;
+    },
+  };
+}
+
+async function start(
+  options: NodeOptions,
+  engine: CriClient,
+  state: NodeState,
+  signal: AbortSignal,
+): Promise<RunningPods> {
+  const { paths, observe, registries, machine, clock, log } = options;
+  // Running pods need Services and DNS even while the engine is down. At boot, the network must wait, because
+  // the engine's unit prepares the kernel.
+  if (hasPodNetwork(paths.network)) state.connected ??= await connect(options, state, signal);
+  await state.guard.usable();
+  signal.throwIfAborted();
+  const { runtimeName, runtimeVersion } = await engine.version({});
+  makeKubeletDirectories(paths.kubelet);
+  state.connected ??= await connect(options, state, signal);
+  const { own, api, volumes, master, ask, objects, network, dnsAddress } = state.connected;
+  await network.blocking.written;
+  void removeDeletedClaims({ volumes, podsDirectory: paths.pods, ask, clock, log, signal });
+  state.devices = new NodeDevices({
+    kubeletDirectory: paths.kubelet,
+    checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),
+    bootId: own.bootId,
+    pods: () => objects.forPods.pods.lister.all() as unknown as readonly Pod[],
+    onChange: options.onChange,
+    log,
+    signal,
+  });
+  state.devices.listen();
+  state.guard.reports.publishTo(api, own.name, signal);
+  let observed = { node: own, atMilliseconds: Number.NEGATIVE_INFINITY };
+  const pods = runPods({
+    guard: state.guard,
+    nodeName: own.name,
+    api,
+    ...objects.forPods,
+    volumeReader: volumes,
+    shims: { state: path.dirname(paths.engine), root: '/' },
+    engine,
+    ask,
+    directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+    grantDevices: state.devices.grant,
+    allowedSysctls: options.allowedSysctls,
+    tokenKeyIds: options.tokenKeyIds,
+    pulls: { socket: paths.engine, directory: paths.registries, registries, logins: master },
+    node: () => {
+      if (clock.now() - observed.atMilliseconds > maxObservationMilliseconds)
+        observed = { node: observe() ?? own, atMilliseconds: clock.now() };
+      const { addresses, allocatable } = observed.node;
+      return { hostAddresses: addresses, allocatable, machine, dnsAddress };
+    },
+    clock,
+    log,
+    signal,
+  });
+  state.version = `${runtimeName}://${runtimeVersion.replace(/^v/, '')}`;
+  state.problem = '';
+  log.info({ engine: state.version }, 'this node runs containers');
+  return pods;
+}
+
+/** Begins to follow the node's objects, and starts its network. */
+async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'quorum'>, signal: AbortSignal) {
+  const { server, paths, observe, members = allOnline, ranges, clock, log } = options;
+  const own = observe() ?? savedNode(state.copy);
+  if (own === null) throw new Error('this machine is not a member of a cluster yet');
+  state.copy.put(selfKey, { ...own, bootId: '' });
+  const { pods: podRange, services, problem } = ranges();
+  if (podRange === null || services === null)
+    throw new Error(problem || 'the cluster has not chosen the addresses of its pods yet');
+  const { copy, quorum } = state;
+  const { api, reader, volumes, master } = nodeClients(server, own.name, quorum);
+  const ask = (request: Parameters<typeof askHelper>[0]) => askHelper(request, paths.helper);
+  const podRanges = await preparePodNetwork(copy.withFallback(api), own.name, paths.network, ask);
+  const objects = followObjects({
+    nodeName: own.name,
+    clients: { api, reader, master },
+    copy,
+    quorum,
+    addressDirectory: path.join(path.dirname(paths.network), 'addresses'),
+    hostAddresses: () => (observe() ?? own).addresses,
+    clock,
+    log,
+    signal,
+  });
+  const network = runNetwork({
+    nodeName: own.name,
+    podRanges,
+    serviceRanges: [services],
+    sharesServiceRange: () => ranges().isShared,
+    ...objects.forNetwork,
+    api,
+    members,
+    ask,
+    blocked: options.blocked,
+    dataDirectory: path.dirname(paths.pods),
+    dns: { sockets: inheritedSockets(process.env, process.pid) },
+    clock,
+    log,
+    signal,
+  });
+  const dnsAddress = addressIn(services, serviceNumbers.dns);
+  return { own, api, volumes, master, ask, objects, network, dnsAddress };
+}
+
+/** A node without a replica learns its own name and addresses only from the leader. */
+function savedNode({ state, records }: LocalCopy): ObservedNode | null {
+  const saved = records.get(selfKey) as ObservedNode | undefined;
+  if (state !== 'inUse' || saved === undefined) return null;
+  return { ...saved, bootId: readTextIfPresent('/proc/sys/kernel/random/boot_id')?.trim() ?? '' };
+}

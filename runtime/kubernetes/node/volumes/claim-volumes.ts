@@ -1,0 +1,151 @@
+/**
+ * Gives a pod the volumes of its claims. They outlive the pod. A volume of the class `local` is a directory
+ * that this node creates. A user's own PersistentVolume names a path of the node. (pkg/volume/local)
+ */
+import { statSync } from 'node:fs';
+import path from 'node:path';
+import { HelperError } from '../../../base/helper.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type {
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Volume,
+} from '../../api/schemas/generated/types/api-core-v1.ts';
+import { resources } from '../../client/object-ref.ts';
+import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
+import { ConfigError } from '../container/config-error.ts';
+import { provideHostPath } from './host-paths.ts';
+import { isUsedByOtherPod, localVolumePath, publishVolume } from './kubelet-layout.ts';
+import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
+
+/** The options of a bind mount. All other options belong to a whole file system. */
+const bindOptions = ['ro', 'noexec', 'nosuid', 'nodev', 'noatime', 'nodiratime', 'relatime', 'strictatime'];
+const defaultOptions = ['defaults', 'bind', 'rw', 'exec'];
+
+/** The directory of all local volumes, below the pods' directory. */
+export function claimsDirectory(podsDirectory: string): string {
+  return path.join(podsDirectory, 'claims');
+}
+
+/** @throws ApiError, ConfigError, HelperError */
+export async function provideClaim(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
+  const { ask, paths, warn } = context;
+  const { metadata: { name = '', annotations = {} } = {}, spec = {} } = await findVolume(context, volume);
+  const wanted = (spec.mountOptions ?? []).flatMap((text) => text.split(','));
+  const options = wanted.filter((one) => bindOptions.includes(one));
+  const unknown = wanted.filter((one) => !options.includes(one) && !defaultOptions.includes(one));
+  if (unknown.length > 0)
+    warn(`the mountOptions ${unknown.join(', ')} have no effect. Use only ${bindOptions.join(', ')}`);
+  const isReadOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes('ro');
+  const below = localVolumePath(name, spec.volumeMode === 'Block');
+  if (annotations[provisionerAnnotation] === localProvisioner) {
+    const source = path.join(claimsDirectory(context.podsDirectory), name);
+    await ask({ operation: 'makeDirectory', path: source, mode: 0o777 });
+    return await provideDirectory(context, { source, below, options, isReadOnly, isManaged: true });
+  }
+  const source = (spec.local ?? spec.hostPath)?.path;
+  if (source === undefined)
+    throw new ConfigError(
+      `this version of Trivet does not support the kind of the PersistentVolume ${name}: use the StorageClass "local"`,
+    );
+  if (spec.volumeMode === 'Block' && (await hasType(context, source, 'BlockDevice'))) {
+    await publishVolume(paths, { source, below }, ask);
+    return { kind: 'device', path: source, isReadOnly };
+  }
+  if (spec.hostPath !== undefined) {
+    if (options.some((one) => one !== 'ro'))
+      warn('mountOptions have no effect on a hostPath. Use a local volume');
+    return { ...(await provideHostPath(spec.hostPath, ask)), isReadOnly };
+  }
+  if (!(await hasType(context, source, 'Directory'))) return { kind: 'unchecked', path: source, isReadOnly };
+  return await provideDirectory(context, { source, below, options, isReadOnly, isManaged: false });
+}
+
+async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): Promise<PersistentVolume> {
+  const { namespace = '', uid } = pod.metadata ?? {};
+  const name = volume.persistentVolumeClaim?.claimName ?? `${pod.metadata?.name}-${volume.name}`;
+  const claim = (await api.find({
+    ...resources.persistentVolumeClaims,
+    namespace,
+    name,
+  })) as unknown as PersistentVolumeClaim | null;
+  if (claim === null) throw new ConfigError(`the claim "${name}" does not exist`);
+  if (volume.ephemeral !== undefined && !claim.metadata?.ownerReferences?.some((one) => one.uid === uid))
+    refuse(`the claim "${name}" was not created for this pod: delete the claim, or rename the volume`);
+  const volumeName = claim.spec?.volumeName;
+  // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
+  if (claim.status?.phase !== 'Bound' || !volumeName)
+    throw new ConfigError(`the claim "${name}" is not bound to a volume yet`);
+  const ref = { ...resources.persistentVolumes, namespace: '', name: volumeName };
+  return (await api.get(ref)) as unknown as PersistentVolume;
+}
+
+/** Refuses a missing path instead of creating it, because its disk may not be mounted yet. */
+async function hasType(
+  { ask, refuse }: VolumeContext,
+  source: string,
+  type: 'Directory' | 'BlockDevice',
+): Promise<boolean> {
+  try {
+    await ask({ operation: 'checkHostPath', path: source, type });
+    return true;
+  } catch (error) {
+    if (!(error instanceof HelperError) || error.cause !== undefined) throw error;
+    refuse(
+      error.code === 'ENOENT'
+        ? `the path "${source}" does not exist on this node: create it, or mount its disk`
+        : `the path "${source}" must be a directory for volumeMode Filesystem, or a block device for volumeMode Block`,
+    );
+    return false;
+  }
+}
+
+interface LocalDirectory {
+  readonly source: string;
+  /** The path in the kubelet's layout. */
+  readonly below: string;
+  readonly options: readonly string[];
+  readonly isReadOnly: boolean;
+  /** Whether this node has created the directory. */
+  readonly isManaged: boolean;
+}
+
+async function provideDirectory(context: VolumeContext, directory: LocalDirectory): Promise<ProvidedVolume> {
+  const { paths, ask, warn } = context;
+  const { source, below, options, isReadOnly } = directory;
+  const isShared = isUsedByOtherPod(paths, below);
+  const published = await publishVolume(paths, directory, ask).catch((error: unknown) => {
+    if (options.length > 0) throw error;
+    warn(`backup tools cannot see it: ${messageOf(error)}`);
+    return source;
+  });
+  if (!isReadOnly) await applyGroup(context, directory, { published, isShared });
+  // Prefer the original path, because only that has the mounts below the directory.
+  return { kind: 'path', path: options.length > 0 ? published : source, isReadOnly };
+}
+
+/**
+ * Applies `fsGroup`. Spares the files of running programs, because databases depend on the modes that they
+ * set.
+ */
+async function applyGroup(
+  { pod, ask, warn, occasion, isEarlier }: VolumeContext,
+  { source, isManaged }: LocalDirectory,
+  { published, isShared }: { readonly published: string; readonly isShared: boolean },
+): Promise<void> {
+  const { fsGroup, fsGroupChangePolicy: policy } = pod.spec?.securityContext ?? {};
+  if (fsGroup === undefined || occasion === 'refresh') return;
+  const group = Number(fsGroup);
+  if (isEarlier && policy === undefined) {
+    if (!isManaged)
+      return warn('fsGroup is not applied, as before the update. To apply it, set fsGroupChangePolicy');
+    if (statSync(source).gid === group) return;
+  }
+  const onRootMismatch = policy === 'OnRootMismatch' || isShared || occasion !== 'sandbox';
+  const changed = isManaged ? source : published;
+  await ask({ operation: 'shareWithGroup', path: changed, group, onRootMismatch }).catch((error: unknown) => {
+    if (isManaged) throw error;
+    // A user's file system may have no owners, as FAT does.
+    warn(`fsGroup was not applied: ${messageOf(error)}`);
+  });
+}

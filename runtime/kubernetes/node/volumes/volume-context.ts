@@ -1,0 +1,42 @@
+/** The input and the result of setting up one volume of a pod. */
+
+import type { AskHelper } from '../../../base/helper.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import type { PodPaths } from '../pods/paths.ts';
+
+/**
+ * Before a `sandbox`, all volumes must be complete. Before a `container`, a volume keeps its old files if its
+ * object was deleted. In a `refresh`, the pod is running, so a volume that cannot be set up is only an event.
+ */
+export type Occasion = 'sandbox' | 'container' | 'refresh';
+
+export interface VolumeContext {
+  readonly pod: Pod;
+  readonly paths: PodPaths;
+  readonly podsDirectory: string;
+  readonly api: ApiClient;
+  readonly ask: AskHelper;
+  /** The node's resources for pods. */
+  readonly allocatable: Readonly<Record<string, string>>;
+  readonly occasion: Occasion;
+  /**
+   * Whether a version before 0.3.0 ran the pod's workload. Its files then keep the permissions of that time.
+   */
+  readonly isEarlier: boolean;
+  /** Writes an event about a problem that does not stop the pod. */
+  readonly warn: (message: string) => void;
+  /** Throws, unless the pod's workload is older than the check (`admission/earlier-workloads.ts`). */
+  readonly refuse: (message: string) => void;
+}
+
+export interface ProvidedVolume {
+  /**
+   * `files`: the agent writes the content. `device`: a block device. `unchecked`: a `hostPath` without a
+   * type, which need not exist before a container mounts it. `path`: any other file or directory.
+   */
+  readonly kind: 'files' | 'device' | 'unchecked' | 'path';
+  readonly path: string;
+  /** Whether all mounts of the volume are read-only. */
+  readonly isReadOnly: boolean;
+}

@@ -1,0 +1,61 @@
+/**
+ * The view of the cluster on which filters and scores base their decisions. Filters and scores must not
+ * change it.
+ */
+
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Affinity, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Labels } from '../../api/selectors/label-selector.ts';
+import type { HostPort } from '../../apiserver/kinds/core/pods/host-ports.ts';
+import type { Amounts } from './amounts.ts';
+import type { NodeFacts } from './node-facts.ts';
+
+export interface Snapshot {
+  readonly nodes: readonly NodeView[];
+  readonly node: (name: string) => NodeView | null;
+  readonly groupsIn: (namespace: string) => Iterable<PodGroup>;
+  /** The groups whose pods have pod affinity or anti-affinity rules, in all namespaces. */
+  readonly groupsWithAffinity: () => Iterable<PodGroup>;
+  /** The number of nodes that have a container image. */
+  readonly nodesWithImage: (name: string) => number;
+  readonly servicesIn: (namespace: string) => readonly Service[];
+  readonly claim: (namespace: string, name: string) => ApiObject | null;
+  readonly volume: (name: string) => ApiObject | null;
+  readonly volumes: () => readonly ApiObject[];
+  /** The StorageClass of a claim. */
+  readonly classOf: (claim: ApiObject) => ApiObject | null;
+  /** The CSINode of a node, which lists the node's CSI drivers. */
+  readonly csiNode: (name: string) => ApiObject | null;
+  /** The nodes with pods that use this claim. */
+  readonly nodesOfClaim: (namespace: string, name: string) => ReadonlySet<string>;
+  readonly namespaceLabels: (namespace: string) => Labels;
+  readonly namespaces: () => readonly string[];
+}
+
+/**
+ * A node with the total resource use of its pods. The totals include pods whose binding the API does not show
+ * yet.
+ */
+export interface NodeView {
+  readonly facts: NodeFacts;
+  readonly podCount: number;
+  readonly requested: Amounts;
+  readonly expected: Amounts;
+  readonly hostPorts: readonly HostPort[];
+  /** The number of pods that use each claim, by `NAMESPACE/NAME`. */
+  readonly claims: ReadonlyMap<string, number>;
+}
+
+/**
+ * Pods with equal namespace, owner, labels and affinity. A rule about other pods, such as anti-affinity,
+ * gives the same result for all pods of a group, so it is checked once per group.
+ */
+export interface PodGroup {
+  readonly namespace: string;
+  readonly owner: string;
+  readonly labels: Labels;
+  readonly isTerminating: boolean;
+  readonly affinity: Affinity;
+  /** The number of pods on each node that has any. */
+  readonly countByNode: ReadonlyMap<string, number>;
+}

@@ -1,0 +1,26 @@
+/** Tells users that a local volume ties their pod to one machine. Pure. */
+import { stringAt } from '../api/objects/read-path.ts';
+import type { EventText } from '../client/machinery/record-events.ts';
+import { volumeSpecOf } from '../controllers/volumes/find-volume.ts';
+import { localProvisioner } from '../controllers/volumes/local-class.ts';
+import type { PodFacts } from './cluster/pod-facts.ts';
+import type { Snapshot } from './cluster/snapshot.ts';
+
+/**
+ * Returns an event for each of the pod's local claims that is tied to a node. A claim is tied to the node of
+ * its volume. A claim without a volume is tied to the node of a pod that uses the claim.
+ */
+export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapshot): readonly EventText[] {
+  return claims.flatMap((name) => {
+    const claim = cluster.claim(namespace, name);
+    if (claim === null || stringAt(cluster.classOf(claim), 'provisioner') !== localProvisioner) return [];
+    const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+    const [term] =
+      volume === null ? [] : (volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms ?? []);
+    const host = term?.matchExpressions?.find(({ key }) => key === 'kubernetes.io/hostname');
+    const [node] = volume === null ? cluster.nodesOfClaim(namespace, name) : (host?.values ?? []);
+    if (node === undefined) return [];
+    const message = `The data of the claim "${name}" is on the node ${node}. The pod runs only there, and waits while this node is unavailable.`;
+    return [{ type: 'Normal', reason: 'LocalVolume', message } as const];
+  });
+}

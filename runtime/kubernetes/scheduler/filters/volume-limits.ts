@@ -1,0 +1,60 @@
+/**
+ * Limits the number of volumes of each CSI driver on a node. A driver names its limit in the node's CSINode.
+ * (pkg/scheduler/framework/plugins/nodevolumelimits) Pure.
+ */
+import { isSet, listAt, numberAt, stringAt } from '../../api/objects/read-path.ts';
+import { keyOf, splitKey } from '../../client/object-ref.ts';
+import type { Snapshot } from '../cluster/snapshot.ts';
+import { type Filter, fits } from './filter.ts';
+
+const isFull = ['node(s) exceed max volume count'];
+
+interface DriverVolume {
+  readonly driver: string;
+  /** Unique among the volumes of the driver. */
+  readonly id: string;
+}
+
+export const volumeLimits: Filter = {
+  helpedBy: ['claim', 'podRemoved'],
+  prepare: ({ namespace, claims }, cluster) => {
+    const wanted = claims.flatMap(
+      (name) => volumeOf(cluster, keyOf({ metadata: { namespace, name } })) ?? [],
+    );
+    if (wanted.length === 0) return null;
+    return (node) => {
+      const limited = listAt(cluster.csiNode(node.facts.name), 'spec', 'drivers').filter((driver) =>
+        isSet(driver, 'allocatable', 'count'),
+      );
+      if (limited.length === 0) return fits;
+      const present = [...node.claims.keys()].flatMap((key) => volumeOf(cluster, key) ?? []);
+      const isExceeded = limited.some((driver) => {
+        const name = stringAt(driver, 'name');
+        const after = countOf(name, [...present, ...wanted]);
+        // A pod that only shares volumes of the node fits, even if the node is above its limit already.
+        return after > countOf(name, present) && after > numberAt(driver, 'allocatable', 'count');
+      });
+      return isExceeded ? isFull : fits;
+    };
+  },
+};
+
+function countOf(driver: string, volumes: readonly DriverVolume[]): number {
+  return new Set(volumes.filter((volume) => volume.driver === driver).map(({ id }) => id)).size;
+}
+
+/** The volume of a claim. A claim without a volume counts as a future volume of its class's provisioner. */
+function volumeOf(cluster: Snapshot, key: string): DriverVolume | null {
+  const { namespace, name } = splitKey(key);
+  const claim = cluster.claim(namespace, name);
+  if (claim === null) return null;
+  const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
+  const [driver, id] =
+    volume === null
+      ? [stringAt(cluster.classOf(claim), 'provisioner'), `claim ${key}`]
+      : [
+          stringAt(volume, 'spec', 'csi', 'driver'),
+          `handle ${stringAt(volume, 'spec', 'csi', 'volumeHandle')}`,
+        ];
+  return driver === '' ? null : { driver, id };
+}

@@ -1,0 +1,91 @@
+/**
+ * Restricts a pod to the nodes that can reach its volumes. For an unbound claim, the node must be able to get
+ * a volume. `controllers/volumes/plan-binding.ts` binds such a claim after the pod has been scheduled.
+ * (pkg/scheduler/framework/plugins/volumebinding) Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
+import { keyOf, splitKey } from '../../client/object-ref.ts';
+import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
+import { localProvisioner } from '../../controllers/volumes/local-class.ts';
+import type { Snapshot } from '../cluster/snapshot.ts';
+import { labelAt } from '../rules/label-rules.ts';
+import { type Filter, fits, type NodeTest } from './filter.ts';
+
+const isElsewhere = ['node(s) had volume node affinity conflict'];
+const isUnbound = ['pod has unbound immediate PersistentVolumeClaims'];
+const hasNoVolume = ["node(s) didn't find available persistent volumes to bind"];
+
+export const volumes: Filter = {
+  helpedBy: ['claim', 'podRemoved'],
+  prepare: ({ namespace, claims }, cluster) => {
+    if (claims.length === 0) return null;
+    const keys = claims.map((name) => keyOf({ metadata: { namespace, name } }));
+    const tests = [...claims.map((name) => testClaim(cluster, namespace, name)), testSupply(cluster, keys)];
+    return (node) => tests.map((test) => test(node)).find((reasons) => reasons.length > 0) ?? fits;
+  },
+};
+
+function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest {
+  const claim = cluster.claim(namespace, name);
+  if (claim === null) return () => [`persistentvolumeclaim "${name}" not found`];
+  if (isSet(claim.metadata, 'deletionTimestamp'))
+    return () => [`persistentvolumeclaim "${name}" is being deleted`];
+  const volumeName = stringAt(claim, 'spec', 'volumeName');
+  if (volumeName === '') return testUnbound(cluster, claim, cluster.nodesOfClaim(namespace, name));
+  const volume = cluster.volume(volumeName);
+  if (volume === null) return () => [`persistentvolume "${volumeName}" not found`];
+  return ({ facts }) => (reaches(facts, volume) ? fits : isElsewhere);
+}
+
+/** @param nodes the nodes of other pods that use the claim. The claim gets its volume there. */
+function testUnbound(cluster: Snapshot, claim: ApiObject, nodes: ReadonlySet<string>): NodeTest {
+  const storageClass = cluster.classOf(claim);
+  const { provisioner, allowedTopologies } = (storageClass ?? {}) as Partial<StorageClass>;
+  const needsPod =
+    provisioner === localProvisioner
+      ? volumesFor(claim, cluster.volumes()).length === 0
+      : waitsForPod(storageClass);
+  if (!needsPod) return () => isUnbound;
+  const terms = allowedTopologies ?? [];
+  return ({ facts: { name, labels } }) => {
+    if (nodes.size > 0) return nodes.has(name) ? fits : isElsewhere;
+    const isAllowed = terms.some(({ matchLabelExpressions = [] }) =>
+      matchLabelExpressions.every(({ key, values }) => values.includes(labelAt(labels, key) ?? '')),
+    );
+    return isAllowed || terms.length === 0 ? fits : hasNoVolume;
+  };
+}
+
+/**
+ * Checks that the node has a free volume for each claim without a provisioner. The unbound claims of the pods
+ * on the node count too, so that two pods never wait for the same volume.
+ */
+function testSupply(cluster: Snapshot, keys: readonly string[]): NodeTest {
+  const known = new Map<string, readonly ApiObject[] | null>();
+  const choicesOf = (key: string): readonly ApiObject[] | null => {
+    if (!known.has(key)) known.set(key, volumesToChoose(cluster, key));
+    return known.get(key) ?? null;
+  };
+  if (keys.every((key) => choicesOf(key) === null)) return () => fits;
+  return ({ facts, claims }) => {
+    const taken = new Set<ApiObject>();
+    for (const key of new Set([...claims.keys(), ...keys])) {
+      const choices = choicesOf(key);
+      const volume = choices?.find((one) => !taken.has(one) && reaches(facts, one));
+      if (volume !== undefined) taken.add(volume);
+      else if (choices !== null && keys.includes(key)) return hasNoVolume;
+    }
+    return fits;
+  };
+}
+
+/** Returns null if the claim is bound, or if a provisioner can make a volume for it. */
+function volumesToChoose(cluster: Snapshot, key: string): readonly ApiObject[] | null {
+  const { namespace, name } = splitKey(key);
+  const claim = cluster.claim(namespace, name);
+  if (claim === null || stringAt(claim, 'spec', 'volumeName') !== '') return null;
+  const hasProvisioner = stringAt(cluster.classOf(claim), 'provisioner') !== noProvisioner;
+  return hasProvisioner ? null : volumesFor(claim, cluster.volumes());
+}

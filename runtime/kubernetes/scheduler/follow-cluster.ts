@@ -1,0 +1,98 @@
+/** Applies the changes of pods and nodes to the cluster state and to the queue of waiting pods. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../api/objects/object-bytes.ts';
+import { isSet, listAt, numberAt, stringAt } from '../api/objects/read-path.ts';
+import type { Change, Informer } from '../client/machinery/informer.ts';
+import { keyOf } from '../client/object-ref.ts';
+import type { ClusterState } from './cluster/cluster-state.ts';
+import { podFacts } from './cluster/pod-facts.ts';
+import type { FollowedProfiles } from './profiles/follow-profiles.ts';
+import type { Profile } from './profiles/read-profiles.ts';
+import type { SchedulingQueue } from './scheduling-queue.ts';
+
+export interface Followed {
+  readonly pods: Informer;
+  readonly nodes: Informer;
+  readonly state: ClusterState;
+  readonly queue: SchedulingQueue;
+  /** Only pods that name one of these profiles are put on the queue. */
+  readonly profiles: FollowedProfiles;
+  /**
+   * UIDs of pods whose binding the informer has not shown yet. `followCluster` removes a UID when the
+   * informer shows the binding.
+   */
+  readonly assumed: Set<string>;
+  /** Called before a waiting pod is put on the queue. */
+  readonly onWaiting: (pod: ApiObject) => void;
+  /** Called with the UID of a pod that no longer waits for a node. */
+  readonly onGone: (uid: string) => void;
+}
+
+export function followCluster(followed: Followed): void {
+  const { pods, nodes, state, queue } = followed;
+  nodes.listen(({ old, next }) => {
+    if (next === null) state.removeNode(old?.metadata.name ?? '');
+    else if (state.putNode(next)) queue.wake('node');
+  });
+  pods.listen((change) => followPod(followed, change));
+}
+
+/** Tries all pods without a node again. Call this when the profiles have changed. */
+export function retryWaiting(followed: Followed): void {
+  for (const pod of followed.pods.lister.all())
+    if (stringAt(pod, 'spec', 'nodeName') === '') followPod(followed, { old: null, next: pod });
+}
+
+function followPod(
+  { state, queue, profiles, assumed, onWaiting, onGone }: Followed,
+  { old, next }: Change,
+): void {
+  const pod = next ?? old;
+  if (pod === null) return;
+  const { uid = '' } = pod.metadata;
+  const nodeName = stringAt(pod, 'spec', 'nodeName');
+  if (next === null || hasEnded(next)) {
+    assumed.delete(uid);
+    queue.remove(keyOf(pod));
+    onGone(uid);
+    if (state.removePod(uid)) queue.wake('podRemoved');
+  } else if (nodeName !== '') {
+    if (assumed.delete(uid) || !state.hasPod(uid)) {
+      queue.remove(keyOf(next));
+      onGone(uid);
+    }
+    if (state.putPod(podFacts(next), nodeName)) queue.wake('podPlaced');
+  } else if (assumed.has(uid)) {
+    // The binding is being written. If it fails, the scheduler tries again.
+  } else if (profileFor(profiles, next) === null) {
+    queue.remove(keyOf(next));
+    onGone(uid);
+  } else if (old === null || !isDeepStrictEqual(requirementsOf(old), requirementsOf(next))) {
+    onWaiting(next);
+    queue.add(keyOf(next), numberAt(next, 'spec', 'priority'));
+  }
+}
+
+function hasEnded(pod: ApiObject): boolean {
+  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
+}
+
+/**
+ * Returns the profile to use for scheduling the pod. Null if the pod needs no node, belongs to another
+ * scheduler, or still has scheduling gates.
+ */
+export function profileFor(profiles: FollowedProfiles, pod: ApiObject): Profile | null {
+  const isWaiting =
+    stringAt(pod, 'spec', 'nodeName') === '' &&
+    !isSet(pod.metadata, 'deletionTimestamp') &&
+    listAt(pod, 'spec', 'schedulingGates').length === 0;
+  return isWaiting ? profiles.named(stringAt(pod, 'spec', 'schedulerName')) : null;
+}
+
+/**
+ * Returns the parts of a pod that decide where it fits. The status is left out, because the scheduler changes
+ * it after each failed attempt.
+ */
+function requirementsOf({ metadata, spec }: ApiObject): readonly unknown[] {
+  return [metadata.labels, spec];
+}

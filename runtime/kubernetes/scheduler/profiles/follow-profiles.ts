@@ -1,0 +1,43 @@
+/** Keeps the profiles up to date while the cluster's settings change. */
+import { isDeepStrictEqual } from 'node:util';
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { SchedulerSettings } from '../../../config/scheduler-schema.ts';
+import { type Profile, readProfiles } from './read-profiles.ts';
+
+export interface FollowedProfiles {
+  /** The profile for pods with this `spec.schedulerName`; null if the name belongs to another scheduler. */
+  readonly named: (name: string) => Profile | null;
+  /** Reads the settings now, and calls `onChange` if they have changed. */
+  readonly refresh: () => void;
+}
+
+export interface ProfilesOptions {
+  /** Returns the settings in force. */
+  readonly settings: () => SchedulerSettings;
+  readonly onChange: () => void;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+}
+
+/** The settings are polled at this interval, because this module is not notified of changes. */
+const everyMilliseconds = 2_000;
+
+export function followProfiles({ settings, onChange, clock, signal }: ProfilesOptions): FollowedProfiles {
+  let known = settings();
+  let profiles = readProfiles(known);
+  const refresh = (): void => {
+    const before = known;
+    known = settings();
+    if (isDeepStrictEqual(before, known)) return;
+    profiles = readProfiles(known);
+    onChange();
+  };
+  const follow = async (): Promise<void> => {
+    while (!signal.aborted) {
+      refresh();
+      await pause(clock, everyMilliseconds, signal);
+    }
+  };
+  void follow();
+  return { named: (name) => profiles.get(name) ?? null, refresh };
+}

@@ -1,0 +1,75 @@
+/**
+ * Works on one pod after the other, while the writes for earlier pods are still on their way to the server.
+ * The API server runs in the same process, so the loop regularly yields to the event loop.
+ */
+
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Clock } from '../../base/clock.ts';
+import type { Log } from '../../base/logging/log.ts';
+import { ApiError } from '../api/status.ts';
+import { isNamespaceTerminating } from '../client/answers.ts';
+
+export interface SchedulingLoop {
+  /** Resumes the loop if any pods are ready. Call this whenever a pod becomes ready. */
+  readonly run: () => void;
+  /** Sends writes for a pod. The loop pauses while `maxWrites` writes are unfinished. A failure is logged. */
+  readonly write: (key: string, send: () => Promise<void>) => void;
+}
+
+export interface SchedulingLoopOptions {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+  /** Works on the first ready pod. Returns false if none is ready. */
+  readonly work: () => boolean;
+}
+
+const maxWrites = 100;
+const turnMilliseconds = 5;
+
+export function schedulingLoop({ clock, log, signal, work }: SchedulingLoopOptions): SchedulingLoop {
+  let isRunning = false;
+  let writes = 0;
+  const loop = async (): Promise<void> => {
+    // Wait until all pods that arrive together are on the queue, so that their priorities decide the order.
+    await nextTurn();
+    let sinceMilliseconds = clock.now();
+    while (!signal.aborted && writes < maxWrites && work()) {
+      if (clock.now() - sinceMilliseconds < turnMilliseconds) continue;
+      await nextTurn();
+      sinceMilliseconds = clock.now();
+    }
+    isRunning = false;
+  };
+  const run = (): void => {
+    if (isRunning) return;
+    isRunning = true;
+    void loop();
+  };
+  return {
+    run,
+    write: (key, send) => {
+      writes += 1;
+      send()
+        .catch((error: unknown) => {
+          if (!signal.aborted) logFailure(log, key, error);
+        })
+        .finally(() => {
+          writes -= 1;
+          run();
+        });
+    },
+  };
+}
+
+/**
+ * Logs a failed write as a warning. Conflicts, missing pods, namespaces that are being deleted and a server
+ * without a quorum are normal, so they are only debug messages.
+ */
+function logFailure(log: Log, pod: string, error: unknown): void {
+  const isUsual =
+    error instanceof ApiError && ['Conflict', 'NotFound', 'ServiceUnavailable'].includes(error.reason);
+  const fields = { pod, error: error instanceof Error ? error.message : String(error) };
+  if (isUsual || isNamespaceTerminating(error)) log.debug(fields, 'the scheduler tries again');
+  else log.warn(fields, 'the scheduler could not write its decision, and tries again');
+}

@@ -1,0 +1,117 @@
+/**
+ * The pods that wait for a node. Ready pods are ordered by priority, then by the time at which they became
+ * ready. A pod that fits on no node gets a back-off pause. It becomes ready again once the pause is over and
+ * the cluster has changed in a way that may let it fit. Pauses grow with each failure.
+ * (pkg/scheduler/backend/queue)
+ */
+import type { Clock } from '../../base/clock.ts';
+import type { ClusterChange } from './filters/filter.ts';
+
+export interface SchedulingQueue {
+  /** Makes a pod ready. Earlier failures no longer count. */
+  readonly add: (key: string, priority: number) => void;
+  readonly remove: (key: string) => void;
+  /** Takes the first ready pod. Call `retry`, `add` or `remove` for it later. Null if none is ready. */
+  readonly take: () => string | null;
+  /** @param helpedBy changes after which the pod may fit; null to try again after the pause in any case */
+  readonly retry: (key: string, helpedBy: ReadonlySet<ClusterChange> | null) => void;
+  readonly wake: (change: ClusterChange) => void;
+}
+
+export interface SchedulingQueueOptions {
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
+  /** Called when a pod becomes ready. */
+  readonly onReady: () => void;
+}
+
+const firstPauseMilliseconds = 1_000;
+const maxPauseMilliseconds = 10_000;
+/** Try again after this time even without a change, because some changes are not noticed. */
+const maxWaitMilliseconds = 300_000;
+
+interface Entry {
+  readonly key: string;
+  readonly priority: number;
+  failures: number;
+  /** The end of the pause. */
+  pausedUntilMilliseconds: number;
+  /** The changes that the pod waits for. Empty if it waits only for the end of its pause. */
+  helpedBy: ReadonlySet<ClusterChange>;
+  callOff: () => void;
+}
+
+const nothing: ReadonlySet<ClusterChange> = new Set();
+
+export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptions): SchedulingQueue {
+  const entries = new Map<string, Entry>();
+  /** The keys of ready pods for each priority, in the order in which the pods became ready. */
+  const ready = new Map<number, Set<string>>();
+  const waiting = new Set<Entry>();
+  const makeReady = (entry: Entry): void => {
+    waiting.delete(entry);
+    const keys = ready.get(entry.priority) ?? new Set<string>();
+    ready.set(entry.priority, keys.add(entry.key));
+    onReady();
+  };
+  const waitFor = (entry: Entry, milliseconds: number): void => {
+    entry.callOff();
+    if (signal.aborted) return;
+    entry.callOff = clock.after(milliseconds, () => makeReady(entry));
+  };
+  const remove = (key: string): void => {
+    const entry = entries.get(key);
+    if (entry === undefined) return;
+    entry.callOff();
+    entries.delete(key);
+    waiting.delete(entry);
+    unready(entry);
+  };
+  const unready = ({ key, priority }: Entry): void => {
+    const keys = ready.get(priority);
+    keys?.delete(key);
+    if (keys?.size === 0) ready.delete(priority);
+  };
+  signal.addEventListener('abort', () => {
+    for (const { callOff } of waiting) callOff();
+  });
+  return {
+    add: (key, priority) => {
+      remove(key);
+      const entry = {
+        key,
+        priority,
+        failures: 0,
+        pausedUntilMilliseconds: 0,
+        helpedBy: nothing,
+        callOff: () => {},
+      };
+      entries.set(key, entry);
+      makeReady(entry);
+    },
+    remove,
+    take: () => {
+      if (ready.size === 0) return null;
+      const [key] = ready.get(Math.max(...ready.keys())) as Set<string>;
+      unready(entries.get(key as string) as Entry);
+      return key as string;
+    },
+    retry: (key, helpedBy) => {
+      const entry = entries.get(key);
+      if (entry === undefined) return;
+      const pause = Math.min(firstPauseMilliseconds * 2 ** entry.failures, maxPauseMilliseconds);
+      entry.failures += 1;
+      entry.pausedUntilMilliseconds = clock.now() + pause;
+      entry.helpedBy = helpedBy ?? nothing;
+      waiting.add(entry);
+      waitFor(entry, helpedBy === null ? pause : maxWaitMilliseconds);
+    },
+    wake: (change) => {
+      for (const entry of waiting) {
+        if (!entry.helpedBy.has(change)) continue;
+        entry.helpedBy = nothing;
+        waitFor(entry, Math.max(0, entry.pausedUntilMilliseconds - clock.now()));
+      }
+    },
+  };
+}

@@ -1,0 +1,165 @@
+/**
+ * Cleans up the kernel state that remains after a node's services have stopped: processes of pods, mounts,
+ * control groups, links, addresses, routes, firewall tables and changed settings. Finds all of them by names
+ * and paths that only Trivet uses.
+ */
+import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { podLinkPattern } from '../../base/cluster-network.ts';
+import type { Machine } from './machine.ts';
+import { observeTunnel } from './observe-tunnel.ts';
+import { engineUnit } from './own-units.ts';
+import { installPaths } from './paths.ts';
+import type { InstallationRecord } from './record.ts';
+
+const groups = '/sys/fs/cgroup';
+/** The control groups of the pods and of containerd's shims. Shims continue to run when containerd stops. */
+const ownGroups = [`${groups}/kubepods`, `${groups}/system.slice/${engineUnit}`];
+const tables = ['ip trivet-services', 'ip6 trivet-services', 'inet trivet-blocked'];
+/** The address of the cluster's DNS server on every node. */
+const dnsAddress = '169.254.0.53';
+/**
+ * How many times a group's processes are listed and killed. Once is not enough, because a process can start
+ * new processes before it ends.
+ */
+const rounds = 20;
+const pauseMilliseconds = 100;
+
+/**
+ * Removes the leftovers, and returns the problems as sentences. Does nothing on a node without containers,
+ * because such a node changes nothing in the kernel.
+ */
+export function removeLeftovers(machine: Machine, record: InstallationRecord): readonly string[] {
+  if (!record.units.includes(engineUnit)) return [];
+  const problems = ownGroups.flatMap((group) => endProcesses(machine, group));
+  removeNetworkNamespaces(machine);
+  removeShimSockets(machine);
+  for (const place of mountsBelow(machine, [installPaths.runtime, installPaths.data]))
+    machine.run('umount', ['--lazy', place]);
+  for (const group of ownGroups) removeGroup(machine.at(group));
+  removeNetwork(machine);
+  for (const [name, value] of Object.entries(record.kernelSettings))
+    writeSetting(machine.at(`/proc/sys/${name}`), value);
+  return problems;
+}
+
+function endProcesses(machine: Machine, group: string): readonly string[] {
+  for (let round = 0; round < rounds; round += 1) {
+    const processes = processesIn(machine.at(group));
+    if (processes.length === 0) return [];
+    machine.run('kill', ['-KILL', ...processes]);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, pauseMilliseconds);
+  }
+  return [`Some processes in ${group} do not end. Restart the machine, and repeat the command.`];
+}
+
+function processesIn(group: string): readonly string[] {
+  if (!existsSync(group)) return [];
+  const inside = readdirSync(group, { withFileTypes: true }).filter((entry) => entry.isDirectory());
+  const own = readFileSync(path.join(group, 'cgroup.procs'), 'utf8').split('\n').filter(Boolean);
+  return [...own, ...inside.flatMap(({ name }) => processesIn(path.join(group, name)))];
+}
+
+function removeGroup(group: string): void {
+  if (!existsSync(group)) return;
+  for (const entry of readdirSync(group, { withFileTypes: true }))
+    if (entry.isDirectory()) removeGroup(path.join(group, entry.name));
+  try {
+    rmdirSync(group);
+  } catch {
+    // A process that is ending still uses the group. An empty group does no harm.
+  }
+}
+
+/**
+ * Removes the pods' network namespaces, and containerd's files about them. Other container engines have files
+ * in the same directory. Each file name begins with the name of the network.
+ */
+function removeNetworkNamespaces(machine: Machine): void {
+  const directory = '/var/lib/cni/results';
+  const names = existsSync(machine.at(directory)) ? readdirSync(machine.at(directory)) : [];
+  for (const name of names) {
+    const [, container] = /^trivet-(.*)-eth0$/.exec(name) ?? [];
+    if (container === undefined) continue;
+    const note = readFileSync(machine.at(`${directory}/${name}`), 'utf8');
+    const [, namespace] = /"sandbox":"(\/var\/run\/netns\/cni-[\w-]+)"/.exec(note) ?? [];
+    if (namespace !== undefined) {
+      machine.run('umount', ['--lazy', namespace]);
+      rmSync(machine.at(namespace), { force: true });
+    }
+    for (const file of [name, `cni-loopback-${container}-lo`])
+      rmSync(machine.at(`${directory}/${file}`), { force: true });
+  }
+  for (const empty of [directory, path.dirname(directory), '/var/run/netns'])
+    removeIfEmpty(machine.at(empty));
+}
+
+/**
+ * Deletes the sockets that no shim uses any more. All container engines share this directory, so running
+ * shims of another engine may have sockets in it.
+ */
+function removeShimSockets(machine: Machine): void {
+  const directory = '/run/containerd/s';
+  if (!existsSync(machine.at(directory))) return;
+  const open = readFileSync(machine.at('/proc/net/unix'), 'utf8');
+  for (const name of readdirSync(machine.at(directory)))
+    if (!open.includes(`${directory}/${name}`)) rmSync(machine.at(`${directory}/${name}`));
+  for (const empty of [directory, path.dirname(directory)]) removeIfEmpty(machine.at(empty));
+}
+
+function removeIfEmpty(directory: string): void {
+  try {
+    rmdirSync(directory);
+  } catch {
+    // Another program uses the directory.
+  }
+}
+
+/** Returns the mount points below the directories, the innermost first. */
+function mountsBelow(machine: Machine, directories: readonly string[]): readonly string[] {
+  const lines = readFileSync(machine.at('/proc/self/mountinfo'), 'utf8').split('\n');
+  const points = lines.map((line) => (line.split(' ')[4] ?? '').replaceAll('\\040', ' '));
+  return points.filter((point) => directories.some((top) => point.startsWith(`${top}/`))).reverse();
+}
+
+function removeNetwork(machine: Machine): void {
+  for (const table of tables) machine.run('nft', ['delete', 'table', ...table.split(' ')]);
+  const links = machine.run('ip', ['-oneline', 'link', 'show']).output;
+  const names = [...links.matchAll(/^\d+: ([^:@]+)/gm)].map(([, name = '']) => name);
+  for (const name of [...observeTunnel(machine).own, ...names.filter((link) => podLinkPattern.test(link))])
+    machine.run('ip', ['link', 'delete', name]);
+  // The kernel removes the routes to Services together with the node's address.
+  machine.run('ip', ['address', 'delete', `${dnsAddress}/32`, 'dev', 'lo']);
+  for (const { pods, node } of readRanges(machine)) {
+    const isIPv6 = node.includes(':');
+    machine.run('ip', [isIPv6 ? '-6' : '-4', 'route', 'delete', 'unreachable', pods]);
+    machine.run('ip', ['address', 'delete', `${node}/${isIPv6 ? 128 : 32}`, 'dev', 'lo']);
+  }
+}
+
+interface Range {
+  /** The addresses of this node's pods. */
+  readonly pods: string;
+  /** The node's address as its pods see it. */
+  readonly node: string;
+}
+
+/** Reads the ranges that the agent has written for the network plugin. Empty without a pod network. */
+function readRanges(machine: Machine): readonly Range[] {
+  try {
+    const text = readFileSync(machine.at(`${installPaths.runtime}/cni/10-trivet.conflist`), 'utf8');
+    return (JSON.parse(text) as { plugins: { ranges?: Range[] }[] }).plugins.flatMap(
+      ({ ranges }) => ranges ?? [],
+    );
+  } catch {
+    return [];
+  }
+}
+
+function writeSetting(file: string, value: string): void {
+  try {
+    writeFileSync(file, value);
+  } catch {
+    // The setting belongs to a kernel module that is not loaded any more.
+  }
+}

@@ -1,0 +1,66 @@
+/** Writes the configuration of an installed machine from the options of `trivet install`. Pure. */
+import { parse, stringify } from 'yaml';
+import { checkPartialConfig } from '../../config/partial.ts';
+
+export interface ConfigOptions {
+  readonly cluster: string | undefined;
+  /** The cluster's secret. If it is missing, `token` is used. */
+  readonly secret: string | undefined;
+  readonly token: string | undefined;
+  readonly name: string | undefined;
+  /** Addresses of members, in addition to those that are discovered on the local network. */
+  readonly addresses: readonly string[];
+  /** Public keys of operators, as in `operator.pub`. */
+  readonly operators: readonly string[];
+  /** How many machines start the cluster together. */
+  readonly expect: number | undefined;
+}
+
+/**
+ * Returns the text of `trivet.yaml`.
+ * @throws YamlFaultsError if an option has an invalid value
+ */
+export function writeConfig(options: ConfigOptions): string {
+  const { cluster, secret, token, name, addresses, operators, expect } = options;
+  const proof = secret === undefined ? { token } : { secret };
+  const settings = {
+    ...(cluster === undefined
+      ? {}
+      : { cluster: { name: cluster, ...proof, ...(expect === undefined ? {} : { expect }) } }),
+    ...(name === undefined ? {} : { node: { name } }),
+    ...(addresses.length === 0 ? {} : { discovery: { addresses } }),
+    ...(operators.length === 0 ? {} : { operators: operators.map(nameOperator) }),
+  };
+  const text = Object.keys(settings).length === 0 ? '' : stringify(settings, { lineWidth: 0 });
+  if (text !== '') checkPartialConfig(text, 'the options');
+  return `# The configuration of this machine. After a change: systemctl restart trivet\n${text}`;
+}
+
+/** Names the operators `operator`, `operator-2` and so on. */
+function nameOperator(key: string, index: number): { readonly name: string; readonly key: string } {
+  return { name: index === 0 ? 'operator' : `operator-${index + 1}`, key: key.trim() };
+}
+
+interface ConfigFacts {
+  /** The TCP ports on which the node will listen. */
+  readonly ports: readonly number[];
+  readonly containers: boolean;
+  /** Whether the configuration names a cluster. */
+  readonly hasCluster: boolean;
+}
+
+/** Reads the settings that matter for the installation from a valid configuration. */
+export function readConfigFacts(text: string): ConfigFacts {
+  const config = (parse(text) ?? {}) as {
+    readonly cluster?: unknown;
+    readonly peers?: { readonly port?: number };
+    readonly api?: { readonly port?: number; readonly enabled?: boolean };
+    readonly node?: { readonly containers?: string };
+  };
+  const api = config.api?.enabled === false ? [] : [config.api?.port ?? 6443];
+  return {
+    ports: [config.peers?.port ?? 7443, ...api].filter((port) => port !== 0),
+    containers: config.node?.containers !== 'off',
+    hasCluster: config.cluster !== undefined,
+  };
+}

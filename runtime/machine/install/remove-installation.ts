@@ -1,0 +1,64 @@
+/**
+ * Removes an installation: stops its units, ends the pods, and deletes the recorded files. The data of the
+ * node stays unless the caller wants it deleted.
+ */
+
+import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { removeLeftovers } from './leftovers.ts';
+import type { Machine } from './machine.ts';
+import { installPaths } from './paths.ts';
+import type { InstallationRecord } from './record.ts';
+import { isTaken } from './write-installation.ts';
+
+/** Files that the services create while they run. */
+const runtimeFiles = [installPaths.runtime, '/run/trivet-emulation.env'];
+
+/**
+ * @returns a sentence for each thing that could not be removed. If the list is not empty, the user should
+ * repeat the command.
+ */
+export function removeInstallation(
+  machine: Machine,
+  record: InstallationRecord,
+  { deleteData }: { readonly deleteData: boolean },
+): readonly string[] {
+  machine.run('systemctl', ['disable', '--quiet', ...record.units.filter(isEnabled)]);
+  machine.run('systemctl', ['stop', ...record.units]);
+  const problems = [...removeLeftovers(machine, record)];
+  const data = [installPaths.data, installPaths.podLogs];
+  // Another program may have replaced the link by a directory of its own.
+  const isForeign = isTaken(machine, { path: installPaths.kubeletLink, target: installPaths.kubelet });
+  const files = record.files.filter((file) => !isForeign || file !== installPaths.kubeletLink);
+  for (const file of [...runtimeFiles, ...files, ...(deleteData ? data : [])])
+    problems.push(...remove(machine, file));
+  // The record is deleted last, so that an interrupted removal can be repeated.
+  problems.push(...(problems.length === 0 ? remove(machine, installPaths.record) : []));
+  for (const directory of record.directories.toReversed()) removeIfEmpty(machine, directory);
+  machine.run('systemctl', ['daemon-reload']);
+  // Without this command, systemd would still list units that have failed.
+  machine.run('systemctl', ['reset-failed', ...record.units]);
+  return problems;
+}
+
+/**
+ * Whether systemd starts the unit at boot. Other units have no [Install] section, and `systemctl disable`
+ * would print a long explanation for them.
+ */
+function isEnabled(unit: string): boolean {
+  return !['trivet-containerd.service', 'trivet-helper.service'].includes(unit);
+}
+
+function remove(machine: Machine, file: string): readonly string[] {
+  try {
+    rmSync(machine.at(file), { recursive: true, force: true });
+    return [];
+  } catch (error) {
+    return [`${file} could not be deleted: ${(error as Error).message}`];
+  }
+}
+
+/** Removes the directory if it is empty. Other programs may have put files into it since the installation. */
+function removeIfEmpty(machine: Machine, directory: string): void {
+  const place = machine.at(directory);
+  if (existsSync(place) && readdirSync(place).length === 0) rmdirSync(place);
+}

@@ -1,0 +1,54 @@
+/**
+ * Reads what `decide.ts` needs: the boot loader in the root file system, its copies, and the state of the
+ * machine.
+ */
+import { closeSync, existsSync, openSync, readFileSync, readSync, statfsSync } from 'node:fs';
+import path from 'node:path';
+import { type FatDamage, findDamage } from '../../../base/formats/fat/damage.ts';
+import { sizeOfFiles } from '../boot-partition.ts';
+import { type Device, partitionFile } from '../device.ts';
+import { UpdateError } from '../update-error.ts';
+import { type BootContext, type Copy, type Loader, loaderVersionOf } from './decide.ts';
+import { descriptionName, descriptionSchema, programName } from './description.ts';
+import { temporaryFileOf } from './replace-file.ts';
+import { askSecureBoot } from './secure-boot.ts';
+
+export function readLoader({ paths }: Device): Loader {
+  const program = readFileSync(path.join(paths.bootLoader, programName));
+  const text = readFileSync(path.join(paths.bootLoader, descriptionName), 'utf8');
+  const version = loaderVersionOf(program);
+  if (version === null) throw new UpdateError('device', `${paths.bootLoader} does not contain systemd-boot.`);
+  return { ...descriptionSchema.parse(JSON.parse(text)), program, version };
+}
+
+export function readCopies({ paths }: Device, loader: Loader): readonly Copy[] {
+  return loader.copies.map((name) => {
+    const file = path.join(paths.bootPartition, name);
+    return { path: name, content: existsSync(file) ? readFileSync(file) : null };
+  });
+}
+
+export function readBootContext(device: Device, loader: Loader): BootContext {
+  const { bootPartition, efiVariables } = device.paths;
+  const { bavail, bsize } = statfsSync(bootPartition);
+  const temporaryFiles = loader.copies.map((name) => temporaryFileOf(path.join(bootPartition, name)));
+  return {
+    secureBoot: askSecureBoot(efiVariables, loader),
+    damage: readDamage(partitionFile(device, 'esp')),
+    freeBytes: bavail * bsize + sizeOfFiles(temporaryFiles.filter((file) => existsSync(file))),
+  };
+}
+
+/** Reads the partition itself, because Linux does not notice that two files share clusters. */
+function readDamage(partition: string): readonly FatDamage[] | null {
+  const descriptor = openSync(partition, 'r');
+  try {
+    return findDamage((offset, length) => {
+      const bytes = Buffer.alloc(length);
+      if (readSync(descriptor, bytes, 0, length, offset) === length) return bytes;
+      throw new UpdateError('device', `${partition} is shorter than its file system.`);
+    });
+  } finally {
+    closeSync(descriptor);
+  }
+}

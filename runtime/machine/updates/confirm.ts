@@ -1,0 +1,116 @@
+/**
+ * Implements `trivet update confirm`, which `trivet-health.service` runs at every start. If the version is on
+ * trial, the command waits until the machine is healthy, and then marks the version good. If the machine does
+ * not become healthy in time and this version may be the cause, the command fails and systemd restarts the
+ * machine. If the cause must lie elsewhere, the version is marked good anyway.
+ */
+import { readdirSync } from 'node:fs';
+import { markGood, removeCountedCopies } from './boot-partition.ts';
+import { type BootState, readBootState } from './boot-state.ts';
+import type { Device } from './device.ts';
+import { type ContainerCheck, decideHealth, type HealthLook } from './health.ts';
+import { readBefore } from './notes.ts';
+import { UpdateError } from './update-error.ts';
+
+export interface ConfirmOptions {
+  readonly look: () => Promise<HealthLook>;
+  readonly checkContainers: () => Promise<ContainerCheck>;
+  /** Seconds on a monotonic clock. */
+  readonly now: () => number;
+  readonly pause: (seconds: number) => Promise<void>;
+  readonly tell: (sentence: string) => void;
+}
+
+const pauseSeconds = 1;
+/**
+ * The containers have their own time limit, because a recipe's `healthSeconds` may allow only for the agent.
+ */
+const containersSeconds = 180;
+
+/**
+ * @returns true if the version was on trial and is good now; false if it was not on trial.
+ * @throws `UpdateError` `unhealthy` if the machine is not healthy in time, and this version can be the cause.
+ */
+export async function confirmUpdate(device: Device, options: ConfirmOptions): Promise<boolean> {
+  const boot = readTrial(device);
+  if (boot === null) {
+    await removeCountedCopies(device);
+    return false;
+  }
+  const { tell } = options;
+  const { version, slot } = boot.running;
+  const limit = device.image.health.seconds;
+  tell(`Version ${version} in slot ${slot} is on trial. It has ${limit} s to become healthy.`);
+  const verdict = await waitForHealth(device, options);
+  if (verdict.kind === 'unhealthy') {
+    throw new UpdateError(
+      'unhealthy',
+      `Version ${version} did not become healthy within ${limit} s: ${verdict.why}. The machine restarts; after three failed tries the previous version runs again.`,
+    );
+  }
+  const problem = readBefore(device.paths)?.ranContainers ? await waitForContainers(options) : null;
+  if (problem !== null) {
+    throw new UpdateError(
+      'unhealthy',
+      `Version ${version} cannot start a container, but the previous version could: ${problem}. The machine restarts; after three failed tries the previous version runs again.`,
+    );
+  }
+  await markGood(device, slot);
+  tell(`Version ${version} is good: ${verdict.why}.`);
+  return true;
+}
+
+/**
+ * Returns the boot state during a trial. Null if the running version is not on trial.
+ * @throws `UpdateError` if the boot partition cannot be read, and systemd-boot reports a trial.
+ */
+function readTrial(device: Device): BootState | null {
+  try {
+    const boot = readBootState(device);
+    return boot.running.state === 'trial' ? boot : null;
+  } catch (error) {
+    // Without the boot partition, a good version can keep running, but a version on trial could never be
+    // marked good.
+    if (!loaderCounts(device)) return null;
+    throw error;
+  }
+}
+
+/**
+ * Whether the kernel image that systemd-boot started has a boot counter. systemd-boot reports this in the
+ * variable `LoaderBootCountPath`.
+ */
+function loaderCounts({ paths }: Device): boolean {
+  try {
+    return readdirSync(paths.efiVariables).some((name) => name.startsWith('LoaderBootCountPath-'));
+  } catch {
+    return false;
+  }
+}
+
+async function waitForHealth(device: Device, { look, now, pause }: ConfirmOptions) {
+  const before = readBefore(device.paths);
+  const deadline = now() + device.image.health.seconds;
+  for (;;) {
+    const verdict = decideHealth(await look(), before);
+    if (verdict.kind === 'healthy' || now() >= deadline) return verdict;
+    await pause(pauseSeconds);
+  }
+}
+
+/** Returns why no container has started in time; null if one did, or if containers are switched off now. */
+async function waitForContainers({
+  checkContainers,
+  now,
+  pause,
+  tell,
+}: ConfirmOptions): Promise<string | null> {
+  const deadline = now() + containersSeconds;
+  for (;;) {
+    const check = await checkContainers();
+    if (check.kind === 'started') tell('This version has started a container.');
+    if (check.kind !== 'failed') return null;
+    if (now() >= deadline) return check.problem;
+    await pause(5 * pauseSeconds);
+  }
+}

@@ -1,0 +1,154 @@
+/**
+ * Describes the machine that is being updated: the metadata of its image, the paths of its slots, and the
+ * actions needed to write the slots.
+ */
+import { spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { signedDocumentSchema } from './source/signed-document.ts';
+import { UpdateError } from './update-error.ts';
+
+/** Format of `/usr/lib/trivet/image.json`; see docs/updates.md. */
+const imageSchema = z.object({
+  name: z.string(),
+  version: z.string(),
+  architecture: z.string(),
+  target: z.string(),
+  bootChain: z.enum(['systemd-boot', 'u-boot']),
+  keys: z.enum(['development', 'operator']),
+  /** An Ed25519 key in PEM. */
+  publicKey: z.string(),
+  health: z.object({ seconds: z.int().min(1) }),
+  /** The URL of the update source, and the root document with which its files are checked. */
+  updateSource: z.string().optional(),
+  updateChannel: z.string().optional(),
+  updateRoot: signedDocumentSchema.optional(),
+});
+
+export type ImageFacts = z.infer<typeof imageSchema>;
+export type Slot = 'a' | 'b';
+
+export interface DevicePaths {
+  readonly imageFacts: string;
+  /** A file in which the initrd names the running slot. */
+  readonly slot: string;
+  /** The command line with which the running kernel was started. */
+  readonly kernelCommandLine: string;
+  readonly bootPartition: string;
+  /** A directory with one entry per partition name. */
+  readonly partitions: string;
+  readonly efiVariables: string;
+  readonly networkDevices: string;
+  /** Notes that must survive the restart into another version. */
+  readonly notes: string;
+  /** If this file exists, the initrd resets the machine to its factory state. */
+  readonly factoryReset: string;
+  /** When one of these files appears, a systemd unit restarts the machine or switches it off. */
+  readonly powerRequests: { readonly reboot: string; readonly shutdown: string };
+  /** The result of the last attempt to install, kept until the machine restarts. */
+  readonly lastOutcome: string;
+  /** The directory with the running version's boot loader. */
+  readonly bootLoader: string;
+  /** The result of the update of the boot loader, kept until the machine restarts. */
+  readonly bootLoaderOutcome: string;
+}
+
+export const devicePaths: DevicePaths = {
+  imageFacts: '/usr/lib/trivet/image.json',
+  slot: '/run/trivet-slot',
+  kernelCommandLine: '/proc/cmdline',
+  bootPartition: '/efi',
+  partitions: '/dev/disk/by-partlabel',
+  efiVariables: '/sys/firmware/efi/efivars',
+  networkDevices: '/sys/class/net',
+  notes: '/var/lib/trivet-update',
+  factoryReset: '/var/lib/.factory-reset',
+  powerRequests: { reboot: '/run/trivet/reboot', shutdown: '/run/trivet/shutdown' },
+  lastOutcome: '/run/trivet-update.json',
+  bootLoader: '/usr/lib/trivet/boot-loader',
+  bootLoaderOutcome: '/run/trivet-boot-loader.json',
+};
+
+/** Actions that need a real machine. Tests replace them. */
+export interface DeviceActions {
+  remountBootPartition(mode: 'rw' | 'ro'): void;
+  /** Drops the kernel's disk caches, so that the next read comes from the disk. */
+  dropCaches(): void;
+}
+
+export interface Device {
+  readonly image: ImageFacts;
+  readonly slot: Slot;
+  readonly paths: DevicePaths;
+  readonly actions: DeviceActions;
+}
+
+/**
+ * Null if the running system is not a Trivet image, for example in a checkout.
+ * @throws `UpdateError` if it is a Trivet image whose facts are damaged.
+ */
+export function readImageFacts(paths: DevicePaths = devicePaths): ImageFacts | null {
+  let text: string;
+  try {
+    text = readFileSync(paths.imageFacts, 'utf8');
+  } catch {
+    return null;
+  }
+  try {
+    return imageSchema.parse(JSON.parse(text));
+  } catch (cause) {
+    throw new UpdateError('device', `${paths.imageFacts} is damaged: build the image again.`, { cause });
+  }
+}
+
+/** @throws `UpdateError` if the image's facts are missing or damaged, or the running slot is unknown. */
+export function readDevice(paths: DevicePaths = devicePaths, actions = realActions(paths)): Device {
+  const image = readImageFacts(paths);
+  if (image === null) {
+    throw new UpdateError(
+      'device',
+      `This machine does not run a Trivet image: ${paths.imageFacts} is missing.`,
+    );
+  }
+  return { image, slot: readSlot(paths), paths, actions };
+}
+
+function readSlot(paths: DevicePaths): Slot {
+  let text = '';
+  try {
+    text = readFileSync(paths.slot, 'utf8').trim();
+  } catch {
+    // If the file cannot be read, `text` stays empty, which leads to the error below.
+  }
+  if (text === 'a' || text === 'b') return text;
+  throw new UpdateError(
+    'device',
+    `${paths.slot} does not say which slot runs: the initrd has not written it.`,
+  );
+}
+
+/** The partition's path, such as `/dev/disk/by-partlabel/root-b`. */
+export function partitionFile(device: Device, name: string): string {
+  return path.join(device.paths.partitions, name);
+}
+
+export function otherSlot(slot: Slot): Slot {
+  return slot === 'a' ? 'b' : 'a';
+}
+
+function realActions(paths: DevicePaths): DeviceActions {
+  return {
+    remountBootPartition: (mode) => {
+      const run = spawnSync('mount', ['-o', `remount,${mode}`, paths.bootPartition], { encoding: 'utf8' });
+      if (run.status === 0) return;
+      const reason = run.error?.message ?? run.stderr.trim();
+      throw new UpdateError(
+        'device',
+        `The boot partition ${paths.bootPartition} cannot be mounted ${mode === 'rw' ? 'writable' : 'read-only again'}: ${reason}`,
+      );
+    },
+    // The kernel drops only pages that are already on the disk and that no process has mapped.
+    dropCaches: () => writeFileSync('/proc/sys/vm/drop_caches', '1'),
+  };
+}

@@ -1,0 +1,76 @@
+/**
+ * Stores notes for the next version on the data partition. Stores the results of the last installation and
+ * of the boot loader's update in /run, where `status.ts` reads them.
+ */
+import { existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import type { DevicePaths } from './device.ts';
+import type { HealthBefore } from './health.ts';
+
+const beforeSchema = z.object({
+  wasMember: z.boolean(),
+  networkDevices: z.int(),
+  ranContainers: z.boolean().optional(),
+});
+const outcomeSchema = z.object({ ok: z.boolean(), message: z.string() });
+
+/** The result of the last attempt to install. */
+export type LastOutcome = z.infer<typeof outcomeSchema>;
+
+/**
+ * Records the machine's state before the update. During the trial, `decideHealth` compares the new state with
+ * this record.
+ */
+export function noteBefore(paths: DevicePaths, before: HealthBefore): void {
+  mkdirSync(paths.notes, { recursive: true, mode: 0o700 });
+  writeFileDurably(path.join(paths.notes, 'before.json'), JSON.stringify(before));
+}
+
+/**
+ * Returns the state that `noteBefore` has recorded. Null if the note is missing or damaged. The health check
+ * then skips its comparisons with the previous state.
+ */
+export function readBefore(paths: DevicePaths): HealthBefore | null {
+  const file = path.join(paths.notes, 'before.json');
+  const before = readJson(file, beforeSchema);
+  if (before === null || before.ranContainers !== undefined) return before;
+  // Version 0.2.0 does not note this. But it creates the tunnel's key when it first runs containers.
+  const key = statSync(path.join(paths.notes, '../trivet/wireguard.key'), { throwIfNoEntry: false });
+  const ranContainers = before.wasMember && key !== undefined && key.mtimeMs <= statSync(file).mtimeMs;
+  return { ...before, ranContainers };
+}
+
+export function noteOutcome(paths: DevicePaths, outcome: LastOutcome): void {
+  writeFileSync(paths.lastOutcome, JSON.stringify(outcome));
+}
+
+export function readOutcome(paths: DevicePaths): LastOutcome | null {
+  return readJson(paths.lastOutcome, outcomeSchema);
+}
+
+export function noteBootLoaderOutcome(paths: DevicePaths, outcome: LastOutcome): void {
+  writeFileSync(paths.bootLoaderOutcome, JSON.stringify(outcome));
+}
+
+export function readBootLoaderOutcome(paths: DevicePaths): LastOutcome | null {
+  return readJson(paths.bootLoaderOutcome, outcomeSchema);
+}
+
+/**
+ * Counts the network devices that have a driver. Bridges, tunnels and the links of pods have no driver, and
+ * are not counted. So the count drops if a new version lacks the driver of the network card.
+ */
+export function countNetworkDevices({ networkDevices }: DevicePaths): number {
+  const hasDriver = (name: string): boolean => existsSync(path.join(networkDevices, name, 'device'));
+  return readdirSync(networkDevices).filter(hasDriver).length;
+}
+
+function readJson<Schema extends z.ZodType>(file: string, schema: Schema): z.infer<Schema> | null {
+  try {
+    return schema.parse(JSON.parse(readTextIfPresent(file) ?? ''));
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,61 @@
+/** Chooses a version in the index of a channel: the one that a machine installs next. Pure. */
+import { createHash } from 'node:crypto';
+import { compareVersions } from '../../../base/version-order.ts';
+import type { ChannelIndex, VersionEntry } from './channel-index.ts';
+
+/** The image that runs on a machine. */
+export interface RunningImage {
+  readonly name: string;
+  readonly architecture: string;
+  readonly target: string;
+  readonly version: string;
+}
+
+export interface UpdateOptions {
+  /** The highest version that the operator allows; null for no limit. */
+  readonly pin: string | null;
+  /** Versions that have failed in this cluster. */
+  readonly failed: readonly string[];
+  /**
+   * The ID of the cluster. It decides whether the cluster is among those that may already install a version
+   * (see `isInShare`).
+   */
+  readonly clusterId: string;
+}
+
+/** Returns the newest version that this machine may install; null if there is none. */
+export function chooseUpdate(
+  index: ChannelIndex,
+  image: RunningImage,
+  { pin, failed, clusterId }: UpdateOptions,
+): VersionEntry | null {
+  if (index.paused) return null;
+  const sorted = index.versions
+    .filter(
+      ({ name, architecture, target, version }) =>
+        name === image.name &&
+        architecture === image.architecture &&
+        target === image.target &&
+        !index.withdrawn.includes(version) &&
+        !failed.includes(version) &&
+        (pin === null || compareVersions(version, pin) <= 0),
+    )
+    .toSorted((a, b) => compareVersions(b.version, a.version));
+  // Each version has its own share of clusters. If only the newest version had a share, publishing a fix
+  // would release the previous, faulty version to all clusters.
+  return (
+    sorted.find(
+      ({ version, share }) =>
+        compareVersions(version, image.version) > 0 && isInShare(clusterId, version, share),
+    ) ?? null
+  );
+}
+
+/**
+ * Whether the cluster is in the share of clusters that may install this version. The version is part of the
+ * hash, so that the same clusters are not always the first to update.
+ */
+export function isInShare(clusterId: string, version: string, share: number): boolean {
+  const hash = createHash('sha256').update(`${clusterId} ${version}`).digest();
+  return hash.readUInt32BE(0) / 2 ** 32 < share;
+}

@@ -1,0 +1,238 @@
+/**
+ * Upgrades members from a released version to the current version, one after the other, while clients write
+ * and watch.
+ */
+import { globSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import t, { type Test } from 'tap';
+import { version } from '../../base/version.ts';
+import { knownFeatures, leaderLeases } from '../../cluster/members/features.ts';
+import { realClock } from '../../datastore/clock.ts';
+import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
+import type { Store } from '../../datastore/store.ts';
+import { etcdctl } from '../../datastore/testing/etcdctl.ts';
+import { until } from '../../testing/until.ts';
+import {
+  firstRelease,
+  secondRelease,
+  unpackReleasedMember,
+  unpackReleasedProgram,
+} from './testing/released.ts';
+import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+
+t.setTimeout(600_000);
+
+const text = new TextEncoder();
+const prefix = 'written/';
+
+/** Starts one client that writes keys one at a time, and one that watches them. `stop` ends both clients. */
+function startClients(store: Store) {
+  const acknowledged = new Set<string>();
+  const seen: string[] = [];
+  const stopWrites = new AbortController();
+  const stop = new AbortController();
+  const write = async (): Promise<void> => {
+    for (let count = 1; !stopWrites.signal.aborted; count += 1) {
+      const key = `${prefix}${String(count).padStart(6, '0')}`;
+      const put = store.transact({
+        success: [{ operation: 'put', key: text.encode(key), value: text.encode('v') }],
+      });
+      // A write that failed may have been stored nevertheless, so the test does not check it.
+      await put.then(
+        () => acknowledged.add(key),
+        () => {},
+      );
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+  };
+  let next = 1;
+  const watch = async (): Promise<void> => {
+    while (!stop.signal.aborted) {
+      const request = { key: text.encode(prefix), end: text.encode('written0'), startRevision: next };
+      const onBatch = ({
+        changes,
+        revision,
+      }: {
+        changes: readonly { key: Uint8Array }[];
+        revision: number;
+      }) => {
+        seen.push(...changes.map(({ key }) => Buffer.from(key).toString()));
+        next = revision + 1;
+      };
+      await store.watch(request, { onStarted: () => {}, onBatch }, stop.signal).catch(() => {});
+      await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+  };
+  const writing = write();
+  const watching = watch();
+  return {
+    acknowledged,
+    seen,
+    stop: async () => {
+      stopWrites.abort();
+      await writing;
+      await until('the watch has sent the last writes', async () =>
+        [...acknowledged].slice(-3).every((key) => seen.includes(key)),
+      );
+      stop.abort();
+      await watching;
+    },
+  };
+}
+
+/** Returns each member's checksum of its data, all taken at the same revision. */
+async function hashesOf(nodes: readonly TestNode[]): Promise<readonly string[]> {
+  const endpointOf = (node: TestNode): string => `unix:${node.etcdSocket}`;
+  const first = await until('the first member answers', async () => {
+    const result = await etcdctl(endpointOf(nodes[0] as TestNode), ['get', 'x', '-w', 'json']);
+    return result.code === 0 && result;
+  });
+  const { revision } = (JSON.parse(first.stdout) as { header: { revision: number } }).header;
+  return Promise.all(
+    nodes.map((node) =>
+      until('the member has applied the revision', async () => {
+        const words = ['endpoint', 'hashkv', '--rev', String(revision), '-w', 'json'];
+        const { code, stdout } = await etcdctl(endpointOf(node), words);
+        const [answer] = code === 0 ? (JSON.parse(stdout) as { HashKV: { hash: number } }[]) : [];
+        return answer === undefined ? null : String(answer.HashKV.hash);
+      }),
+    ),
+  );
+}
+
+interface Release {
+  readonly commit: string;
+  readonly version: string;
+  /** The features of the cluster that the release knows. */
+  readonly features: readonly string[];
+  /** The settings of the cluster in the release's data directory. */
+  readonly cluster: Record<string, unknown>;
+}
+
+const releases: readonly Release[] = [
+  {
+    commit: firstRelease,
+    version: '0.1.0',
+    features: [],
+    cluster: { name: 'released', secret: 'released-secret-0123456789', expect: 1 },
+  },
+  {
+    commit: secondRelease,
+    version: '0.2.0',
+    features: [leaderLeases],
+    cluster: { name: 'test', secret: 'a secret for tests, long enough', expect: 1 },
+  },
+];
+
+for (const release of releases) {
+  t.test(`members of ${release.version} can be upgraded and downgraded while clients write`, (t) =>
+    upgradeMembers(t as Test, release),
+  );
+  t.test(`the current version finds all objects in the data of a member of ${release.version}`, (t) =>
+    openData(t as Test, release),
+  );
+}
+
+async function upgradeMembers(t: Test, release: Release): Promise<void> {
+  const program = unpackReleasedProgram(t, release.commit, t.testdir());
+  if (program === null) return;
+  const nodes = await makeNodes(t, { size: 3, api: true, programOf: () => program });
+  for (const node of nodes) node.start();
+  await untilHighlyAvailable(nodes);
+  const store = new EtcdStore({
+    endpoints: nodes.map((node) => `unix:${node.etcdSocket}`),
+    dependencies: { clock: realClock, random: Math.random },
+  });
+  t.teardown(() => store.close());
+  const clients = startClients(store);
+  const [first, second, third] = nodes as [TestNode, TestNode, TestNode];
+  const versionOf = async (node: TestNode): Promise<string> => (await node.info()).version;
+  const steps = [
+    { node: first, to: undefined, title: 'the first member is upgraded' },
+    { node: second, to: undefined, title: 'the second member is upgraded' },
+    { node: first, to: program, title: 'the first member is downgraded' },
+    { node: first, to: undefined, title: 'the first member is upgraded again' },
+    { node: third, to: undefined, title: 'the last member is upgraded' },
+  ];
+  for (const { node, to, title } of steps) {
+    await node.stop('SIGTERM');
+    node.runBy(to);
+    node.start();
+    const expected = to === undefined ? version : release.version;
+    await until(title, async () => (await versionOf(node)).startsWith(expected));
+    await untilHighlyAvailable([node]);
+    const hashes = await hashesOf(nodes);
+    t.equal(new Set(hashes).size, 1, `${title}: all members have the same data`);
+    const { features = [] } = await third.status();
+    if (node !== third)
+      t.same(
+        features.filter((name) => !release.features.includes(name)),
+        [],
+        'the cluster uses no feature that a member lacks',
+      );
+  }
+  await until(
+    'the cluster has enabled the new features',
+    async () => ((await third.status()).features ?? []).length === knownFeatures.length,
+  );
+  if (release.features.length < knownFeatures.length) await downgradeToSpare(first, third, program);
+  await clients.stop();
+  const { items } = await store.range({ key: text.encode(prefix), end: text.encode('written0') });
+  const present = new Set(items.map(({ key }) => Buffer.from(key).toString()));
+  const lost = [...clients.acknowledged].filter((key) => !present.has(key));
+  t.ok(clients.acknowledged.size > 100, `${clients.acknowledged.size} writes were acknowledged`);
+  t.same(lost, [], 'no acknowledged write is lost');
+  t.same(clients.seen, [...present].sort(), 'the watch has sent each write once, in order');
+}
+
+async function downgradeToSpare(first: TestNode, third: TestNode, program: string): Promise<void> {
+  await third.stop('SIGTERM');
+  third.runBy(program);
+  third.start();
+  const { id } = await until('the last member is downgraded', async () => third.info());
+  await until(
+    'the downgraded node is a spare, because it lacks a feature, and a warning says so',
+    async () => {
+      const { nodes: members, warnings } = await first.status();
+      const isSpare = members.some((member) => member.id === id && member.role === 'spare');
+      return isSpare && warnings.some((warning) => /holds no data until it is updated/.test(warning));
+    },
+  );
+  await third.stop('SIGTERM');
+  third.runBy(undefined);
+  third.start();
+  await untilHighlyAvailable([first]);
+}
+
+async function openData(t: Test, release: Release): Promise<void> {
+  const [node] = (await makeNodes(t, {
+    size: 1,
+    api: true,
+    clusterOf: () => release.cluster,
+  })) as [TestNode];
+  const { directory } = node;
+  if (!unpackReleasedMember(t, release.commit, directory)) return;
+  node.start();
+  await until('the node leads its cluster', async () => (await node.status()).leader !== null);
+  const listed = await etcdctl(`unix:${node.etcdSocket}`, ['get', '/registry/', '--prefix', '--keys-only']);
+  const keys = listed.stdout.split('\n').filter((line) => line !== '');
+  const names = readFileSync(path.join(directory, 'objects'), 'utf8').trim().split('\n');
+  for (const name of names) {
+    const object = name.split('/').at(-1);
+    t.ok(
+      keys.some((key) => key.endsWith(`/shop/${object}`)),
+      name,
+    );
+  }
+  await node.put('greeting', 'hello');
+  t.equal(await node.get('greeting'), 'hello');
+  if (release.commit !== secondRelease) return;
+  const [sales = ''] = globSync(path.join(node.dataDirectory, 'pods/claims/*/sales'));
+  t.match(readFileSync(sales, 'utf8'), '1234 sales', 'the claim has its data');
+  t.ok(keys.includes(`/registry/persistentvolumes/${path.basename(path.dirname(sales))}`), 'and its volume');
+  t.match(
+    JSON.stringify(await node.request('config.show')),
+    /"evictAfterSeconds"\],"value":45/,
+    'the setting of the cluster applies',
+  );
+}
