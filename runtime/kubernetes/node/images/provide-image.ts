@@ -215,7 +215,7 @@ export class Images {
   async #pull(pull: Pull): Promise<Image> {
     const { image, tell } = pull;
     tell({ type: 'Normal', reason: 'Pulling', message: `Pulling image "${image}"` });
-    const startedMilliseconds = performance.now();
+    const startedMs = performance.now();
     const why = await this.#tryAll(pull);
     if (why !== null) {
       tell({ type: 'Warning', reason: 'Failed', message: `Failed to pull image "${image}": ${why}` });
@@ -226,7 +226,7 @@ export class Images {
     const pulled = await this.#find(image);
     if (pulled === null)
       throw new StartError('ErrImagePull', `the image "${image}" disappeared after it was pulled`);
-    const seconds = ((performance.now() - startedMilliseconds) / 1000).toFixed(1);
+    const seconds = ((performance.now() - startedMs) / 1000).toFixed(1);
     const message = `Successfully pulled image "${image}" in ${seconds}s. Image size: ${pulled.size} bytes.`;
     tell({ type: 'Normal', reason: 'Pulled', message });
     return pulled;

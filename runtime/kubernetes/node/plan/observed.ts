@@ -28,8 +28,8 @@ export interface ObservedContainer {
   readonly reason: string;
   readonly message: string;
   /** The wall-clock times of the start and the end; 0 if the container has not started, or not ended. */
-  readonly startedMilliseconds: number;
-  readonly finishedMilliseconds: number;
+  readonly startedMs: number;
+  readonly finishedMs: number;
   /** The duration of an ended run; 0 if the container's program is missing. */
   readonly ranMilliseconds: number;
   /** The time since the agent noticed that the container has ended. Measured with a monotonic clock. */

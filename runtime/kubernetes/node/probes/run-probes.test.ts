@@ -25,7 +25,7 @@ async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: 
     id: 'c',
     name: 'c',
     state: 'running',
-    startedMilliseconds: clock.wallNow(),
+    startedMs: clock.wallNow(),
   } as ObservedContainer;
   const follow = () =>
     probes.follow({ spec: { containers: [{ name: 'c', ...container }] } }, [run], () => '');

@@ -76,10 +76,10 @@ export class Probes {
     const uid = pod.metadata?.uid ?? '';
     const declared = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     const running = containers.filter(({ state }) => state === 'running');
-    for (const { id, name, startedMilliseconds } of running) {
+    for (const { id, name, startedMs } of running) {
       const container = declared.find((one) => one.name === name);
       if (container !== undefined && hasProbe(container) && !this.#byContainer.has(id))
-        this.#start(pod, id, container, host, startedMilliseconds);
+        this.#start(pod, id, container, host, startedMs);
     }
     for (const [id, { uid: of, ending, restartProbes }] of this.#byContainer) {
       if (of !== uid) continue;
@@ -91,15 +91,9 @@ export class Probes {
     return new Map([...this.#byContainer].map(([id, { results }]) => [id, results]));
   }
 
-  #start(
-    pod: Pod,
-    containerId: string,
-    container: Container,
-    host: () => string,
-    startedMilliseconds: number,
-  ): void {
+  #start(pod: Pod, containerId: string, container: Container, host: () => string, startedMs: number): void {
     const { clock } = this.#options;
-    const beganMilliseconds = clock.now() - Math.max(0, clock.wallNow() - startedMilliseconds);
+    const beganMilliseconds = clock.now() - Math.max(0, clock.wallNow() - startedMs);
     const probed = (): Probed => ({ containerId, container, host: host() });
     const { startupProbe, livenessProbe, readinessProbe } = container;
     // After a restart of this agent, a container keeps its state from the API until a probe changes it.

@@ -5,7 +5,7 @@ import { RecordFile } from '../../../base/files/record-file.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import { type EventsOptions, eventRecorder } from '../../client/machinery/record-events.ts';
 
-const schema = z.array(z.object({ atMilliseconds: z.number(), message: z.string(), hasEvent: z.boolean() }));
+const schema = z.array(z.object({ atMs: z.number(), message: z.string(), hasEvent: z.boolean() }));
 type Report = z.infer<typeof schema>[number];
 
 const shownMilliseconds = 24 * 3_600_000;
@@ -25,7 +25,7 @@ export class RepairReports {
   }
 
   add(message: string): void {
-    const report = { atMilliseconds: this.#clock.wallNow(), message, hasEvent: false };
+    const report = { atMs: this.#clock.wallNow(), message, hasEvent: false };
     this.#log.warn(textOf(report));
     this.#save([...this.#all().filter((one) => one.message !== message), report].slice(-maxReports));
     void this.#publish?.(report);
@@ -33,7 +33,7 @@ export class RepairReports {
 
   warnings(): readonly string[] {
     return this.#all()
-      .filter(({ atMilliseconds }) => Math.abs(this.#clock.wallNow() - atMilliseconds) < shownMilliseconds)
+      .filter(({ atMs }) => Math.abs(this.#clock.wallNow() - atMs) < shownMilliseconds)
       .map(textOf);
   }
 
@@ -72,6 +72,6 @@ export class RepairReports {
   }
 }
 
-function textOf({ atMilliseconds, message }: Report): string {
-  return `The container engine was repaired at ${timeOf(atMilliseconds)}. ${message}`;
+function textOf({ atMs, message }: Report): string {
+  return `The container engine was repaired at ${timeOf(atMs)}. ${message}`;
 }

@@ -58,8 +58,7 @@ function statesOf(
     if (isFinal(reportedPhase(seen)) && wasDue(seen, container)) return { state: unseenEnd, lastState };
     return { state: waiting(seen, container), lastState };
   }
-  if (run.state === 'running')
-    return { state: { running: { startedAt: timeOf(run.startedMilliseconds) } }, lastState };
+  if (run.state === 'running') return { state: { running: { startedAt: timeOf(run.startedMs) } }, lastState };
   const willRestart = !isOver(seen) && mayRestart(seen.pod, run);
   if (willRestart && problem !== undefined)
     return {
@@ -123,13 +122,13 @@ function previousRun(
 }
 
 function terminated(run: ObservedContainer): NonNullable<ContainerState['terminated']> {
-  const { exitCode, reason, message, startedMilliseconds, finishedMilliseconds, id } = run;
+  const { exitCode, reason, message, startedMs, finishedMs, id } = run;
   return {
     exitCode,
     reason: reason || (exitCode === 0 ? 'Completed' : 'Error'),
     message: message || undefined,
-    startedAt: startedMilliseconds === 0 ? undefined : timeOf(startedMilliseconds),
-    finishedAt: finishedMilliseconds === 0 ? undefined : timeOf(finishedMilliseconds),
+    startedAt: startedMs === 0 ? undefined : timeOf(startedMs),
+    finishedAt: finishedMs === 0 ? undefined : timeOf(finishedMs),
     containerID: `containerd://${id}`,
   };
 }

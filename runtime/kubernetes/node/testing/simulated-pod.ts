@@ -43,9 +43,7 @@ export class SimulatedPod {
 
   get seen(): ObservedPod {
     const containers = [...this.#containers.values()].map((one) =>
-      one.state === 'exited'
-        ? { ...one, endedForMilliseconds: this.#nowMilliseconds - one.finishedMilliseconds }
-        : one,
+      one.state === 'exited' ? { ...one, endedForMilliseconds: this.#nowMilliseconds - one.finishedMs } : one,
     );
     return {
       pod: {
@@ -104,8 +102,8 @@ export class SimulatedPod {
       state: 'exited',
       exitCode,
       mustRestart,
-      finishedMilliseconds: this.#nowMilliseconds,
-      ranMilliseconds: this.#nowMilliseconds - run.startedMilliseconds,
+      finishedMs: this.#nowMilliseconds,
+      ranMilliseconds: this.#nowMilliseconds - run.startedMs,
     });
   }
 
@@ -131,7 +129,7 @@ export class SimulatedPod {
           state: 'exited',
           exitCode: 255,
           reason: 'Unknown',
-          finishedMilliseconds: this.#nowMilliseconds,
+          finishedMs: this.#nowMilliseconds,
         });
     }
     for (const one of this.#sandboxes.values())
@@ -172,8 +170,8 @@ export class SimulatedPod {
           exitCode: 0,
           reason: '',
           message: '',
-          startedMilliseconds: this.#nowMilliseconds,
-          finishedMilliseconds: 0,
+          startedMs: this.#nowMilliseconds,
+          finishedMs: 0,
           ranMilliseconds: 0,
           endedForMilliseconds: 0,
           image: container.image ?? '',
