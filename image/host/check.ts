@@ -7,8 +7,9 @@ import path from 'node:path';
 import { checkBannedCalls } from './banned-calls.ts';
 import { checkComments } from './comments.ts';
 import { checkImports } from './imports.ts';
-import { checkLinksOf } from './links.ts';
+import { checkLinksOf, readPages } from './links.ts';
 import { readSources } from './sources.ts';
+import { checkTables } from './tables.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
 
@@ -28,6 +29,7 @@ const gates: readonly Gate[] = [
   },
   { name: 'comments', run: () => checkComments(readSources(checkout)).join('\n') },
   { name: 'links in Markdown files', run: () => checkLinksOf(checkout).join('\n') },
+  { name: 'tables in Markdown files', run: () => checkTables(readPages(checkout)).join('\n') },
   { name: 'dead files, exports, dependencies (knip)', run: () => program('knip', ['--no-progress']) },
 ];
 

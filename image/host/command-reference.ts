@@ -12,6 +12,7 @@ import { completionCommand } from '../../runtime/cli/words/completion.ts';
 import { describeOption, usagesOf } from '../../runtime/cli/words/help.ts';
 import { builderCommands } from '../cli/builder-commands.ts';
 import { localClusterCommands } from '../cli/local-cluster-commands.ts';
+import { formatTable } from './tables.ts';
 
 export const referenceFile = path.resolve(import.meta.dirname, '../../docs/commands.md');
 
@@ -56,7 +57,7 @@ function formatCommand(command: Command): string {
     `### ${name}\n`,
     `${summary}.${details === undefined ? '' : ` ${details}`}${place === 'node' ? ' Also with `--server`.' : ''}\n`,
     hasMeanings
-      ? formatTable(['Command', ''], usages)
+      ? formatTerms('Command', usages)
       : `\`\`\`sh\n${usages.map(([usage]) => usage).join('\n')}\n\`\`\`\n`,
     ...(own.length === 0 ? [] : [formatOptions(own)]),
     ...(examples.length === 0 ? [] : [`\`\`\`sh\n${examples.join('\n')}\n\`\`\`\n`]),
@@ -64,22 +65,11 @@ function formatCommand(command: Command): string {
 }
 
 function formatOptions(options: readonly Option[]): string {
-  return formatTable(['Option', ''], options.map(describeOption));
+  return formatTerms('Option', options.map(describeOption));
 }
 
-/** Aligns the columns, as in the other documents. */
-function formatTable(head: readonly [string, string], rows: readonly (readonly [string, string])[]): string {
-  const cells = rows.map(([first, second]) => [`\`${first}\``, second.replaceAll('|', '\\|')] as const);
-  const widths = [0, 1].map((column) =>
-    Math.max(...[head, ...cells].map((row) => (row[column] ?? '').length), 3),
-  );
-  const line = (row: readonly string[]): string =>
-    `| ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join(' | ')} |\n`;
-  return [
-    line(head),
-    `| ${widths.map((width) => '-'.repeat(width)).join(' | ')} |\n`,
-    ...cells.map(line),
-  ].join('');
+function formatTerms(head: string, rows: readonly (readonly [string, string])[]): string {
+  return formatTable([[head, 'Meaning'], ...rows.map(([term, meaning]) => [`\`${term}\``, meaning])]);
 }
 
 if (import.meta.main) writeFileSync(referenceFile, formatReference());

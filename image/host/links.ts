@@ -9,7 +9,7 @@ export interface Page {
 }
 
 /** All Markdown files of the checkout, sorted by path. */
-function readPages(checkout: string): Page[] {
+export function readPages(checkout: string): Page[] {
   const pattern = ['*.md', '{docs,image,qemu-tests,runtime}/**/*.md'];
   return globSync(pattern, { cwd: checkout })
     .sort()

@@ -10,6 +10,7 @@ import * as z from 'zod';
 import { settableFields } from '../../runtime/config/cluster-settings.ts';
 import { configSchema } from '../../runtime/config/schema.ts';
 import { recipeFields } from '../recipe/schema.ts';
+import { formatTable } from './tables.ts';
 
 const checkout = path.resolve(import.meta.dirname, '../..');
 
@@ -160,18 +161,6 @@ function formatDefault(value: unknown): string {
   if (value === undefined || value === '' || JSON.stringify(value) === '{}') return '';
   if (Array.isArray(value)) return `\`[${value.join(', ')}]\``;
   return `\`${typeof value === 'string' ? value : JSON.stringify(value)}\``;
-}
-
-/** Returns a Markdown table with aligned columns. */
-function formatTable(lines: readonly (readonly string[])[]): string {
-  const cells = lines.map((line) => line.map((cell) => cell.replaceAll('|', '\\|')));
-  const widths = (cells[0] ?? []).map((_, column) =>
-    Math.max(3, ...cells.map((line) => line[column]!.length)),
-  );
-  const [head = [], ...body] = cells;
-  return [head, widths.map((width) => '-'.repeat(width)), ...body]
-    .map((line) => `| ${line.map((cell, column) => cell.padEnd(widths[column]!)).join(' | ')} |\n`)
-    .join('');
 }
 
 if (import.meta.main) {
