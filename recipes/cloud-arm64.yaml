@@ -1,7 +1,7 @@
 # A virtual machine on arm64, with UEFI: QEMU/KVM, AWS (Graviton), Google Cloud (Axion), Azure (Cobalt), Hetzner.
 #
-#   npx trivet build recipes/cloud-arm64.yaml       works on a host of any architecture
-#   npx trivet boot  out/cloud-arm64/*.raw --nodes 3
+#   trivet build cloud-arm64       works on a host of any architecture
+#   trivet boot  out/cloud-arm64/*.raw --nodes 3
 #
 # The small kernel has drivers for disks on virtio, SATA and NVMe, for virtio network cards, and for the clouds' own cards.
 #

@@ -1,7 +1,7 @@
 # A virtual machine on x86_64: QEMU/KVM, Proxmox, VMware, Hyper-V, Xen and the public clouds, with UEFI.
 #
-#   npx trivet build recipes/cloud-x86_64.yaml      makes out/cloud-x86_64/trivet-cloud-x86_64-VERSION.raw
-#   npx trivet boot  out/cloud-x86_64/*.raw --nodes 3
+#   trivet build cloud-x86_64      makes out/cloud-x86_64/trivet-cloud-x86_64-VERSION.raw
+#   trivet boot  out/cloud-x86_64/*.raw --nodes 3
 #
 # The small kernel has drivers for disks on virtio, SATA, IDE, NVMe, PVSCSI ("VMware Paravirtual") and Hyper-V, for virtio
 # and VMXNET3 network cards, and for the clouds' own cards. It has no drivers for LSI Logic and E1000. For these, choose

@@ -1,13 +1,13 @@
 # For factories that write thousands of disks for PCs and servers with UEFI. The build makes one image for each architecture.
 #
-#   npx trivet build recipes/factory.yaml           makes out/factory/x86_64/ and out/factory/arm64/
-#   npx trivet flash IMAGE /dev/sdX --yes --config site-17.yaml
+#   trivet build factory           makes out/factory/x86_64/ and out/factory/arm64/
+#   trivet flash IMAGE /dev/sdX --yes --config site-17.yaml
 #
 # To let each machine join its cluster only once, write a recipe site-17.yaml that extends this one and has a "cluster" section.
 # Then make a bundle for each machine:
 #
-#   npx trivet factory batch site-17.yaml --count 100 --out batch-1 --prefix pos
-#   npx trivet flash IMAGE /dev/sdX --yes --config batch-1/bundles/ID/trivet.yaml
+#   trivet factory batch site-17.yaml --count 100 --out batch-1 --prefix pos
+#   trivet flash IMAGE /dev/sdX --yes --config batch-1/bundles/ID/trivet.yaml
 #
 # Each machine makes its own identity at its first start, so images have none. This image also names no cluster. A machine waits
 # until its boot partition has a trivet.yaml with a "cluster" section. --config puts that file there when the disk is written.

@@ -1,7 +1,7 @@
 # A Raspberry Pi 4, 400 or Compute Module 4, started from an SD card.
 #
-#   npx trivet build recipes/raspberry-pi-4.yaml
-#   npx trivet flash out/raspberry-pi-4/*.raw.zst   asks which card to use, writes it, and reads it back
+#   trivet build raspberry-pi-4
+#   trivet flash out/raspberry-pi-4/*.raw.zst   asks which card to use, writes it, and reads it back
 #
 # All devices whose cards have the same image belong to the same cluster. Copy this file, change the secret, and build.
 

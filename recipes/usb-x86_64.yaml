@@ -1,7 +1,7 @@
 # A PC or server with x86_64 and UEFI that starts from a USB stick or from its own disk.
 #
-#   npx trivet build recipes/usb-x86_64.yaml
-#   npx trivet flash out/usb-x86_64/*.raw.zst       asks which disk to use, writes it, and reads it back
+#   trivet build usb-x86_64
+#   trivet flash out/usb-x86_64/*.raw.zst       asks which disk to use, writes it, and reads it back
 #
 # The machine keeps its data on the same stick or disk. All machines that start from the same image belong to the same cluster.
 # Copy this file, change the secret, and build.

@@ -16,7 +16,8 @@ export function newRecipe(name: string, base: string): void {
   if (publishedRecipe(base) === null) findRecipe(base);
   const file = `${name}.yaml`;
   const text = `# Build it: trivet build ${file}
-# All settings, with comments: trivet recipe show ${base}, and recipes/${base}.yaml in Trivet's sources.
+# Its settings, with the inherited ones: trivet recipe show ${file}
+# All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${name}
 

@@ -58,7 +58,9 @@ t.test('the parser accepts every command in the documentation', async (t) => {
         const { message } = error as Error;
         t.match(message, /^missing required args|value is missing$/, `${document}: ${line}: ${message}`);
       }
-      const operations = Object.keys(command.operations ?? {}).map((usage) => usage.split(' ')[0]);
+      const operations = Object.keys({ ...command.operations, ...command.internalOperations }).map(
+        (usage) => usage.split(' ')[0],
+      );
       const [first = ''] = cli.args;
       if (operations.length > 0 && /^[a-z-]+$/.test(first))
         t.ok(operations.includes(first), `${document}: ${line}: the command has the operation ${first}`);

@@ -40,6 +40,9 @@ interface Row {
 /** Sections of a recipe that have the fields of a machine's configuration. */
 const sharedSections = ['cluster', 'operators', 'node', 'agent'];
 
+/** Sections that only the image and `trivet install` set. */
+const internalSections = ['containers'];
+
 /** The content of each generated page, by its path in the checkout. */
 export const referencePages: Readonly<Record<string, () => string>> = {
   'docs/recipe-fields.md': () => {
@@ -85,7 +88,9 @@ const generated =
 
 function fieldsOf(schema: z.ZodType): Readonly<Record<string, Field>> {
   const { properties } = z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }) as Field;
-  return properties ?? {};
+  return Object.fromEntries(
+    Object.entries(properties ?? {}).filter(([name]) => !internalSections.includes(name)),
+  );
 }
 
 /** Returns the field without its nested fields, so that it becomes one row. */

@@ -41,9 +41,11 @@ t.test('every released command still has all of its options', async (t) => {
   for (const [name = '', ...options] of released('command')) {
     const command = [...builderCommands, ...deviceCommands].find((one) => one.name === name);
     t.ok(command, name);
-    const present = command?.options.map(([flags]) => flags.replace(/^-\w, /, '').replace(/ <.*/, '='));
+    const present = [...(command?.options ?? []), ...(command?.internalOptions ?? [])].map(([flags]) =>
+      flags.replace(/^-\w, /, '').replace(/ <.*/, '='),
+    );
     t.same(
-      options.filter((option) => !present?.includes(option)),
+      options.filter((option) => !present.includes(option)),
       [],
       `the options of ${name}`,
     );

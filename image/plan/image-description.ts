@@ -1,6 +1,6 @@
 /**
- * Makes the file in which an image describes itself, `/usr/lib/trivet/image.json` (docs/updates.md, "How an
- * image describes itself").
+ * Makes the file in which an image describes itself, `/usr/lib/trivet/image.json`
+ * (runtime/machine/updates/formats.md, "How an image describes itself").
  */
 import type { SignedDocument } from '../../runtime/machine/updates/source/signed-document.ts';
 import type { ImagePlan } from './plan.ts';

@@ -51,7 +51,7 @@ export async function configCommand(
   if (isSettingsOperation(operation)) return settingsCommand(operation, words, options);
   if (operation !== undefined && !['collect', 'forget', 'machine', 'ready'].includes(operation)) {
     throw usageError(
-      `There is no "config ${operation}": use set, unset, settings, collect, forget, machine or ready. See: trivet config --help`,
+      `There is no "config ${operation}": use set, unset, settings, or no operation. See: trivet config --help`,
     );
   }
   if (words.length > 0) throw usageError(`Usage: trivet config ${operation}, without "${words.join(' ')}"`);

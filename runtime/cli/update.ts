@@ -78,7 +78,7 @@ export async function updateCommand(
       return updateLoader();
     default:
       throw usageError(
-        `There is no "update ${operation}": use install, status or confirm. See: trivet update --help`,
+        `There is no "update ${operation}": use install, status, now, pause, resume, pin or unpin. See: trivet update --help`,
       );
   }
 }

@@ -8,10 +8,8 @@ export const localCommands: readonly Command[] = [
     takes: '[file]',
     summary: 'Print the key that opens the encrypted data partition of a machine',
     details: 'FILE is recovery/NAME.json on the boot partition of the machine.',
-    options: [
-      ['--keys <dir>', 'The directory of the operator’s key (default: ./keys, or ~/.config/trivet)'],
-      ['--make', 'Create the key, on the machine (started by systemd)'],
-    ],
+    options: [['--keys <dir>', 'The directory of the operator’s key (default: ./keys, or ~/.config/trivet)']],
+    internalOptions: [['--make', 'Create the key, on the machine (started by systemd)']],
     examples: ['trivet recovery-key recovery/pos-0007.json'],
     place: 'workstation',
     run: async (input) => {

@@ -17,6 +17,8 @@ export const machineCommands: readonly Command[] = [
       settings: 'List the settings that are set in the cluster',
       'set KEY VALUE': 'Change a setting for all nodes',
       'unset KEY': 'Let each node use its own configuration again',
+    },
+    internalOperations: {
       collect: 'Read the configuration from the cloud (runs before the agent)',
       forget: 'Remove a member’s enrolment secret from the boot partition (started by the agent)',
       machine: 'Apply the settings in machine.yaml on the boot partition (runs before the network)',
@@ -24,10 +26,10 @@ export const machineCommands: readonly Command[] = [
     },
     options: [
       ['--explain', 'Show the source of each value, and sources that are missing or not valid'],
-      ['--timeout <seconds>', 'Time limit for the cloud’s answer (collect, ready)', 30],
       json,
       ...nodeOptions,
     ],
+    internalOptions: [['--timeout <seconds>', 'Time limit for the cloud’s answer (collect, ready)', 30]],
     examples: [
       'trivet config --explain --server 192.0.2.11',
       'trivet config set cluster.evictAfterSeconds 60 --server 192.0.2.11',
@@ -95,6 +97,8 @@ export const machineCommands: readonly Command[] = [
       resume: 'Let the cluster update itself again',
       'pin VERSION': 'Keep the cluster from installing versions above VERSION',
       unpin: 'Remove the pin, so that the cluster installs every new version',
+    },
+    internalOperations: {
       confirm: 'Decide whether a version has passed its trial (runs at every start)',
       'boot-loader': 'Install the boot loader of a version that is good (started by systemd)',
       receive: 'Install the update that an operator offers (started by systemd)',

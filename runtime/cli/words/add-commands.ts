@@ -4,9 +4,9 @@ import { type Command, Input } from './command.ts';
 import { type CommandGroup, formatCommandHelp, formatProgramHelp } from './help.ts';
 
 export function addCommands(cli: CAC, commands: readonly Command[]): void {
-  for (const { name, takes, summary, options, run } of commands) {
+  for (const { name, takes, summary, options, internalOptions = [], run } of commands) {
     const command = cli.command(takes === undefined ? name : `${name} ${takes}`, summary);
-    for (const [flags, meaning, usual] of options) {
+    for (const [flags, meaning, usual] of [...options, ...internalOptions]) {
       command.option(flags, meaning, usual === undefined ? {} : { default: usual });
     }
     command.action(() => run(new Input(cli.args, cli.options)));

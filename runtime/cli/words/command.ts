@@ -15,6 +15,9 @@ export interface Command {
   /** The operations: the words after the command's name, and what they do. */
   readonly operations?: Readonly<Record<string, string>>;
   readonly options: readonly Option[];
+  /** Operations and options that only systemd or the agent use. Help, completion and reference omit them. */
+  readonly internalOperations?: Readonly<Record<string, string>>;
+  readonly internalOptions?: readonly Option[];
   /** Whole command lines. */
   readonly examples: readonly string[];
   /**

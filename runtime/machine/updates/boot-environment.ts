@@ -1,7 +1,7 @@
 /**
  * u-boot's format for environment variables. One sector holds a CRC-32 (little endian) of the remaining
  * bytes, then each `key=value` followed by a zero byte, then zeros. `slots.env` and `tries.env` on the boot
- * partition have this format (docs/updates.md). Pure.
+ * partition have this format (updates/formats.md). Pure.
  */
 import { crc32 } from 'node:zlib';
 

@@ -1,6 +1,6 @@
 /**
  * Reads the version in each slot, and whether that version has passed its trial, from the boot partition.
- * Supports systemd-boot and u-boot (docs/updates.md, "Files on the boot partition").
+ * Supports systemd-boot and u-boot (updates/formats.md, "Files on the boot partition").
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';

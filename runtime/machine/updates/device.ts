@@ -9,7 +9,7 @@ import * as z from 'zod';
 import { signedDocumentSchema } from './source/signed-document.ts';
 import { UpdateError } from './update-error.ts';
 
-/** Format of `/usr/lib/trivet/image.json`; see docs/updates.md. */
+/** Format of `/usr/lib/trivet/image.json`; see updates/formats.md. */
 const imageSchema = z.object({
   name: z.string(),
   version: z.string(),
