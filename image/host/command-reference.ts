@@ -26,7 +26,8 @@ export const allCommands: readonly Command[] = [
 
 const introduction = `# Commands
 
-\`trivet COMMAND --help\` describes one of these commands. Commands with \`--json\` print JSON for programs.
+\`trivet COMMAND --help\` describes one of these commands. Commands with \`--json\` print JSON for programs. Exit codes
+are 0 for done, 1 for failed, and 2 for wrong usage.
 
 ## Reach a machine
 
