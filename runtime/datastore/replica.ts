@@ -394,8 +394,6 @@ export class Replica {
       recovered: { hardState, base, entries },
       electionTicks: this.#timing.electionTicks,
       heartbeatTicks: 1,
-      holdCommitNews: true,
-      paceFollowers: true,
       random: dependencies.random,
     });
     raft.applied(this.machine.applied().index);

@@ -1,5 +1,5 @@
-import * as fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../testing/fast-check.ts';
 import {
   configurationFault,
   decodeConfiguration,

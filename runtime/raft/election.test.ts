@@ -195,7 +195,7 @@ t.test('a learner never stands for election, but adopts higher terms (4.2.1)', a
     readRound: 0,
   } as const;
   network.raft('l').step({ ...heartbeat, commit: 0 as LogIndex });
-  t.match(network.raft('l').status(), { term: 6, leader: 'b' });
+  t.has(network.raft('l').status(), { term: 6, leader: 'b' });
 });
 
 t.test(
@@ -270,10 +270,12 @@ t.test(
     const leader = network.leader()!;
     for (const text of ['four', 'five', 'six']) network.propose(leader, text);
     network.settle();
+    // The commit index is stored together with the next entry.
+    network.propose(leader, 'seven');
     network.run(5);
     t.equal(
-      spare.disk.hardState?.commit !== 5,
-      true,
+      spare.disk.hardState?.commit,
+      7,
       'c stores its current commit index instead of 5, because its log has reached entry 5',
     );
     const other = leader === 'a' ? 'b' : 'a';

@@ -63,13 +63,10 @@ export interface RaftNode {
    */
   readonly voteFloor: LogIndex;
   /**
-   * If true, a new commit index is usually not announced in a separate message. It is piggybacked on the next
+   * A new commit index is usually not announced in a separate message. It is piggybacked on the next
    * entries or the next heartbeat. After `releaseCommitNews`, it is sent at once.
    */
-  readonly holdCommitNews: boolean;
   commitNewsReleased: boolean;
-  /** Whether followers outside the fastest quorum get their entries in batches (`pacing.ts`). */
-  readonly paceFollowers: boolean;
   readonly log: RaftLog;
   electionTicks: number;
 

@@ -3,7 +3,8 @@ import { Network } from './testing/network.ts';
 
 /** A cluster led by `a`, in which `b` has confirmed the last entry first, and no follower rests. */
 function paced(names: string, learners = ''): Network {
-  const network = new Network(names, { paceFollowers: true, holdCommitNews: true, learners });
+  const network = new Network(names, { learners });
+  network.releasesHeldMessages = false;
   network.elect('a');
   write(network, 1);
   endRests(network);

@@ -16,8 +16,7 @@ export function isHeldBack(node: RaftNode, progress: FollowerProgress): boolean 
 
 /** A follower may rest if none of its clients is waiting, and the leader has a quorum of faster followers. */
 export function mayRest(node: RaftNode, progress: FollowerProgress): boolean {
-  if (!node.paceFollowers || progress.hurriedTicks > 0 || node.transfer !== null || isChanging(node))
-    return false;
+  if (progress.hurriedTicks > 0 || node.transfer !== null || isChanging(node)) return false;
   return hasQuorum(node.log.configuration, (id) => {
     const other = node.progress.get(id);
     return id === node.id || (other?.state === 'replicate' && isAhead(other, progress));

@@ -54,17 +54,6 @@ export interface RaftOptions {
   readonly random: () => number;
   /** Maximum size of the entries in one message. Default: 256 KiB. */
   readonly maxAppendBytes?: number;
-  /**
-   * If true, followers learn a new commit index with the next entries, which follow at once in a busy
-   * cluster. Without entries they learn it after `releaseCommitNews` or with the next heartbeat. This saves
-   * two of the four messages that a single write otherwise needs for each follower.
-   */
-  readonly holdCommitNews?: boolean;
-  /**
-   * If true, followers outside the fastest quorum get their entries in batches. While `hasRests` is true, the
-   * driver must call `endRests` every few milliseconds.
-   */
-  readonly paceFollowers?: boolean;
   /** Maximum number of append messages in flight to one follower. Default: 64. */
   readonly maxInflight?: number;
   /** Maximum size of the entries in flight to one follower; one message may exceed it. Default: 8 MiB. */
@@ -139,7 +128,11 @@ export class Raft {
     return transferLeadership(this.#node, to);
   }
 
-  /** Whether a follower still lacks the newest commit index, because `holdCommitNews` delays it. */
+  /**
+   * Whether a follower still lacks the newest commit index. Followers learn it with the next entries, which
+   * follow at once in a busy cluster. Without entries they learn it after `releaseCommitNews` or with the
+   * next heartbeat. This saves two of the four messages that a single write needs for each follower.
+   */
   get holdsCommitNews(): boolean {
     return holdsCommitNews(this.#node);
   }
@@ -157,7 +150,10 @@ export class Raft {
     this.#node.progress.get(follower)?.hurry(this.#node.log.lastIndex);
   }
 
-  /** Whether any follower rests, which means that it gets no further entries until `endRests` is called. */
+  /**
+   * Whether any follower rests, which means that it gets no further entries until `endRests` is called. While
+   * this is true, the driver must call `endRests` every few milliseconds.
+   */
   get hasRests(): boolean {
     for (const { resting } of this.#node.progress.values()) if (resting) return true;
     return false;
@@ -289,9 +285,7 @@ function createNode(options: RaftOptions): RaftNode {
     random: options.random,
     heartbeatTicks,
     maxAppendBytes: options.maxAppendBytes ?? 256 * 1024,
-    holdCommitNews: options.holdCommitNews ?? false,
     commitNewsReleased: false,
-    paceFollowers: options.paceFollowers ?? false,
     maxInflight: options.maxInflight ?? 64,
     maxInflightBytes: options.maxInflightBytes ?? 8 * 1024 * 1024,
     voteFloor,

@@ -442,7 +442,8 @@ t.test(
 t.test(
   'Raft sends a delayed commit index with the next entries, with a heartbeat, or after releaseCommitNews',
   async (t) => {
-    const network = new Network('abc', { holdCommitNews: true });
+    const network = new Network('abc');
+    network.releasesHeldMessages = false;
     network.elect('a');
     network.run(5);
     const commitOf = (id: string): number => network.raft(id).status().commit;
@@ -463,6 +464,6 @@ t.test(
     network.propose('a', 'three');
     network.settle();
     network.run(5);
-    t.equal(commitOf('c'), before + 3, 'c gets the commit index with a heartbeat');
+    t.equal(commitOf('b'), before + 3, 'b gets the commit index with a heartbeat');
   },
 );

@@ -197,7 +197,7 @@ function sendTo(node: RaftNode, progress: FollowerProgress): void {
   // If there are no entries to send, send an empty append request to announce a new commit index, or to check
   // that all entries arrived. Nodes that seem to be offline get only heartbeats.
   const isAwaited = progress.commitSent < progress.awaitedIndex;
-  const mayTell = !node.holdCommitNews || node.commitNewsReleased || isAwaited;
+  const mayTell = node.commitNewsReleased || isAwaited;
   const news = progress.verify || (mayTell && isBehindOnCommit(node, progress));
   if (!sent && news) sendAppend(node, progress, 0);
   progress.verify = false;

@@ -27,6 +27,8 @@ const actions: readonly Action[] = [
   [300, deliverOne],
   [90, (run) => anyUp(run, (node) => node.raft.tick())],
   [120, (run) => anyUp(run, (node) => node.syncOne())],
+  [20, (run) => anyUp(run, (node) => node.raft.endRests())],
+  [10, (run) => anyUp(run, (node) => node.raft.releaseCommitNews())],
   [20, proposeOne],
   [6, readOne],
   [4, (run) => shuffleWire(run)],

@@ -18,7 +18,7 @@ t.test(
     t.equal(network.raft('a').transferLeadership(b).kind, 'accepted');
     network.settle();
     t.match(network.raft('b').status(), { role: 'leader', term: 2 });
-    t.match(network.raft('a').status(), { role: 'follower', leader: 'b' });
+    t.has(network.raft('a').status(), { role: 'follower', leader: 'b' });
   },
 );
 
@@ -58,7 +58,7 @@ t.test(
   async (t) => {
     const network = ledByA();
     t.match(network.raft('a').transferLeadership('l' as NodeId), { kind: 'busy', reason: /not a voter/ });
-    t.match(network.raft('b').transferLeadership(b), { kind: 'notLeader', leader: 'a' });
+    t.has(network.raft('b').transferLeadership(b), { kind: 'notLeader', leader: 'a' });
     t.equal(network.raft('a').transferLeadership('a' as NodeId).kind, 'accepted');
     t.equal(network.raft('a').status().transferTarget, null);
   },

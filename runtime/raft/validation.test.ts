@@ -2,8 +2,9 @@
  * Sends a node random messages, many of them invalid, and messages from outside its configuration. The node
  * must not throw, and its commit index must not decrease.
  */
-import * as fc from 'fast-check';
+
 import t from 'tap';
+import { fc } from '../testing/fast-check.ts';
 import { encodeConfiguration } from './configuration.ts';
 import { Network, nodeIds, voters } from './testing/network.ts';
 import type { Message } from './types.ts';
@@ -105,7 +106,7 @@ t.test(
     network.raft('a').step({ ...heartbeat, from: 'z', term: 2 ** 40 } as unknown as Message);
     t.equal(network.raft('a').status().term, 1);
     network.raft('a').step({ ...heartbeat, from: 'z', term: 9 } as unknown as Message);
-    t.match(
+    t.has(
       network.raft('a').status(),
       { term: 9, leader: 'z' },
       'a follows z if the term is only slightly higher, because its own log may lack the entry that added z',
@@ -154,5 +155,5 @@ t.test('a node without a configuration follows any leader, whatever its term', a
     readRound: 0,
   };
   node.raft.step(heartbeat as unknown as Message);
-  t.match(node.raft.status(), { leader: 'a', term: 2 ** 40 });
+  t.match(node.raft.status(), { leader: /^a$/, term: 2 ** 40 });
 });

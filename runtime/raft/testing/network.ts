@@ -43,6 +43,8 @@ export class Network implements NodeDependencies {
   passes: (message: Message) => boolean = () => true;
   /** Whether `settle` delivers snapshots by itself. */
   shipsSnapshots = true;
+  /** Whether `settle` ends rests and releases commit news, as the timers of the real driver do. */
+  releasesHeldMessages = true;
   #cut = new Set<string>();
 
   constructor(names: string, settings: Partial<CoreSettings> & { seed?: number; learners?: string } = {}) {
@@ -158,9 +160,25 @@ export class Network implements NodeDependencies {
       if (this.shipsSnapshots) for (const wanted of this.wantedSnapshots.splice(0)) this.ship(wanted);
       const message = this.wire.shift();
       if (message !== undefined) this.deliver(message);
-      else if ([...this.nodes.values()].every((node) => node.unsynced.length === 0)) return;
+      else if (
+        [...this.nodes.values()].every((node) => node.unsynced.length === 0) &&
+        !this.#releaseHeldMessages()
+      )
+        return;
     }
     throw new Error('messages or writes are still left after 10,000 rounds');
+  }
+
+  /** @returns whether this has caused new messages. */
+  #releaseHeldMessages(): boolean {
+    if (!this.releasesHeldMessages) return false;
+    for (const node of this.nodes.values()) {
+      if (!node.up) continue;
+      if (node.raft.hasRests) node.raft.endRests();
+      if (node.raft.holdsCommitNews) node.raft.releaseCommitNews();
+      node.takeAll();
+    }
+    return this.wire.length > 0;
   }
 
   tick(id: string, count = 1): void {
