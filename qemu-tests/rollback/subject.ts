@@ -147,7 +147,7 @@ export async function installUpdate(
  * A device that refuses the update does not restart, but reports the reason. So wait for a restart or a
  * refusal.
  */
-async function untilRestartOrRefusal(machine: Machine): Promise<void> {
+export async function untilRestartOrRefusal(machine: Machine): Promise<void> {
   const refused = waitUntil(
     { what: 'the update is refused', limitSeconds: installLimitMilliseconds / 1000, pauseMilliseconds: 2000 },
     async () => {

@@ -92,7 +92,7 @@ await root.test('update the fourth machine', async (t) => {
       return answer.version === '9.0.0' && answer.state === 'good' ? answer : null;
     },
   );
-  t.match(system, { slot: 'b', other: { version: /^0\./ } });
+  t.match(system, { slot: /^b$/, other: { version: /^0\./ } });
 });
 
 function changeRecipe(pattern: RegExp, replacement: string): void {

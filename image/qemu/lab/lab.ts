@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { BootImage } from '../machine/image.ts';
-import { Machine } from '../machine/machine.ts';
+import { Machine, type MachineOptions } from '../machine/machine.ts';
 import { MachineError } from '../machine/machine-error.ts';
 import { VirtualSwitch } from '../switch/virtual-switch.ts';
 import { Gateway } from './gateway.ts';
@@ -23,7 +23,7 @@ export interface LabOptions {
   readonly memoryMebibytes?: number;
 }
 
-export interface AddMachineOptions {
+export interface AddMachineOptions extends Pick<MachineOptions, 'endsAtRestart' | 'hasHotPlugSlot'> {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
   /** Raw disks that are attached in addition to the machine's own. */

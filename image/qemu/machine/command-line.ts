@@ -64,7 +64,11 @@ export interface QemuOptions {
   readonly firmwareStrings?: readonly string[];
   /** The socket of the machine's TPM. Without one the machine has no TPM. */
   readonly tpmSocket?: string | null;
+  /** Adds an empty PCIe slot, whose bus is `hotPlugBus`. */
+  readonly hasHotPlugSlot?: boolean;
 }
+
+export const hotPlugBus = 'hot-plug';
 
 /**
  * Switches off the merging of requests. The driver that records writes adds a buffer to each request, but a
@@ -136,6 +140,7 @@ export function qemuArguments(options: QemuOptions): string[] {
     ...diskDevice(options),
     ...extraDiskArguments(options.extraDiskFiles ?? []),
     ...networkArguments(options),
+    ...(options.hasHotPlugSlot ? ['-device', `pcie-root-port,id=${hotPlugBus},chassis=1`] : []),
     '-chardev',
     'stdio,id=console,signal=off',
     '-serial',

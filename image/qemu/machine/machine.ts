@@ -18,6 +18,7 @@ import {
   type BootWay,
   controlDescriptor,
   formatCommand,
+  hotPlugBus,
   qemuArguments,
 } from './command-line.ts';
 import { ConsoleLog } from './console-log.ts';
@@ -64,6 +65,8 @@ export interface MachineOptions {
   readonly endsAtRestart?: boolean;
   /** Raw disks that are attached in addition to the machine's own disk. */
   readonly extraDiskFiles?: readonly string[];
+  /** The machine has an empty slot for `plugDisk`. */
+  readonly hasHotPlugSlot?: boolean;
   /** How the disk is attached: as a virtio disk, or as a card, whose size must be a power of two. */
   readonly diskBus?: 'virtio' | 'sd-card';
   /** Strings in the firmware's table (SMBIOS type 11), such as `io.systemd.credential:NAME=VALUE`. */
@@ -237,6 +240,20 @@ export class Machine {
       await this.cutPower();
       throw new MachineError('startFailed', `${this.name} did not start.\n${this.report()}`, { cause });
     }
+  }
+
+  /** Attaches a raw disk read-only, until the machine is switched off. Needs `hasHotPlugSlot`. */
+  async plugDisk(filename: string): Promise<void> {
+    const control = this.#running?.control;
+    if (!control) throw new MachineError('diskFailed', `${this.name} is off: no disk can be plugged in.`);
+    const drive = 'plugged';
+    await control.execute('blockdev-add', {
+      driver: 'file',
+      filename,
+      'node-name': drive,
+      'read-only': true,
+    });
+    await control.execute('device_add', { driver: 'virtio-blk-pci', drive, bus: hotPlugBus });
   }
 
   /** Stops the machine's processor and clock. */

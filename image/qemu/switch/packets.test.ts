@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../runtime/testing/fast-check.ts';
 import { bytesOf, decodePacket, encodeArp, encodeTcp, encodeUdp, tcpFlags } from './packets.ts';
 
 const own = { mac: bytesOf('52:54:00:ff:00:01'), ip: bytesOf('10.77.8.1') };

@@ -50,7 +50,7 @@ t.test(
       t.teardown(() => machine.close());
       await machine.powerOn();
       const system = await waitForSystem(machine, 'this version is good', ({ state }) => state === 'good');
-      t.match(system, { slot: 'b', other: { slot: 'a', version: release } });
+      t.match(system, { slot: /^b$/, other: { slot: /^a$/, version: release } });
       await expectData(t as Test, machine);
     });
 

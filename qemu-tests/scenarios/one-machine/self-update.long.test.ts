@@ -67,7 +67,7 @@ await t.test('the machine returns from a version whose agent does not start', as
   (await source.prepare(recipe, '9.1.0', 'agent:\n  admin: { socket: /proc/trivet.sock }\n')).release();
   const { problems } = await update((_, cluster) => cluster.problems.length > 0);
   t.match(problems, [/Version 9\.1\.0 failed on /]);
-  t.match(await machine.request('update.status'), {
+  t.has(await machine.request('update.status'), {
     version: '9.0.0',
     state: 'good',
     other: { state: 'failed' },

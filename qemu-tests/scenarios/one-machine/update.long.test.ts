@@ -40,9 +40,9 @@ await t.test(
     await putKey(machine, 'story/before', 'written by the old version');
     id = (await askInfo(machine)).id;
     const system = (await machine.request('update.status')) as SystemStatus;
-    t.match(system, { slot: 'a', state: 'good', other: { slot: 'b', state: 'empty' }, problem: null });
+    t.has(system, { slot: 'a', state: 'good', other: { slot: 'b', state: 'empty' }, problem: null });
     const status = await readStatus(machine);
-    t.match(status?.system, { slot: 'a', state: 'good' });
+    t.has(status?.system, { slot: 'a', state: 'good' });
     t.ok(status?.warnings.some((warning) => warning.includes('development keys')));
     await machine.powerOff();
     installed = await installUpdate(subject, { copyOfDisk: machine.diskFile });
@@ -73,7 +73,7 @@ await t.test('the new version runs from slot b and is marked good', async (t) =>
     'the new version is good',
     ({ version, state }) => version === '9.0.0' && state === 'good',
   );
-  t.match(system, { slot: 'b', other: { slot: 'a', state: 'good' } });
+  t.has(system, { slot: 'b', other: { slot: 'a', state: 'good' } });
   t.ok(machine.console.lines.some((line) => line.includes('Version 9.0.0 in slot b is on trial')));
   await checkIdentity(t as Test, machine);
   await machine.powerOff();
@@ -87,7 +87,7 @@ await t.test('the new version stays after a restart', async (t) => {
     'the machine has read the disk with the update',
     ({ lastUpdate }) => lastUpdate !== null,
   );
-  t.match(again, { version: '9.0.0', slot: 'b', state: 'good', other: { slot: 'a', state: 'good' } });
+  t.has(again, { version: '9.0.0', slot: 'b', state: 'good', other: { slot: 'a', state: 'good' } });
   t.match(again.lastUpdate, { ok: true, message: /9\.0\.0 runs already/ }, 'the same update changes nothing');
   await checkIdentity(t as Test, machine);
 });

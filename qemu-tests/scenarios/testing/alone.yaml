@@ -1,11 +1,11 @@
-# The published recipe, changed so that one machine forms a cluster. npm test builds this image once for all tests with one machine.
+# The published recipe, changed so that one machine forms a cluster. All tests with one machine share this image.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: alone
 cluster: { expect: 1 }
-# Most tests need no containers. containers.test.ts switches them on.
+# Most tests need no containers. containers.long.test.ts switches them on.
 node: { containers: off }
 kernel: { sysctls: { vm.swappiness: "13" } }
-# For containers.test.ts. The other tests do not start these units.
+# For containers.long.test.ts. The other tests do not start these units.
 enable: [check-containers.path]
 files:
   - { path: /usr/lib/systemd/system/check-containers.path, source: check-containers.path }

@@ -4,6 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
+import { oncePerRun } from '../../../image/cache/testing/once-per-run.ts';
 import { Lab, type LabOptions } from '../../../image/qemu/lab/lab.ts';
 import { getKey } from '../../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/qemu/lab/wait.ts';
@@ -28,11 +29,12 @@ export const returnLimitSeconds = 300;
 export const repairLimitSeconds = 120;
 
 /**
- * Opens the image of `recipe` or `aloneRecipe`. The image is built first, unless `npm test` has done this
- * already.
+ * Opens the image of a recipe. The first test of a run that needs the image builds it. With
+ * `TRIVET_IMAGE_IS_BUILT=1`, the image in out/ is used as it is.
  */
 export async function stageImage(of = recipe): Promise<BootImage> {
-  if (process.env.TRIVET_IMAGE_IS_BUILT !== '1') return openImage(await buildRecipe(of, { quiet: true }));
+  if (process.env.TRIVET_IMAGE_IS_BUILT !== '1')
+    return openImage(await oncePerRun(of, () => buildRecipe(of, { quiet: true })));
   const directory = path.join('out', path.basename(of, '.yaml'));
   return openImage(path.join(directory, readBuildReport(directory).files.raw));
 }

@@ -1,0 +1,82 @@
+/**
+ * The scenario of `npm test`: three machines boot from a built image, form a cluster, and are updated.
+ * Emulation is slow, so each machine boots only twice, runs no containers, and reads the update from a disk.
+ * `self-update.long.test.ts` updates one machine after the other, under load.
+ */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import { askInfo, putKey, waitForHa } from '../../image/qemu/lab/observe.ts';
+import { makeUpdateDisk } from '../../image/qemu/lab/update-disk.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { Machine } from '../../image/qemu/machine/machine.ts';
+import type { SystemStatus } from '../../runtime/admin/protocol.ts';
+import { untilRestartOrRefusal } from '../rollback/subject.ts';
+import { buildRecipe, readBuildReport } from '../trivet-command.ts';
+import { formingLimitSeconds, readKey, stageDirectory, stageImage, stageLab } from './testing/stage.ts';
+
+t.setTimeout(2_400_000);
+
+const recipe = 'qemu-tests/scenarios/testing/small.yaml';
+const image = await stageImage(recipe);
+const updateDisk = await buildUpdateDisk(stageDirectory(t));
+// The first boot skips the firmware. The second one needs it, because the boot loader chooses the slot.
+const lab = stageLab(t, image, { direct: true });
+const add = (): Promise<Machine> => lab.addMachine({ endsAtRestart: true, hasHotPlugSlot: true });
+const machines = [await add(), await add(), await add()] as const;
+let ids: readonly string[] = [];
+
+async function buildUpdateDisk(directory: string): Promise<string> {
+  const newer = path.join(directory, 'newer.yaml');
+  writeFileSync(newer, `extends: ${path.resolve(recipe)}\nversion: "2"\n`);
+  const outputDirectory = path.join(directory, 'out');
+  await buildRecipe(newer, { outputDirectory, quiet: true });
+  const disk = path.join(directory, 'update.raw');
+  await makeUpdateDisk(path.join(outputDirectory, readBuildReport(outputDirectory).files.update), disk);
+  return disk;
+}
+
+function readIds(): Promise<readonly string[]> {
+  return Promise.all(machines.map(async (machine) => (await askInfo(machine)).id));
+}
+
+function waitForGoodSystem(machine: Machine): Promise<SystemStatus> {
+  const what = `the version of ${machine.name} is marked good`;
+  return waitUntil({ what, limitSeconds: formingLimitSeconds, pauseMilliseconds: 2_000 }, async () => {
+    const system = (await machine.request('update.status')) as SystemStatus;
+    return system.state === 'good' ? system : null;
+  });
+}
+
+function write(machine: Machine, key: string, value: string): Promise<number> {
+  const what = `${machine.name} writes ${key}`;
+  return waitUntil({ what, limitSeconds: formingLimitSeconds }, () => putKey(machine, key, value));
+}
+
+await t.test('three machines boot from one image and form a cluster', async (t) => {
+  await Promise.all(machines.map((machine) => machine.powerOn()));
+  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+  ids = await readIds();
+  t.equal(new Set(ids).size, 3);
+  await write(machines[0], 'before', 'written by version 1');
+  for (const machine of machines)
+    t.has(await waitForGoodSystem(machine), { version: '1', slot: 'a', other: { state: 'empty' } });
+});
+
+await t.test('they install an update from a disk that is plugged in', { skip: !t.passing() }, async (t) => {
+  for (const machine of machines) await machine.plugDisk(updateDisk);
+  await t.resolves(Promise.all(machines.map(untilRestartOrRefusal)));
+});
+
+await t.test('the new version passes its trial, and keeps the data', { skip: !t.passing() }, async (t) => {
+  await Promise.all(machines.map((machine) => machine.powerOn({ direct: false })));
+  await waitForHa(machines, { limitSeconds: formingLimitSeconds });
+  t.strictSame(await readIds(), ids);
+  await write(machines[1], 'after', 'written by version 2');
+  for (const machine of machines) {
+    t.equal(await readKey(machine, 'before'), 'written by version 1');
+    t.equal(await readKey(machine, 'after'), 'written by version 2');
+    t.has(await waitForGoodSystem(machine), { version: '2', slot: 'b', other: { state: 'good' } });
+    t.ok(machine.console.lines.some((line) => line.includes('Version 2 in slot b is on trial')));
+  }
+});
