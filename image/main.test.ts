@@ -73,7 +73,7 @@ t.test(
     const development = trivet(t, 'keys', 'show', '--development', '--json');
     t.match(JSON.parse(development.stdout), {
       kind: 'development',
-      keys: [{ name: 'PK' }, {}, {}, { name: 'image' }, { name: 'index' }, { name: 'root' }],
+      keys: [{ name: 'PK' }, Object, Object, { name: 'image' }, { name: 'index' }, { name: 'root' }],
     });
     const absent = trivet(t, 'keys', 'show');
     t.equal(absent.status, 1);

@@ -10,11 +10,12 @@ import { buildExecutable, type Executable } from './binary.ts';
 import type { EntryPoints } from './bundle.ts';
 import { again, runInEmptyRoot } from './testing/empty-root.ts';
 import { example, expectedOfExample } from './testing/example.ts';
+import { sharedExecutable } from './testing/shared-executable.ts';
 
-/** Emulated programs run many times slower. */
-const timeout = 400_000;
+/** The first build compiles SQLite, and emulated programs run many times slower. */
+const timeout = 1_200_000;
 
-function build(name: ArchitectureName, entryPoints?: EntryPoints): Promise<Executable> {
+function build(name: ArchitectureName, entryPoints: EntryPoints): Promise<Executable> {
   return buildExecutable({
     checkout,
     version,
@@ -42,7 +43,16 @@ function run(t: Test, name: ArchitectureName, executable: string, ...words: stri
 
 for (const name of architectureNames) {
   t.test(`the executable for ${name} needs no loader and no library`, { timeout }, async (t) => {
-    const { file } = await build(name);
+    const directory = t.testdir();
+    const file = path.join(directory, `trivet-${name}`);
+    execFileSync(process.execPath, [
+      path.join(checkout, 'image/main.ts'),
+      'binary',
+      '--arch',
+      name,
+      '--out',
+      directory,
+    ]);
     t.match(
       execFileSync('file', ['-b', file], { encoding: 'utf8' }),
       /^ELF 64-bit LSB executable.*statically linked/,
@@ -54,7 +64,7 @@ for (const name of architectureNames) {
   });
 
   t.test(`trivet --version for ${name} prints its components in an empty root`, { timeout }, async (t) => {
-    const { file, nodeVersion } = await build(name);
+    const { file, nodeVersion } = await sharedExecutable(architectureOf(name));
     const parts = JSON.parse(run(t, name, file, '--version', '--json'));
     t.match(parts, { version, node: nodeVersion, architecture: name, linkage: 'static' });
     t.match(parts.sqlite, /^3\.\d+\.\d+$/);

@@ -60,7 +60,7 @@ t.test(
       checkPartialConfig(text, file);
       t.equal(withoutSecrets(text).kind, 'taken', 'withoutSecrets can remove the secrets from the bundle');
       const { cluster, node } = parse(text);
-      t.match(cluster, { name: 'edge', secret: '0123456789012345', weight: 3 });
+      t.has(cluster, { name: 'edge', secret: '0123456789012345', weight: 3 });
       t.same(cluster.enrolment, { nodes: 9, vouchers: [older, key] });
       t.same(node, { name });
       t.match(parseVoucher(cluster.voucher), {

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { zstdCompressSync } from 'node:zlib';
 import t from 'tap';
 import { parse } from 'yaml';
+import { empty } from '../../runtime/testing/empty.ts';
 import { checkout } from '../checkout.ts';
 import { writeSums } from '../disk/sums.ts';
 import { runForeign, smallDisk } from '../disk/testing/small-disk.ts';
@@ -49,7 +50,12 @@ t.test(
     writeFileSync(card, Buffer.alloc(cardBytes, 0xee));
     const piped = flash(['-', card, '--yes', '--json'], readFileSync(zst));
     t.equal(piped.status, 0, piped.stderr);
-    t.match(JSON.parse(piped.stdout), { device: card, checkedBy: [], isReadFromMedium: true, config: null });
+    t.match(JSON.parse(piped.stdout), {
+      device: card,
+      checkedBy: empty,
+      isReadFromMedium: true,
+      config: null,
+    });
     t.ok(
       readFileSync(card).subarray(0, readFileSync(raw).length).equals(readFileSync(raw)),
       'an image from a pipe is written unchanged',

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { empty } from '../../runtime/testing/empty.ts';
 import { makeBuild } from '../fleet/testing/make-build.ts';
 import { type KeysCommandOptions, keysCommand } from './keys.ts';
 import { type PublishCommandOptions, publishCommand } from './publish.ts';
@@ -64,8 +65,8 @@ t.test('an operator can make keys, publish an image, replace a key and pause a c
     index: 'stable.json',
     number: Number,
     paused: false,
-    withdrawn: ['1.0'],
-    versions: [],
+    withdrawn: [/^1\.0$/],
+    versions: empty,
   });
 });
 

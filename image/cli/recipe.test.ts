@@ -2,6 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { empty } from '../../runtime/testing/empty.ts';
 import { checkout } from '../checkout.ts';
 
 const recipe = `name: edge
@@ -31,7 +32,7 @@ t.test('trivet recipe check lists the images that a recipe builds', async (t) =>
     /^good\.yaml is in order; it builds\n {2}trivet-edge-x86_64-\S+\.raw \(generic, x86_64\)\n {2}trivet-edge-arm64-\S+\.raw \(generic, arm64\)\n$/,
   );
   const json = JSON.parse(trivet(t, 'recipe', 'check', 'site.yaml', '--json').stdout);
-  t.match(json, { ok: true, images: [{ architecture: 'arm64', target: 'generic' }], warnings: [] });
+  t.match(json, { ok: true, images: [{ architecture: 'arm64', target: 'generic' }], warnings: empty });
 });
 
 t.test(

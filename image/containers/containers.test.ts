@@ -147,7 +147,7 @@ t.test('makeImages merges the layers of an OCI archive, and keeps owners and set
   const { root, config } = readImage(fromArchive);
   t.same([...root.entries.keys()], ['bin', 'data', 'last']);
   t.match(lookUp(root, 'bin/shop'), { ownership: { mode: 0o640, userId: 999 } });
-  t.match(config, { config: { Cmd: ['/bin/shop'], User: '7' } });
+  t.has(config, { config: { Cmd: ['/bin/shop'], User: '7' } });
   t.same(readImage(fromDirectory).config, config, 'a directory gives the same image');
 });
 

@@ -4,9 +4,9 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
 import t from 'tap';
 import { extraFormats } from '../../runtime/base/formats/names.ts';
+import { fc } from '../../runtime/testing/fast-check.ts';
 import { longOnly } from '../../runtime/testing/long-run.ts';
 import { decodeBmap } from '../formats/bmap/bmap.ts';
 import { writeFormat } from './formats.ts';
@@ -66,7 +66,7 @@ t.test('writeFormat writes disks that QEMU accepts and that match the raw image'
       ),
     );
   for (const format of diskFormats) t.equal(info(format)['virtual-size'], 1100 * mebibyte, format);
-  t.match(info('qcow2'), { 'format-specific': { data: { compat: '1.1', 'compression-type': 'zlib' } } });
+  t.has(info('qcow2'), { 'format-specific': { data: { compat: '1.1', 'compression-type': 'zlib' } } });
   t.match(info('vmdk'), {
     'format-specific': { data: { 'create-type': 'streamOptimized', 'parent-cid': 0xffffffff } },
   });

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../runtime/testing/fast-check.ts';
 import { BuildError } from '../build-error.ts';
 import { readSerials } from './read-serials.ts';
 

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../runtime/testing/fast-check.ts';
 import { cut, imageRanges, sizeOf, zeroRanges } from './ranges.ts';
 
 const mebibyte = 2 ** 20;

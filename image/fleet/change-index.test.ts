@@ -34,7 +34,7 @@ t.test('changeIndex keeps the versions and settings that a change does not name'
     now,
   );
   const second = changeIndex(first, [entry('1.1')], noIndexOptions, now);
-  t.match(second, {
+  t.has(second, {
     paused: true,
     versions: [
       { version: '1.0', share: 0.1 },

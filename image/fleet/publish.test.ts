@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { empty } from '../../runtime/testing/empty.ts';
 import { makeBuild } from './testing/make-build.ts';
 import { readSource } from './testing/read-source.ts';
 import { Workshop } from './testing/workshop.ts';
@@ -10,7 +11,7 @@ t.setTimeout(120_000);
 t.test('publishUpdates publishes a build or an update file, and machines can read both', async (t) => {
   const w = new Workshop(t);
   const first = await w.publish([await w.build('1.0')]);
-  t.match(first.versions, [{ name: 'kitchen', version: '1.0', share: 1 }]);
+  t.has(first.versions, [{ name: 'kitchen', version: '1.0', share: 1 }]);
   const file = path.join(await w.build('1.1'), 'trivet-kitchen-1.1.update');
   const second = await w.publish([file, file]);
   t.equal(second.versions.length, 1, 'an image that is named twice is published once');
@@ -18,7 +19,10 @@ t.test('publishUpdates publishes a build or an update file, and machines can rea
   t.same(await w.versions(), ['1.0', '1.1']);
   t.match(w.said, [/^making the patch from 1\.0 to 1\.1/]);
   const { versions } = await readSource(w.source);
-  t.match(versions, [{ patches: [] }, { patches: [{ fromVersion: '1.0', fromRootHash: 'ab'.repeat(32) }] }]);
+  t.match(versions, [
+    { patches: empty },
+    { patches: [{ fromVersion: /^1\.0$/, fromRootHash: 'ab'.repeat(32) }] },
+  ]);
   t.same(
     readdirSync(path.join(w.source, 'files')).sort(),
     versions
@@ -47,9 +51,9 @@ t.test('publishUpdates can change shares, pause a channel and withdraw versions'
   t.same(await shares(), [1, 0.1], 'publishing the same image again does not change its share');
   await w.publish([], { share: 0.5 });
   t.same(await shares(), [1, 0.5], 'without an image, the share of the newest version changes');
-  t.match(await w.publish([], { paused: true }), { index: { paused: true }, versions: [] });
-  t.match(await w.publish([], { withdraw: ['1.1'] }), { index: { paused: true, withdrawn: ['1.1'] } });
-  t.match(await w.publish([], { paused: false }), { index: { paused: false, withdrawn: ['1.1'] } });
+  t.match(await w.publish([], { paused: true }), { index: { paused: true }, versions: empty });
+  t.has(await w.publish([], { withdraw: ['1.1'] }), { index: { paused: true, withdrawn: ['1.1'] } });
+  t.has(await w.publish([], { paused: false }), { index: { paused: false, withdrawn: ['1.1'] } });
   await t.rejects(w.publish([build]), { code: 'publish', message: /1\.1 was withdrawn.*higher version/ });
   await t.rejects(w.publish([], { withdraw: ['7'] }), {
     message: /--withdraw 7: .* versions 1\.0, 1\.1\.$/,

@@ -4,6 +4,7 @@
  */
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
+import { checkAssertions } from './assertions.ts';
 import { checkBannedCalls } from './banned-calls.ts';
 import { checkComments } from './comments.ts';
 import { checkImports } from './imports.ts';
@@ -27,6 +28,7 @@ const gates: readonly Gate[] = [
     name: 'no clock, randomness or I/O in pure code',
     run: () => checkBannedCalls(readSources(checkout)).join('\n'),
   },
+  { name: 'assertions and seeds of tests', run: () => checkAssertions(readSources(checkout)).join('\n') },
   { name: 'comments', run: () => checkComments(readSources(checkout)).join('\n') },
   { name: 'links in Markdown files', run: () => checkLinksOf(checkout).join('\n') },
   { name: 'tables in Markdown files', run: () => checkTables(readPages(checkout)).join('\n') },

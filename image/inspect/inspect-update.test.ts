@@ -24,7 +24,7 @@ t.test('inspectUpdate tells what an update and a patch are for, and who signed t
   const full = await inspectUpdate(path.join(signed, 'x.update'));
   t.match(full, { ...common, from: null, signedBy: 'image.pub', sizeBytes: update.length });
   const shown = await inspectUpdate(path.join(signed, 'x.patch'));
-  t.match(shown, { ...common, from: { version: '1.0', rootHash: oldHash! }, signedBy: 'image.pub' });
+  t.match(shown, { ...common, from: { version: /^1\.0$/, rootHash: oldHash! }, signedBy: 'image.pub' });
   t.same(
     shown?.parts.map(({ name }) => name),
     ['root', 'verity', 'kernel', 'board/one.dtb', 'two.dtb'],

@@ -118,7 +118,7 @@ t.test(
     await host.addPod('a');
     const first = await host.call('ADD', 'a');
     t.match(JSON.parse(first.stdout), {
-      cniVersion: '1.0.0',
+      cniVersion: /^1\.0\.0$/,
       interfaces: [{ name: /^pod[0-9a-f]{11}$/ }, { name: 'eth0', sandbox: '/run/netns/a' }],
       ips: [
         { address: '10.42.1.2/32', interface: 1 },
@@ -184,7 +184,7 @@ t.test(
       configuration: { cniVersion: '0.3.1', name: 'cni-loopback', type: 'loopback' },
     };
     t.match(await host.call('CHECK', 'a', options), { status: 1, stdout: /lo is switched off/ });
-    t.match(JSON.parse((await host.call('ADD', 'a', options)).stdout), {
+    t.has(JSON.parse((await host.call('ADD', 'a', options)).stdout), {
       cniVersion: '0.3.1',
       interfaces: [{ name: 'lo' }],
       ips: [{ version: '4', address: '127.0.0.1/8', interface: 0 }],
@@ -225,9 +225,9 @@ t.test(
     ];
     for (const [options, code, message] of cases) {
       const { status, stdout } = await host.call('ADD', 'a', options);
-      t.match({ status, ...JSON.parse(stdout) }, { status: 1, cniVersion: '1.0.0', code, msg: message });
+      t.match({ status, ...JSON.parse(stdout) }, { status: 1, cniVersion: /^1\.0\.0$/, code, msg: message });
     }
-    t.match(JSON.parse((await host.call('VERSION', 'a')).stdout), {
+    t.has(JSON.parse((await host.call('VERSION', 'a')).stdout), {
       cniVersion: '1.0.0',
       supportedVersions: ['0.3.1', '0.4.0', '1.0.0'],
     });

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../runtime/testing/fast-check.ts';
 import { findToolchain } from '../binary/static/toolchain.ts';
 import { hostArchitecture } from './testing/programs.ts';
 
@@ -53,7 +53,7 @@ const damaged = fc
 
 for (const [name, arbitrary] of Object.entries({ valid, escaped, damaged })) {
   t.test(`parse_json agrees with JSON.parse on ${name} texts`, async (t) => {
-    const texts = fc.sample(arbitrary, { seed: 1, numRuns: 5_000 });
+    const texts = fc.sample(arbitrary, { numRuns: 5_000 });
     const values = parseAll(texts);
     t.same(
       texts.filter((text, index) => !isDeepStrictEqual(values[index], expected(text))),

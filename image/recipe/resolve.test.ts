@@ -22,7 +22,7 @@ t.test(
   async (t) => {
     const directory = t.testdir({ 'a.txt': 'text\n', 'b.bin': Buffer.from([0xff, 0, 0xfe]) });
     const resolved = await resolveRecipe(parseRecipe(text, 'r.yaml'), path.join(directory, 'r.yaml'));
-    t.match(resolved.recipe.files, [
+    t.has(resolved.recipe.files, [
       { path: '/etc/a', content: 'text\n', mode: '0600' },
       { path: '/etc/b', base64: '/wD+' },
     ]);

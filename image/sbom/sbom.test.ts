@@ -78,7 +78,7 @@ t.test('formatSpdx follows the rules of SPDX 2.3', async (t) => {
 
 t.test('formatCycloneDx follows the rules of CycloneDX 1.6', async (t) => {
   const document = JSON.parse(formatCycloneDx(makeBill(input)));
-  t.match(document, { bomFormat: 'CycloneDX', specVersion: '1.6', version: 1 });
+  t.has(document, { bomFormat: 'CycloneDX', specVersion: '1.6', version: 1 });
   t.match(
     document.serialNumber,
     /^urn:uuid:[0-9a-f]{8}-[0-9a-f]{4}-[1-8][0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/,
@@ -137,7 +137,7 @@ t.test('parseControl and parseContents read what dpkg-deb prints', async (t) => 
     maintainer: 'A <a@b>',
     homepage: null,
   });
-  t.match(parseControl('Package: a\nMaintainer: b\n', '1'), { source: { name: 'a', version: '1' } });
+  t.has(parseControl('Package: a\nMaintainer: b\n', '1'), { source: { name: 'a', version: '1' } });
   const contents = [
     'drwxr-xr-x root/root         0 2025-06-01 12:00 ./lib/',
     '-rwxr-xr-x root/root    200000 2025-06-01 12:00 ./lib/ld.so',

@@ -61,7 +61,7 @@ t.test(
     t.match(readFileSync(before, 'utf8'), /^\0+$/, 'the old copy is overwritten with zeros');
     t.notOk(existsSync(`${copy}.old`));
     t.equal(read(at('data/platform-config.yaml')), 'a: [');
-    t.match(load(), { state: 'complete', config: { cluster: { name: 'edge' } } });
+    t.has(load(), { state: 'complete', config: { cluster: { name: 'edge' } } });
     t.same(
       load().layers.map(({ problem }) => problem),
       [null, null],
@@ -88,7 +88,7 @@ t.test('forgetKeptSecrets completes its work after a power cut', async (t) => {
 t.test('forgetSecrets and forgetKeptSecrets change nothing on a machine that is not a member', async (t) => {
   const { at, load, log } = makeMachine(t, { isMember: false });
   const loaded = load();
-  t.match(loaded, { state: 'complete', toKeep: [{ file: at('data/trivet.yaml'), text: over }] });
+  t.match(loaded, { state: /^complete$/, toKeep: [{ file: at('data/trivet.yaml'), text: over }] });
   forgetKeptSecrets(loaded, log);
   forgetSecrets(loaded, at('efi/trivet.yaml'), log);
   for (const file of [at('efi/trivet.yaml'), at('data/trivet.yaml')]) t.equal(read(file), over);

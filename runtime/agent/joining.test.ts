@@ -55,7 +55,7 @@ t.test('Joining writes the configuration with all known addresses, and reports e
   t.match(await join(), { clusterName: 'edge', clusterId: '0'.repeat(16), already: false });
   t.match(config(), {
     cluster: { name: 'edge', token },
-    discovery: { addresses: ['192.0.2.1', '192.0.2.2:7000', '192.0.2.9'] },
+    discovery: { addresses: [/^192\.0\.2\.1$/, '192.0.2.2:7000', /^192\.0\.2\.9$/] },
   });
   t.same(told, [
     { text: `The cluster "edge" (${'0'.repeat(16)}) is at 192.0.2.1:7443: joining it.` },

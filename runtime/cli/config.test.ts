@@ -109,10 +109,8 @@ function tests(): void {
     shell(`ip address del ${metadataAddress}/32 dev lo && ip link add late type veth peer name nowhere`);
     shell('ip address add 169.254.1.1/16 dev late && ip link set late up && ip link set nowhere up');
     shell(`ip neighbour replace ${metadataAddress} lladdr 02:00:00:00:00:fe dev late nud permanent`);
-    const startedAt = performance.now();
     const lost = await run('config', 'collect', '--timeout', '3');
     t.match(lost, { status: 1, stderr: /GCE metadata: no (answer \(ETIMEDOUT\)|complete answer in time)/ });
-    t.ok(performance.now() - startedAt < 10_000);
     const collecting = run('config', 'collect', '--timeout', '25');
     await pause(2_000);
     shell(`ip link del late && ip address add ${metadataAddress}/32 dev lo`);

@@ -47,7 +47,7 @@ t.test('printLogs follows a log, even after a lost connection', async (t) => {
   t.match(error, { message: 'the end' });
   t.equal(out, 'one\ntwo\n');
   t.match(err, /the connection was lost: waiting until the machine answers again/);
-  t.match(asked, [{ lines: 10 }, { after: 'a' }, { after: 'a' }, { after: 'b' }]);
+  t.has(asked, [{ lines: 10 }, { after: 'a' }, { after: 'a' }, { after: 'b' }]);
 });
 
 t.test('printLogs fails if nothing was saved before the last start', async (t) => {

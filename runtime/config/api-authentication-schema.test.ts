@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../testing/empty.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 
 const pem = '-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n';
@@ -6,7 +7,7 @@ const provider = { issuer: 'https://login.example.net', clientIds: ['kubernetes'
 
 t.test('oidcSchema adds the defaults, and says what is wrong with an invalid provider', async (t) => {
   t.match(oidcSchema.parse([provider]), [
-    { usernameClaim: 'sub', algorithms: ['RS256'], requiredClaims: {} },
+    { usernameClaim: 'sub', algorithms: ['RS256'], requiredClaims: empty },
   ]);
   const why = (...providers: object[]): string => oidcSchema.safeParse(providers).error?.message ?? '';
   t.equal(why({ ...provider, groupsClaim: 'groups', ca: pem + pem }), '');
@@ -22,7 +23,7 @@ t.test('oidcSchema adds the defaults, and says what is wrong with an invalid pro
 t.test(
   'frontProxySchema adds the defaults, and requires a CA, a username header and valid header names',
   async (t) => {
-    t.match(frontProxySchema.parse({ ca: pem }), { allowedNames: [], usernameHeaders: ['X-Remote-User'] });
+    t.match(frontProxySchema.parse({ ca: pem }), { allowedNames: empty, usernameHeaders: ['X-Remote-User'] });
     const why = (value: object): string => frontProxySchema.safeParse(value).error?.message ?? '';
     t.match(why({}), /ca/);
     t.match(why({ ca: pem, usernameHeaders: [] }), /usernameHeaders/);

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../testing/empty.ts';
 import { auditSchema } from './audit-schema.ts';
 
 t.test('auditSchema takes a policy of kube-apiserver, and adds the defaults', async (t) => {
@@ -11,8 +12,8 @@ t.test('auditSchema takes a policy of kube-apiserver, and adds the defaults', as
   t.match(auditSchema.parse({ policy }), {
     policy: {
       rules: [
-        { level: 'None', users: [], verbs: ['watch'] },
-        { level: 'Metadata', resources: [] },
+        { level: 'None', users: empty, verbs: ['watch'] },
+        { level: 'Metadata', resources: empty },
       ],
     },
     maxSizeBytes: 16_777_216,

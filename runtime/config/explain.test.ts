@@ -1,6 +1,7 @@
-import fc from 'fast-check';
 import t from 'tap';
 import * as z from 'zod';
+import { empty } from '../testing/empty.ts';
+import { fc } from '../testing/fast-check.ts';
 import { type ConfigReport, explainConfig } from './explain.ts';
 import { type ObservedSource, readImageConfig, type Sight, stackSources } from './layers.ts';
 import { configSchema, secretFields } from './schema.ts';
@@ -38,12 +39,12 @@ t.test('explainConfig names the file and line of each value and of the overridde
       { source: 'image', value: 'one', line: 1 },
     ],
   });
-  t.match(find(report, 'discovery.addresses'), {
+  t.has(find(report, 'discovery.addresses'), {
     value: ['192.0.2.9'],
     origin: { line: 2 },
     overridden: [{ source: 'image', value: ['192.0.2.1', '192.0.2.2'], line: 3 }],
   });
-  t.match(find(report, 'cluster.expect'), { value: 3, origin: null, overridden: [] });
+  t.match(find(report, 'cluster.expect'), { value: 3, origin: null, overridden: empty });
 });
 
 t.test('explainConfig says why the content of a source is not used, and omits its values', async (t) => {

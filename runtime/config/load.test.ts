@@ -2,6 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { empty } from '../testing/empty.ts';
 import { type Collected, encodeCollected } from './collect/collected.ts';
 import { configWarnings, explainConfig } from './explain.ts';
 import { type LoadedConfig, loadConfig } from './load.ts';
@@ -77,26 +78,26 @@ t.test('loadConfig uses the saved configuration if the boot partition or its fil
   writeFileSync(at('data/trivet.yaml'), 'cluster: { name: kept, secret: 0123456789abcdef }\n');
   const load = () => loadConfig({ ...onlyImage(at('config.yaml')), bootPartition: at('efi/trivet.yaml') });
   t.match(load(), {
-    state: 'complete',
+    state: /^complete$/,
     config: { cluster: { name: 'kept' } },
-    layers: [{}, { serves: 'kept', problem: /efi cannot be read/ }],
-    toKeep: [],
+    layers: [Object, { serves: 'kept', problem: /efi cannot be read/ }],
+    toKeep: empty,
   });
   writeFileSync(at('efi/trivet.yaml'), 'clutser: {}\n');
-  t.match(load(), { state: 'complete', config: { cluster: { name: 'kept' } } });
+  t.has(load(), { state: 'complete', config: { cluster: { name: 'kept' } } });
   t.match(problemOf(load()), /line 1: clutser/);
   t.match(warnings(load()), [
     /^The configuration on the boot partition cannot be used, so its last valid version/,
   ]);
   writeFileSync(at('data/trivet.yaml'), 'of: another version\n');
-  t.match(load(), { state: 'waiting', layers: [{}, { serves: 'nothing', problem: /line 1: clutser/ }] });
+  t.match(load(), { state: 'waiting', layers: [Object, { serves: 'nothing', problem: /line 1: clutser/ }] });
   t.match(warnings(load()), [/^The configuration on the boot partition cannot be used: /]);
   rmSync(at('efi/trivet.yaml'));
   writeFileSync(at('efi/other'), '');
   writeFileSync(at('data/trivet.yaml'), 'cluster: { name: kept, secret: 0123456789abcdef }\n');
   t.match(
     load(),
-    { state: 'waiting', layers: [{}, { serves: 'nothing', problem: null }] },
+    { state: 'waiting', layers: [Object, { serves: 'nothing', problem: null }] },
     'the saved text is not used after the file was deleted from the boot partition',
   );
   t.same(
@@ -166,9 +167,9 @@ t.test('loadConfig prefers the platform to the boot partition, and the credentia
   const { at, load, platformSays } = makeMachine(t);
   t.equal(load().config.node.name, 'two');
   platformSays({ kind: 'text', text: '#trivet\nnode: { name: three }\ncluster: { weight: 3 }\n' });
-  t.match(load().config, { node: { name: 'three' }, cluster: { name: 'a', weight: 3 } });
+  t.has(load().config, { node: { name: 'three' }, cluster: { name: 'a', weight: 3 } });
   writeFileSync(at('credentials/trivet.config'), 'node: { name: four }\n');
-  t.match(load().config, { node: { name: 'four' }, cluster: { name: 'a', weight: 3 } });
+  t.has(load().config, { node: { name: 'four' }, cluster: { name: 'a', weight: 3 } });
 });
 
 t.test(
@@ -231,7 +232,7 @@ t.test('loadConfig prefers the file of "trivet join" to the image and the boot p
   const joined = `cluster: { name: edge, token: ${token} }\ndiscovery: { addresses: [192.0.2.3] }\n`;
   writeFileSync(at('join.yaml'), joined);
   const loaded = read();
-  t.match(loaded.config, { cluster: { name: 'edge', token }, discovery: { addresses: ['192.0.2.3'] } });
+  t.match(loaded.config, { cluster: { name: 'edge', token }, discovery: { addresses: [/^192\.0\.2\.3$/] } });
   t.match(loaded.layers[2], { name: 'join', place: at('join.yaml'), serves: 'now' });
   t.ok(
     loaded.keptFiles.includes(at('join.yaml')),
@@ -260,13 +261,13 @@ t.test('loadConfig prefers a cloud’s tags to the image, and all other sources 
   platformSays(nothing, tags);
   t.match(load().config, {
     discovery: { addresses: tags.peers },
-    cluster: { name: 'a', failureDomain: 'b' },
+    cluster: { name: /^a$/, failureDomain: /^b$/ },
   });
   const report = explainConfig(load());
   t.match(
     report.values.find(({ path }) => path.join('.') === 'cluster.failureDomain'),
     {
-      value: 'b',
+      value: /^b$/,
       origin: { source: 'tags', place: 'tags of EC2', line: 0 },
     },
   );
@@ -274,7 +275,7 @@ t.test('loadConfig prefers a cloud’s tags to the image, and all other sources 
   writeFileSync(at('credentials/trivet.config'), 'cluster: { failureDomain: rack-7 }\n');
   t.match(load().config, { discovery: { addresses: tags.peers }, cluster: { failureDomain: 'rack-7' } });
   writeFileSync(at('credentials/trivet.config'), 'discovery: { addresses: [] }\n');
-  t.match(load().config, { discovery: { addresses: [] }, cluster: { failureDomain: 'b' } });
+  t.match(load().config, { discovery: { addresses: empty }, cluster: { failureDomain: /^b$/ } });
 });
 
 t.test(
@@ -295,7 +296,7 @@ t.test(
 t.test('loadConfig ignores and reports peers of another cluster', async (t) => {
   const { load, platformSays } = makeMachine(t);
   platformSays(nothing, { ...tags, cluster: 'other', problems: ['"x" in trivet-peers is no address'] });
-  t.match(load().config, { discovery: { addresses: [] }, cluster: { name: 'a', failureDomain: 'b' } });
+  t.match(load().config, { discovery: { addresses: empty }, cluster: { name: /^a$/, failureDomain: /^b$/ } });
   t.match(warnings(load()), [
     /^The configuration from the tags of this machine is only used in part: "x" in .*; the tag trivet-cluster names the cluster "other"/,
   ]);

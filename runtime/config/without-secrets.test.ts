@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { parse, stringify } from 'yaml';
+import { fc } from '../testing/fast-check.ts';
 import { withoutSecrets } from './without-secrets.ts';
 
 const secret = '0123456789abcdef';

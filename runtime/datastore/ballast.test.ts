@@ -30,7 +30,7 @@ t.test(
   async (t) => {
     // Do not use tap's own directory: it is emptied while the file system is still mounted.
     const directory = mountSmall();
-    if (directory === null) return void t.pass('not run: no file system can be mounted here');
+    if (directory === null) return void t.pass('a full disk', { skip: 'no file system can be mounted here' });
     t.teardown(() => {
       execFileSync('umount', ['-l', directory]);
       rmdirSync(directory);
@@ -64,7 +64,7 @@ function fill(file: string): void {
 
 t.test('a store keeps writing on a disk without free inodes', async (t) => {
   const directory = mountSmall();
-  if (directory === null) return void t.pass('not run: no file system can be mounted here');
+  if (directory === null) return void t.pass('a full disk', { skip: 'no file system can be mounted here' });
   t.teardown(() => {
     execFileSync('umount', ['-l', directory]);
     rmdirSync(directory);

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { NodeId } from '../raft/types.ts';
+import { fc } from '../testing/fast-check.ts';
 import { AddressBook, addressForOthers, isLinkLocal, parseEndpoint } from './address-book.ts';
 import { formatEndpoint } from './endpoint.ts';
 

@@ -20,7 +20,7 @@ t.test(
     t.ok(guard.admit(id, 'a', '192.0.2.1'), 'a second connection of the same instance is admitted');
     now = 2_900;
     t.notOk(guard.admit(id, 'b', '192.0.2.2'));
-    t.match(guard.copies(), [{ id, address: '192.0.2.2', original: '192.0.2.1' }]);
+    t.match(guard.copies(), [{ id, address: /^192\.0\.2\.2$/, original: /^192\.0\.2\.1$/ }]);
     t.ok(guard.isCopy(id, 'b'));
     t.notOk(guard.isCopy(id, 'a'));
     guard.heard(id, 'a');

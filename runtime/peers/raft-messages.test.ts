@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { encodeConfiguration } from '../raft/configuration.ts';
 import type { LogIndex, Message, NodeId, Term } from '../raft/types.ts';
+import { fc } from '../testing/fast-check.ts';
 import { decodeMessage, encodeMessage } from './raft-messages.ts';
 
 const from = 'aaaaaaaaaaaaaaaa' as NodeId;

@@ -5,12 +5,11 @@ import path from 'node:path';
 import t from 'tap';
 import type { Component } from '../../../runtime/machine/licenses/notices.ts';
 import { architectureNames, architectureOf } from '../../architecture.ts';
-import { openCache } from '../../cache/cache.ts';
-import { checkout, version } from '../../checkout.ts';
+import { checkout } from '../../checkout.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
-import { buildExecutable } from '../binary.ts';
 import { bundleRuntime } from '../bundle.ts';
 import { findToolchain } from '../static/toolchain.ts';
+import { sharedExecutable } from '../testing/shared-executable.ts';
 import { acceptComponents, isAccepted } from './accept.ts';
 import { collectNotices } from './collect.ts';
 import { readDebianPackages } from './debian-packages.ts';
@@ -152,7 +151,7 @@ t.test('collectNotices lists all packages of the bundles, and refuses one withou
 t.test('the executables print the licences of their components', { timeout: 600_000 }, async (t) => {
   for (const name of architectureNames) {
     const architecture = architectureOf(name);
-    const { file, notices } = await buildExecutable({ checkout, version, architecture, cache: openCache() });
+    const { file, notices } = await sharedExecutable(architecture);
     const program = architecture === hostArchitecture ? [file] : [architecture.emulator, file];
     const print = (...words: string[]): string =>
       execFileSync(program[0]!, [...program.slice(1), 'licenses', ...words], {

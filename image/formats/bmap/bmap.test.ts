@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../runtime/testing/fast-check.ts';
 import { type BlockMap, decodeBmap, encodeBmap } from './bmap.ts';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../runtime/testing/empty.ts';
 import { describe, describeValues } from './describe.ts';
 import { parseGoFile } from './parse.ts';
 
@@ -64,7 +65,7 @@ t.test('parseGoFile reads types and constants, and describeValues lists the cons
       },
       {
         goName: 'Pods',
-        comment: [],
+        comment: empty,
         type: { kind: 'slice', of: { package: 'k8s.io/api/core/v1', name: 'Pod' } },
         tags: { patchStrategy: 'merge', patchMergeKey: 'name' },
       },

@@ -1,6 +1,7 @@
 /** Checks the parts of the OpenAPI v3 documents that clients read. */
 import t from 'tap';
 import { openApiV3, unpacked } from '../../../runtime/kubernetes/api/schemas/openapi.ts';
+import { empty } from '../../../runtime/testing/empty.ts';
 
 interface Document {
   readonly components: { readonly schemas: Readonly<Record<string, Record<string, unknown>>> };
@@ -53,7 +54,7 @@ t.test('makeVersion3 includes the kinds, types and merge keys that kubectl apply
   t.equal(body.required, true);
   const spec = components.schemas['io.k8s.api.core.v1.PodSpec']! as { properties: Record<string, object> };
   t.match(spec.properties.containers, {
-    items: { allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Container' }], default: {} },
+    items: { allOf: [{ $ref: '#/components/schemas/io.k8s.api.core.v1.Container' }], default: empty },
     type: 'array',
     'x-kubernetes-list-map-keys': ['name'],
     'x-kubernetes-list-type': 'map',

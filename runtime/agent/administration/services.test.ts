@@ -17,7 +17,7 @@ Result=exit-code
 NRestarts=0
 `;
   const services = parseServices(text);
-  t.match(services, [
+  t.has(services, [
     { name: 'containerd', description: 'a=b', state: 'failed', result: 'exit-code' },
     { name: 'trivet', state: 'active', detail: 'running', restarts: 2 },
   ]);

@@ -43,7 +43,7 @@ function stage(problem: string | null = null) {
 t.test('SystemMethods answers requests about the machine, and adds its state to the status', async (t) => {
   const { methods } = stage('trivet.yaml, line 3: …');
   const answer = (await methods.serve('status', {})) as ClusterStatus;
-  t.match(answer.system, { version: '1.0', slot: 'a', state: 'good', other: { slot: 'b', state: 'empty' } });
+  t.has(answer.system, { version: '1.0', slot: 'a', state: 'good', other: { slot: 'b', state: 'empty' } });
   t.match(answer.warnings, ['one', /development keys/, /boot partition cannot be used.*line 3/]);
   t.same(await methods.serve('update.status', {}), answer.system);
   t.match(await methods.serve('config.show', {}), { state: 'waiting', sources: [{ problem: /line 3/ }] });

@@ -132,7 +132,7 @@ t.test(
           volumes: [
             {
               name: /^kube-api-access-/,
-              projected: { sources: [{ serviceAccountToken: { path: 'token' } }, {}, {}] },
+              projected: { sources: [{ serviceAccountToken: { path: 'token' } }, Object, Object] },
             },
           ],
           tolerations: [{ key: 'node.kubernetes.io/not-ready' }, { key: 'node.kubernetes.io/unreachable' }],
@@ -143,7 +143,7 @@ t.test(
       code: 403,
       object: { message: /exceeded quota: q, requested: pods=1, used: pods=1, limited: pods=1/ },
     });
-    t.match(await send('GET', `${inNamespace}/resourcequotas/q`), {
+    t.has(await send('GET', `${inNamespace}/resourcequotas/q`), {
       object: { status: { used: { pods: '1', 'requests.cpu': '100m' } } },
     });
     t.match(await send('DELETE', '/api/v1/namespaces/default'), { code: 404 });
@@ -266,23 +266,28 @@ t.test('webhooks can change objects of subresource requests, and see CONNECT opt
   t.match(scaled, { code: 200, warning: /seen/, object: { kind: 'Scale', spec: { replicas: 3 } } });
   const pods = { group: '', version: 'v1', resource: 'pods' };
   t.match(requestsOf(seen), [
-    { operation: 'CREATE', kind: { kind: 'Binding' }, resource: pods, subResource: 'binding', name: 'a' },
+    { operation: 'CREATE', kind: { kind: 'Binding' }, resource: pods, subResource: 'binding', name: /^a$/ },
     {
       operation: 'CREATE',
       kind: { kind: 'Binding' },
       resource: { resource: 'bindings' },
       subResource: '',
-      name: 'b',
+      name: /^b$/,
     },
     {
       operation: 'CONNECT',
       kind: { kind: 'PodExecOptions' },
       resource: pods,
       subResource: 'exec',
-      name: 'a',
-      object: { kind: 'PodExecOptions', command: ['sh', '-c'], stdin: true, tty: false, container: 'c' },
+      name: /^a$/,
+      object: { kind: 'PodExecOptions', command: ['sh', '-c'], stdin: true, tty: false, container: /^c$/ },
     },
-    { operation: 'CREATE', kind: { group: 'policy', kind: 'Eviction' }, subResource: 'eviction', name: 'a' },
+    {
+      operation: 'CREATE',
+      kind: { group: 'policy', kind: 'Eviction' },
+      subResource: 'eviction',
+      name: /^a$/,
+    },
     {
       operation: 'UPDATE',
       kind: { kind: 'Scale' },

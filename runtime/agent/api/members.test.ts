@@ -16,11 +16,11 @@ t.test('followMembers counts a member as lost only if the leader says so', async
   );
   t.teardown(members.close);
   await until('the leader has answered', () => members.known());
-  t.match(members.known(), [{ id: 'a', isOnline: true }]);
+  t.has(members.known(), [{ id: 'a', isOnline: true }]);
   view = seen(false, null);
   await until('the leader does not answer', () => members.known() === null);
   view = seen(false, 2);
   await until('the leader answers again', () => members.known());
-  t.match(members.known(), [{ id: 'a', isOnline: false }]);
-  t.match(members.cluster(), { id: 'c', members: [{ name: 'one', isLeader: true, isOnline: false }] });
+  t.has(members.known(), [{ id: 'a', isOnline: false }]);
+  t.has(members.cluster(), { id: 'c', members: [{ name: 'one', isLeader: true, isOnline: false }] });
 });

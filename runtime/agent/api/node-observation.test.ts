@@ -6,8 +6,8 @@ t.test('observeMachine describes this machine, and says why it runs no container
   const seen = observeMachine(member, t.testdir(), { port: 6443, engineVersion: '', problem: 'no engine' });
   t.match(seen, {
     name: 'edge-1',
-    memberId: '0011223344556677',
-    addresses: ['192.0.2.1'],
+    memberId: /^0011223344556677$/,
+    addresses: [/^192\.0\.2\.1$/],
     failureDomain: 'rack',
     kubeletVersion: /^v1\.32\./,
     architecture: /^(amd64|arm64)$/,

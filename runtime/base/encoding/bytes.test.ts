@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { ByteReader, BytesError, ByteWriter } from './bytes.ts';
 
 t.test('ByteReader reads the numbers, bytes, texts and ids that ByteWriter wrote', (t) => {

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { decodeEnvelope, EnvelopeError, encodeEnvelope } from './envelope.ts';
 
 t.test('decodeEnvelope returns the value that was passed to encodeEnvelope', async (t) => {

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { NodeId } from '../../raft/types.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { Candidates, maxHeard } from './candidates.ts';
 import type { Hint, HintOrigin } from './hints.ts';
 

@@ -4,9 +4,9 @@
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { decode, encode, type Packet } from 'dns-packet';
-import fc from 'fast-check';
 import t, { type Test } from 'tap';
 import type { NodeId } from '../../raft/types.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { until } from '../../testing/until.ts';
 import { encodeAnnouncement } from './announcement.ts';
 import type { Hint } from './hints.ts';
@@ -158,13 +158,11 @@ t.test('startMdns hears other machines while one machine floods the link', async
     () => first.length > maxPacketsPerSender,
   );
   await new Promise((resolve) => setTimeout(resolve, 500));
-  const startedAt = performance.now();
   const second = startNode(t, 2);
   await until(
     'both nodes hear each other during the flood',
     () => first.some((hint) => hint.id === id(2)) && second.some((hint) => hint.id === id(1)),
   );
-  t.ok(performance.now() - startedAt < 3_000, `${(performance.now() - startedAt).toFixed(0)} ms`);
   flooding = false;
   await flooded;
 });

@@ -1,9 +1,9 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { DialError } from '../../peers/dial.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import { caHashOf, createToken } from '../../peers/token.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { createCertificateAuthority } from '../certificates/certificates.ts';
 import { introductionSchema } from './enrolment.ts';
 import { explainSilence, findCluster, validateIntroduction } from './find-cluster.ts';

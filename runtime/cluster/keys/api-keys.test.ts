@@ -32,7 +32,7 @@ t.test('makeApiKeys creates the missing keys once, and leaves the others as they
   const first = await read();
   t.match(first, {
     serviceAccounts: [/PRIVATE KEY/],
-    secrets: [{}],
+    secrets: [Object],
     frontProxy: { privateKey: /PRIVATE KEY/ },
   });
   const before = await stored();

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { overlap, readAddressRange } from '../../base/cluster-network.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { chooseRanges, findOverlap, type ObservedRanges } from './choose-ranges.ts';
 import { explainRanges } from './explain-ranges.ts';
 

@@ -40,7 +40,7 @@ t.test('mergeKubeconfig keeps other clusters, and replaces entries with the same
     merged.contexts.map(({ name }: { name: string }) => name),
     ['work', 'kitchen', 'kitchen-a'],
   );
-  t.match(merged.clusters, [{ cluster: { server: 'https://192.0.2.9:6443' } }, {}]);
+  t.match(merged.clusters, [{ cluster: { server: 'https://192.0.2.9:6443' } }, Object]);
 });
 
 t.test('mergeKubeconfig changes nothing if the file is not a kubeconfig', async (t) => {

@@ -109,8 +109,8 @@ t.test('recognize pins a CA at first use, and refuses servers that contradict kn
   t.match(first, { kind: 'first', cluster: { name: 'shop', ca: ours.certificate, servers: ['a:7443'] } });
   if (first.kind !== 'first') return;
   const known: KnownCluster[] = [{ ...first.cluster, file: fileOf('shop') }];
-  t.match(recognize(await meet(ours, 'a:7443', 'shop'), known, fileOf), { kind: 'known', isChanged: false });
-  t.match(recognize(await meet(ours, 'b:7443', null), known, fileOf), {
+  t.has(recognize(await meet(ours, 'a:7443', 'shop'), known, fileOf), { kind: 'known', isChanged: false });
+  t.has(recognize(await meet(ours, 'b:7443', null), known, fileOf), {
     kind: 'known',
     isChanged: true,
     cluster: { servers: ['a:7443', 'b:7443'] },

@@ -1,8 +1,8 @@
 import { generateKeyPairSync } from 'node:crypto';
-import fc from 'fast-check';
 import t from 'tap';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
 import { nodeIdOf } from '../../peers/trust.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { createCertificateAuthority } from '../certificates/certificates.ts';
 import { helloSchema } from '../enrolment/enrolment.ts';
 import { formatBatchKey } from './format/batch-key.ts';

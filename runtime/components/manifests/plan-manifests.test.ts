@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { partOfLabel } from './inventory.ts';
 import { formatKey, parseKey } from './object-key.ts';
 import { type LeftObject, planManifests, pruneAnnotation, type WantedObject } from './plan-manifests.ts';

@@ -1,6 +1,7 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
+import { empty } from '../../testing/empty.ts';
+import { fc } from '../../testing/fast-check.ts';
 import type { RolloutMachine, RolloutObservation } from './observation.ts';
 import { planRollout, type RolloutPlan } from './plan-rollout.ts';
 import { installLimitMilliseconds, returnLimitMilliseconds } from './plan-turn.ts';
@@ -121,11 +122,19 @@ t.test('an operator can override the update windows, but not the need for high a
 t.test('planRollout installs, drains, restarts, and waits until the machine is healthy', async (t) => {
   const installed = facts('1', { other: { version: '2', state: 'trial' } });
   t.equal(during('install', facts('1')).state.turn?.phase, 'install');
-  t.match(during('install', installed), { state: { turn: { phase: 'drain' } }, drain: 'b', uncordon: [] });
-  t.match(during('drain', installed, { podsLeft: 2 }), { state: { turn: { phase: 'drain' } }, drain: 'b' });
-  t.match(during('drain', installed), { state: { turn: { phase: 'restart' } }, drain: null, uncordon: [] });
+  t.match(during('install', installed), {
+    state: { turn: { phase: 'drain' } },
+    drain: /^b$/,
+    uncordon: empty,
+  });
+  t.has(during('drain', installed, { podsLeft: 2 }), { state: { turn: { phase: 'drain' } }, drain: 'b' });
+  t.match(during('drain', installed), {
+    state: { turn: { phase: 'restart' } },
+    drain: null,
+    uncordon: empty,
+  });
   t.match(during('restart', facts('2', { state: 'trial' })), { state: { turn: { phase: 'restart' } } });
-  t.match(during('restart', facts('2')), { state: { turn: { phase: 'settle' } }, uncordon: ['b'] });
+  t.has(during('restart', facts('2')), { state: { turn: { phase: 'settle' } }, uncordon: ['b'] });
   t.match(during('settle', facts('2')), { state: { turn: { phase: 'settle' } } });
   const later = { phaseMilliseconds: rules.settleMilliseconds };
   t.equal(during('settle', facts('2'), later).state.turn, null);
@@ -147,12 +156,12 @@ t.test('planRollout restarts a node after the drain limit, unless the rules are 
 t.test('planRollout uncordons a drained node if it may no longer restart', async (t) => {
   const installed = facts('1', { other: { version: '2', state: 'trial' } });
   for (const change of [{ isHighlyAvailable: false }, { closedWindow: 'closed' }])
-    t.match(during('drain', installed, change), { state: { turn: { phase: 'install' } }, uncordon: ['b'] });
+    t.has(during('drain', installed, change), { state: { turn: { phase: 'install' } }, uncordon: ['b'] });
 });
 
 t.test('planRollout does not try a failed version on any other machine', async (t) => {
   const failed = during('restart', facts('1', { other: { version: '2', state: 'failed' } }));
-  t.match(failed, { state: { turn: null, failures: [{ version: '2', node: 'b' }] }, uncordon: ['b'] });
+  t.has(failed, { state: { turn: null, failures: [{ version: '2', node: 'b' }] }, uncordon: ['b'] });
   t.match(failed.text, /trivet update now --retry/);
   t.equal(plan({ state: failed.state }).state.turn, null);
   t.equal(plan({ state: failed.state, index: indexOf('2', '3') }).state.turn?.version, '3');
@@ -175,7 +184,7 @@ t.test('planRollout continues when a machine returns with the version after a lo
     plan({ state, machines: [machine('a'), machine('b', change), machine('c')] }).state;
   t.equal(after({ system: facts('2'), isOnline: false }), state);
   t.equal(after({ system: facts('2', { state: 'trial' }) }), state);
-  t.match(after({ system: facts('2') }).turn, { node: 'b', phase: 'settle' });
+  t.has(after({ system: facts('2') }).turn, { node: 'b', phase: 'settle' });
   t.same(after({ system: facts('2') }).failures, []);
 });
 
@@ -190,7 +199,7 @@ t.test('planRollout skips a machine that cannot install the version', async (t) 
   const full = facts('1', { problem: 'The disk is full.' });
   t.match(during('install', full).text, /The disk is full/);
   const { state } = during('install', full, { phaseMilliseconds: installLimitMilliseconds + 1 });
-  t.match(state, { turn: null, skipped: [{ node: 'b', reason: 'The disk is full.' }] });
+  t.match(state, { turn: null, skipped: [{ node: /^b$/, reason: 'The disk is full.' }] });
   t.equal(plan({ state }).state.turn?.node, 'c');
 });
 

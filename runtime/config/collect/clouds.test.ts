@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { type Dmi, dmiFields } from './cloud.ts';
 import { cloudNames, clouds, findCloud } from './clouds.ts';
 import { commonMachine, simulatedClouds } from './testing/simulated-clouds.ts';

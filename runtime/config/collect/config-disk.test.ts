@@ -39,9 +39,9 @@ t.test('readConfigDisk reads both kinds of disks, and reports misnamed and missi
   const latest = { 'meta_data.json': JSON.stringify(metadata), user_data: 'x' };
   const drive = t.testdir({ openstack: { latest } });
   t.match(readConfigDisk('config-drive', drive), {
-    instanceId: 'u',
-    hostname: 'h',
-    tags: { peers: 'p', cluster: null, zone: 'z' },
+    instanceId: /^u$/,
+    hostname: /^h$/,
+    tags: { peers: /^p$/, cluster: null, zone: /^z$/ },
     userData: Buffer.from('x'),
   });
   t.throws(() => readConfigDisk('config-drive', t.testdir({})), /no openstack\/latest\/meta_data\.json/);

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { readAzureCompute } from './clouds/azure.ts';
 import { readOpenStackMetadata } from './clouds/openstack.ts';
 import { cleanName, decodeCollected } from './collected.ts';
@@ -22,9 +22,9 @@ t.test('the metadata readers return the usable fields of an answer, or refuse al
     tags: noTags,
   });
   t.match(readOpenStackMetadata(json({ meta: { 'trivet-peers': 'a', 'trivet-cluster': 1 } })), {
-    tags: { ...noTags, peers: 'a' },
+    tags: { ...noTags, peers: /^a$/ },
   });
-  t.match(
+  t.has(
     readAzureCompute(json({ tagsList: [{ name: 'Trivet-Peers', value: 'a' }], location: 'x', zone: '1' })),
     {
       tags: { peers: 'a', cluster: null, zone: 'x-1' },

@@ -1,6 +1,6 @@
 import { type AddressInfo, createServer } from 'node:net';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { MetadataError } from './metadata-error.ts';
 import { askMetadata } from './metadata-http.ts';
 

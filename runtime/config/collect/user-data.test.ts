@@ -1,7 +1,7 @@
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import fc from 'fast-check';
 import t from 'tap';
 import { parse } from 'yaml';
+import { fc } from '../../testing/fast-check.ts';
 import { userDataLimitBytes } from './collected.ts';
 import { readUserData } from './user-data.ts';
 

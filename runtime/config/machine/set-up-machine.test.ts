@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
+import { empty } from '../../testing/empty.ts';
 import { configWarnings, explainConfig } from '../explain.ts';
 import { type LoadedConfig, loadConfig } from '../load.ts';
 import { wifiDropIn } from './network-files.ts';
@@ -70,7 +71,7 @@ t.test(
   async (t) => {
     const machine = stage(t);
     machine.write('efi/machine.yaml', `${good}time: { servers: [time.example.net] }\n`);
-    t.match(await machine.setUp(), { serves: 'now', problem: null, remarks: [] });
+    t.match(await machine.setUp(), { serves: 'now', problem: null, remarks: empty });
     t.match(
       machine.read('run/systemd/network/05-machine-1.network'),
       /Name=eth0\n[\s\S]*Address=192\.0\.2\.11\/24\nGateway=192\.0\.2\.1\n/,

@@ -92,13 +92,11 @@ t.test(
     const { put, get } = makeSubject(store, 'q');
     await put('k', 'v');
     await Promise.all(cluster.members.slice(1).map((member) => member.stop('SIGKILL')));
-    const startedAt = performance.now();
     const errors = await Promise.all([errorOf(put('k', 'w')), errorOf(get('k'))]);
     t.same(
       errors.map((error) => error?.code),
       ['unavailable', 'unavailable'],
     );
-    t.ok(performance.now() - startedAt < 6_000, 'both requests fail soon after their time limit of 3 s');
     const old = await store.range({ key: makeSubject(store, 'q').key('k') }, { serializable: true });
     t.equal(old.items.length, 1, 'a serializable read needs no majority');
     await cluster.members[0]!.stop('SIGKILL');

@@ -114,16 +114,16 @@ t.test('gRPC methods can be called with JSON, and errors say what is wrong with 
     range_end: text64('l'),
     sort_order: 'DESCEND',
   });
-  t.match(range, { kvs: [{ key, value: text64('v'), version: '1', mod_revision: /^\d+$/ }], count: '1' });
+  t.match(range, { kvs: [{ key, value: text64('v'), version: /^1$/, mod_revision: /^\d+$/ }], count: /^1$/ });
   const granted = await call('/v3/lease/grant', { TTL: '60' });
-  t.match(granted, { ID: /^\d+$/, TTL: '60' });
-  t.match(await call('/v3/lease/keepalive', { ID: granted.ID }), { result: { ID: granted.ID, TTL: '60' } });
+  t.match(granted, { ID: /^\d+$/, TTL: /^60$/ });
+  t.match(await call('/v3/lease/keepalive', { ID: granted.ID }), { result: { ID: granted.ID, TTL: /^60$/ } });
   const outcome = await call('/v3/kv/txn', {
     compare: [{ key, target: 'VERSION', result: 'EQUAL', version: '1' }],
     success: [{ request_put: { key, value: text64('w'), lease: granted.ID } }],
     failure: [{ request_range: { key } }],
   });
-  t.match(outcome, { succeeded: true, responses: [{ response_put: {} }] });
+  t.match(outcome, { succeeded: true, responses: [{ response_put: Object }] });
   const create_request = { key, start_revision: put.header.revision };
   const watched = await ask(socket, '/v3/watch', { create_request }, (said) => said.includes(text64('w')));
   const lines = watched.text
@@ -131,7 +131,7 @@ t.test('gRPC methods can be called with JSON, and errors say what is wrong with 
     .split('\n')
     .map((line) => JSON.parse(line).result);
   t.equal(lines[0].created, true);
-  t.match(lines.at(-1).events.at(-1), { kv: { key, value: text64('w'), version: '2' } });
+  t.match(lines.at(-1).events.at(-1), { kv: { key, value: text64('w'), version: /^2$/ } });
   t.match(await call('/v3/cluster/member/list', {}), { members: [{ clientURLs: [`unix://${socket}`] }] });
 
   t.match(await ask(socket, '/v3/kv/range', '{'), { code: 400, text: /the body is not valid JSON/ });

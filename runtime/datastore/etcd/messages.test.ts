@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { codec } from './messages.ts';
 import { fromHexId, toHexId, toLeaseId, toNumber } from './numbers.ts';
 

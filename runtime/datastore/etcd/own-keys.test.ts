@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { everyKeyEnd, type KeyRange, type Operation } from '../state-machine/model.ts';
 import { hideOwnKeys, hideOwnKeysInTransaction, isEmptyRange } from './own-keys.ts';
 

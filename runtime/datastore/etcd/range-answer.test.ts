@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import type { KeyValue } from '../state-machine/model.ts';
 import { keyValueFrom } from './from-model.ts';
 import { codec } from './messages.ts';

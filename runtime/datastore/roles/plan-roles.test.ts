@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { NodeId } from '../../raft/types.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { type ObservedNode, planRoles, type RoleObservation, type RolePlan } from './plan-roles.ts';
 
 const ids = (...names: string[]): NodeId[] => names as NodeId[];

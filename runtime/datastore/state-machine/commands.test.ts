@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { decodeCommand, encodeCommand } from './command-codec.ts';
 import { type Command, type CommandResult, findProblem } from './commands.ts';
 import { type Comparison, type Operation, prefixEnd } from './model.ts';

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import type { KeyValue } from './model.ts';
 import { NewestVersions } from './newest-versions.ts';
 import type { StateView } from './reading.ts';

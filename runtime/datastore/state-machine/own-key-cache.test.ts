@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { OwnKeyCache } from './own-key-cache.ts';
 import { openStateMachine } from './state-machine.ts';
 import { applyAll, bytes, del, put, text, transaction } from './testing/machine.ts';

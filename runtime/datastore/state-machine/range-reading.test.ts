@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { RangeReader } from './range-reading.ts';
 import { firstId } from './revision-ids.ts';
 import { openForWriting } from './tables.ts';

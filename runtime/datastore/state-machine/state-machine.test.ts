@@ -1,8 +1,9 @@
 import path from 'node:path';
 import Database from 'better-sqlite3';
-import fc from 'fast-check';
 import t from 'tap';
 import type { Entry, LogIndex, Term } from '../../raft/types.ts';
+import { empty } from '../../testing/empty.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { encodeCommand } from './command-codec.ts';
 import type { Command } from './commands.ts';
 import { openStateMachine, StateMachine } from './state-machine.ts';
@@ -136,7 +137,7 @@ t.test(
     const at = (revision: number) =>
       machine.view.page({ key: bytes('a'), revision, maxItems: 10, keysOnly: false });
     t.match(at(2), { kind: 'page', items: [{ modifyRevision: 2 }] });
-    t.match(at(3), { kind: 'page', items: [] });
+    t.match(at(3), { kind: 'page', items: empty });
     t.match(at(9), { kind: 'future', revision: 4 });
     const [compacted, again, future] = applyAll(
       machine,

@@ -18,7 +18,7 @@ t.test('errors have the messages, codes and details of kube-apiserver', async (t
   t.match(alreadyExists(pods, 'a').toStatus(), {
     message: 'pods "a" already exists',
     reason: 'AlreadyExists',
-    details: { name: 'a', kind: 'pods' },
+    details: { name: /^a$/, kind: 'pods' },
     code: 409,
   });
   t.match(outdated(pods, 'a').toStatus(), {

@@ -58,7 +58,7 @@ t.test('apiClient lists and watches objects of another API server, and passes on
 
   const widgets = { group, version, resource: 'widgets', namespace: 'default' };
   const list = await client.list(widgets);
-  t.match(list, {
+  t.has(list, {
     resourceVersion: '7',
     items: [{ metadata: { name: 'one' } }, { metadata: { name: 'two' } }],
   });

@@ -24,13 +24,13 @@ t.test('startControllers creates the default objects of a new cluster', async (t
     });
   }
   const ref = { namespace: 'default', name: 'kubernetes' };
-  t.match(await client.get({ ...resources.services, ...ref }), {
+  t.has(await client.get({ ...resources.services, ...ref }), {
     spec: { clusterIP: '10.96.0.1', ports: [{ port: 443, targetPort: 6443 }] },
   });
   const slice = await until('the EndpointSlice of the API exists', () =>
     client.find({ ...resources.endpointSlices, ...ref }),
   );
-  t.match(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
+  t.has(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
   const counts = { priorityClasses: 2, flowSchemas: 13, priorityLevels: 8 } as const;
   for (const [name, count] of Object.entries(counts)) {
     const { items } = await client.list({ ...resources[name as keyof typeof counts], namespace: '' });

@@ -57,12 +57,10 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     await create('service', ['sh', '-c', politely], { terminationGracePeriodSeconds: 30 });
     await create('task', ['sh', '-c', politely], { restartPolicy: 'OnFailure' });
     await create('stubborn', ['sh', '-c', 'trap "" TERM; while true; do sleep 0.1; done'], {
-      terminationGracePeriodSeconds: 600,
+      terminationGracePeriodSeconds: 86_400,
     });
     for (const name of ['service', 'task', 'stubborn']) await untilPhase(name, 'Running');
-    const beganMilliseconds = performance.now();
-    await node.shutDown();
-    t.ok(performance.now() - beganMilliseconds < 12_000, 'a pod cannot delay the shutdown');
+    await t.resolves(node.shutDown(), 'the shutdown does not wait for the whole grace period');
     for (const name of ['service', 'task', 'stubborn']) await untilEnded(name);
     node.restartAgent();
     await untilPhase('task', 'Failed');

@@ -15,8 +15,8 @@ t.test('the agent runs pods with a real containerd', { skip: whyNoContainers() }
     await create('web', ['sh', '-c', 'echo hello; exec sleep 1000']);
     await untilPhase('web', 'Running');
     t.match(await statusOf('web'), {
-      hostIP: '192.0.2.1',
-      containerStatuses: [{ ready: true, restartCount: 0, image: busyboxImage, state: { running: {} } }],
+      hostIP: /^192\.0\.2\.1$/,
+      containerStatuses: [{ ready: true, restartCount: 0, image: busyboxImage, state: { running: Object } }],
     });
     t.match(await logOf('web'), /stdout F hello\n/);
     await node.remove('web');

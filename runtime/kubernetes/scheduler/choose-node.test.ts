@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../testing/empty.ts';
 import type { ApiObject } from '../api/objects/object-bytes.ts';
 import { objectIndex } from '../client/machinery/object-index.ts';
 import { chooseNode } from './choose-node.ts';
@@ -368,7 +369,7 @@ t.test('clusterState forgets the pods that are removed', async (t) => {
     chooseNode(facts, state.snapshot, readProfile({}), () => 0),
     { kind: 'node', name: 'n' },
   );
-  t.match(state.snapshot.nodes, [{ podCount: 0, hostPorts: [] }]);
+  t.match(state.snapshot.nodes, [{ podCount: 0, hostPorts: empty }]);
   t.same([...state.snapshot.groupsIn('d')], []);
   state.removeNode('n');
   t.same(state.snapshot.nodes, []);

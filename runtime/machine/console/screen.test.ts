@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { type ConsoleFacts, usableAddresses } from './facts.ts';
 import { renderScreen } from './screen.ts';
 

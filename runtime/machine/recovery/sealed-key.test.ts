@@ -1,8 +1,8 @@
 /** The recovery key as a file: only its operator can open it, and every change is noticed. */
 import { generateKeyPairSync } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { openSealedKey, type Receiver, sealKey } from './sealed-key.ts';
 
 function makeOperator(name: string): Receiver & { readonly privateKey: string } {

@@ -61,7 +61,7 @@ t.test('installUpdate records the trial in `slots.env` for u-boot', async (t) =>
   await installUpdate(put(makeUpdate({ version: '2.0' })), device, quiet);
   t.same(entries(device), ['trivet-a.efi', 'trivet-b.efi']);
   const slots = environment(device, 'slots.env');
-  t.match(slots, { good: 'b', trial: 'a', id: /^[0-9a-f-]{36}$/ });
+  t.match(slots, { good: /^b$/, trial: /^a$/, id: /^[0-9a-f-]{36}$/ });
   t.equal(readBootState(device).other.state, 'trial');
   const tries = encodeEnvironment({ tried: slots.id!, count: '3' });
   writeFileSync(path.join(device.paths.bootPartition, 'trivet/tries.env'), tries);

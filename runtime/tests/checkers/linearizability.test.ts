@@ -121,9 +121,9 @@ t.test('checkLinearizable accepts the histories that a correct store can produce
 
 t.test('checkLinearizable rejects the histories of broken stores, and names the key', async (t) => {
   for (const [name, history] of Object.entries(bad)) {
-    t.match(checkLinearizable(history), { kind: 'violated', key: 'k' }, name);
+    t.has(checkLinearizable(history), { kind: 'violated', key: 'k' }, name);
     const elsewhere = [op('z', put('1'), [1, 2], null, 'other'), ...history];
-    t.match(
+    t.has(
       checkLinearizable(elsewhere),
       { kind: 'violated', key: 'k' },
       `${name}, with operations on another key`,

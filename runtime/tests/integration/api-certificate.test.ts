@@ -108,7 +108,7 @@ t.test('ApiCertificate requests a new certificate when the addresses or the CA c
   t.ok((await shown(1)).checkIP('192.0.2.1'));
   addresses = ['192.0.2.2', 'fe80::1%eth0'];
   const second = await shown(2);
-  t.match([second.checkIP('192.0.2.1'), second.checkIP('192.0.2.2')], [undefined, '192.0.2.2']);
+  t.has([second.checkIP('192.0.2.1'), second.checkIP('192.0.2.2')], [undefined, '192.0.2.2']);
   authority = await certificates.createCertificateAuthority('c', node.clusterId);
   const next = await credentials();
   t.equal(

@@ -6,8 +6,8 @@ import { readFileSync } from 'node:fs';
 import net from 'node:net';
 import tls from 'node:tls';
 import { KubeConfig } from '@kubernetes/client-node';
-import fc from 'fast-check';
 import t, { type Test } from 'tap';
+import { fc } from '../../testing/fast-check.ts';
 import { until } from '../../testing/until.ts';
 import { makeOperator } from './testing/kubectl.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
@@ -38,7 +38,7 @@ function residentMebibytes(): number {
 async function checkAlive(t: Test): Promise<void> {
   t.equal(node.pid, pid, 'the agent is the same process');
   const read = await operator.kubectl(node, ['get', 'configmap', 'kept', '-o', 'jsonpath={.data.k}']);
-  t.match(read, { code: 0, out: 'v' });
+  t.has(read, { code: 0, out: 'v' });
   const growth = residentMebibytes() - before;
   t.ok(growth < maxGrowthMebibytes, `the agent’s memory grew by ${growth.toFixed(0)} MiB`);
 }

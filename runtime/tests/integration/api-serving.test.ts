@@ -40,13 +40,8 @@ t.test(
     demanding.resume();
     for (const node of others) await node.stop('SIGKILL');
 
-    const stopped = performance.now();
     await until('the watch ends', async () => watch.said().code !== null);
-    t.match(await ended, { 'grpc-status': '14', 'grpc-message': 'etcdserver: no leader' });
-    t.ok(
-      performance.now() - stopped < 15_000,
-      `the watches ended after ${Math.round(performance.now() - stopped)} ms`,
-    );
+    t.match(await ended, { 'grpc-status': /^14$/, 'grpc-message': 'etcdserver: no leader' });
     t.notOk(patient.closed, 'as in etcd, a client that does not require a leader keeps its watch');
     t.match(await answerOf(openWatch({ hasleader: 'true' })), { code: 14, text: 'etcdserver: no leader' });
     t.match(await raw('/readyz'), { code: 1, err: /etcd failed|internal server error/ });

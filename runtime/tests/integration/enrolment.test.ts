@@ -4,6 +4,7 @@
  */
 import t from 'tap';
 import type { EnrolmentAnswer } from '../../admin/protocol.ts';
+import { empty } from '../../testing/empty.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
@@ -58,7 +59,7 @@ t.test('the secret admits only the allowed number of machines, and an operator c
     const { nodes: members } = await nodes[0]!.status();
     return members.length === 6 && members.every(({ online }) => online);
   });
-  t.match(await askEnrolment(nodes[0]!, 'list'), { applicants: [], admitted: 1 });
+  t.match(await askEnrolment(nodes[0]!, 'list'), { applicants: empty, admitted: 1 });
   t.match((await askEnrolment(nodes[0]!, 'close')).closed, /enrolment was closed/);
 });
 

@@ -140,7 +140,7 @@ await t.test('etcdctl shows the keys that a real kube-apiserver would use, with 
   ] as const) {
     const value = await store('get', `/registry/${place}/shop/x`, '--print-value-only');
     const object = JSON.parse(value) as { metadata: object };
-    t.match(object, { kind, metadata: { name: 'x', namespace: 'shop', uid: String } });
+    t.match(object, { kind, metadata: { name: /^x$/, namespace: 'shop', uid: String } });
     t.notOk(
       'resourceVersion' in object.metadata,
       'the value has no resource version, because the revision of the key serves as the resource version',
@@ -180,7 +180,7 @@ await t.test('kubectl sees what etcdctl writes and deletes', async (t) => {
   await store('put', key, object('2'));
   t.equal(await say('get configmap by-hand -n shop -o jsonpath={.data.v}'), '2');
   await say('patch configmap by-hand -n shop -p {"data":{"v":"3"}}');
-  t.match(JSON.parse(await store('get', key, '--print-value-only')), {
+  t.has(JSON.parse(await store('get', key, '--print-value-only')), {
     data: { v: '3' },
     metadata: { uid: 'made-by-hand' },
   });

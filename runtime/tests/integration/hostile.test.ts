@@ -8,7 +8,6 @@ import net from 'node:net';
 import path from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
 import t, { type Test } from 'tap';
 import { alpn } from '../../peers/alpn.ts';
 import { dialEnrolment, dialMember } from '../../peers/dial.ts';
@@ -19,6 +18,7 @@ import { RpcClient, RpcError } from '../../peers/rpc.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import type { Credentials } from '../../peers/trust.ts';
 import type { NodeId } from '../../raft/types.ts';
+import { fc } from '../../testing/fast-check.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 

@@ -83,7 +83,7 @@ t.test('a waiting machine becomes a member without a restart of its agent, and s
   const explained = await run(['config', '--explain', '--socket', machine.socket]);
   t.match(explained.out, /cluster\.name: "edge" +# .*join\.yaml, line \d/);
   t.match(explained.out, /discovery\.addresses: \["127\.0\.0\.1:\d+"\] +# .*join\.yaml/);
-  t.match((await machine.status()).warnings, []);
+  t.strictSame((await machine.status()).warnings, []);
   t.notMatch(machine.output, parseToken(token)!.secret, 'the log does not contain the secret of the token');
 });
 

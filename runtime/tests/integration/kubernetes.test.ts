@@ -26,7 +26,7 @@ t.test('kubectl works with every node, and with the remaining ones after the lea
     t.equal(version.code, 0, version.err);
     t.match(JSON.parse(version.out), {
       clientVersion: { gitVersion: 'v1.32.3' },
-      serverVersion: { major: '1', minor: '32', gitVersion: /^v1\.32\.3\+trivet\./ },
+      serverVersion: { major: /^1$/, minor: /^32$/, gitVersion: /^v1\.32\.3\+trivet\./ },
     });
   }
   const listed = await until('every node has a Node object', async () => {
@@ -42,7 +42,7 @@ t.test('kubectl works with every node, and with the remaining ones after the lea
   t.match(created, { code: 0, out: 'configmap/a created\n' });
   for (const node of nodes) {
     const read = await kubectl(node, ['get', 'configmap', 'a', '-n', 'shop', '-o', 'jsonpath={.data.k}']);
-    t.match(read, { code: 0, out: 'v' }, 'every node returns a write that one node has acknowledged');
+    t.has(read, { code: 0, out: 'v' }, 'every node returns a write that one node has acknowledged');
   }
   await until('the watch at the third node has sent the new ConfigMap', async () =>
     watch.said().out.includes('configmap/a'),
@@ -78,7 +78,7 @@ t.test('a node without data serves the API too', async (t) => {
   const made = await operator.kubectl(spare, ['create', 'configmap', 'a', '--from-literal=k=v']);
   t.match(made, { code: 0, out: 'configmap/a created\n' });
   const read = await operator.kubectl(spare, ['get', 'configmap', 'a', '-o', 'jsonpath={.data.k}']);
-  t.match(read, { code: 0, out: 'v' });
+  t.has(read, { code: 0, out: 'v' });
   const others = ['--as', 'Zoë 开发', '--as-group', 'équipe'];
   const user = 'jsonpath={.status.userInfo.username}, {.status.userInfo.groups[0]}';
   const whoami = await operator.kubectl(spare, ['auth', 'whoami', '-o', user, ...others]);

@@ -6,9 +6,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { type ArchitectureName, architectureOf } from '../../../image/architecture.ts';
-import { buildExecutable } from '../../../image/binary/binary.ts';
-import { openCache } from '../../../image/cache/cache.ts';
-import { checkout, version } from '../../../image/checkout.ts';
+import { sharedExecutable } from '../../../image/binary/testing/shared-executable.ts';
 import { hostArchitecture } from '../../../image/tools/tools.ts';
 import { until } from '../../testing/until.ts';
 import { makeNodes, type TestNode } from './testing/test-cluster.ts';
@@ -19,7 +17,7 @@ import { makeNodes, type TestNode } from './testing/test-cluster.ts';
  */
 async function programFor(name: ArchitectureName, directory: string): Promise<string> {
   const architecture = architectureOf(name);
-  const { file } = await buildExecutable({ checkout, version, architecture, cache: openCache() });
+  const { file } = await sharedExecutable(architecture);
   if (architecture === hostArchitecture) return file;
   const script = path.join(directory, name);
   writeFileSync(script, `#!/bin/sh\nexec ${architecture.emulator} ${file} "$@"\n`);

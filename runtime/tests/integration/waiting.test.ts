@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { connectAdmin } from '../../admin/client.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { empty } from '../../testing/empty.ts';
 import { mainFile } from '../../testing/program.ts';
 
 t.setTimeout(120_000);
@@ -113,7 +114,7 @@ t.test(
     writeFileSync(story.overFile, 'cluster: { name: edge, secret: 0123456789abcdef, expect: 1 }\n');
     const first = story.start();
     const status = await waitForStatus(story, first, ({ leader }) => leader !== null);
-    t.match(status, { clusterName: 'edge', self: { state: 'member' }, warnings: [] });
+    t.match(status, { clusterName: 'edge', self: { state: 'member' }, warnings: empty });
     t.equal(await first.stop(), 0);
     writeFileSync(
       story.overFile,
@@ -130,7 +131,7 @@ t.test(
     const away = await waitForStatus(story, third, () => true);
     t.match(
       away,
-      { self: { state: 'waiting' }, warnings: [] },
+      { self: { state: 'waiting' }, warnings: empty },
       'the agent ignores its copy of the file, because the file was removed on purpose',
     );
     t.equal(await third.stop(), 0);

@@ -4,7 +4,6 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import net from 'node:net';
 import tls from 'node:tls';
-import fc from 'fast-check';
 import t, { type Test } from 'tap';
 import { createCertificateAuthority } from '../../cluster/certificates/certificates.ts';
 import { makeCredentials } from '../../cluster/testing/make-credentials.ts';
@@ -15,6 +14,7 @@ import { explainAccepted, explainDialed } from '../../peers/handshake-words.ts';
 import { openPeerPort } from '../../peers/listener.ts';
 import { deriveSecretKeys } from '../../peers/secret.ts';
 import type { Credentials } from '../../peers/trust.ts';
+import { fc } from '../../testing/fast-check.ts';
 
 const clusterId = '00112233aabbccdd';
 const keys = deriveSecretKeys('shop', 'a secret that is long enough');

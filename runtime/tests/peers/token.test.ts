@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { createCertificateAuthority } from '../../cluster/certificates/certificates.ts';
 import { caHashOf, createToken, formatToken, parseToken, tokenIdOf, tokenKeys } from '../../peers/token.ts';
+import { fc } from '../../testing/fast-check.ts';
 
 t.test('parseToken reverses formatToken, and the token pins the CA', async (t) => {
   const { certificate } = await createCertificateAuthority('shop', '00112233aabbccdd');

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
+import { empty } from '../../testing/empty.ts';
 
 function simulate(...programArguments: string[]): { code: number | null; output: string } {
   const program = path.join(import.meta.dirname, 'main.ts');
@@ -19,7 +20,7 @@ t.test('simulate summarizes its runs as text and as JSON, and repeats them for t
   t.match(output, /seeds +4, failed: 0/);
   t.match(output, /operations +[\d,]+ acknowledged/);
   const json = JSON.parse(simulate('--seeds', '2', '--steps', '500', '--json').output);
-  t.match(json, { seeds: 2, failedSeeds: [], failures: [] });
+  t.match(json, { seeds: 2, failedSeeds: empty, failures: empty });
   const again = JSON.parse(simulate('--seeds', '2', '--steps', '500', '--json', '--jobs', '1').output);
   t.equal(
     again.traceHash,

@@ -1,6 +1,6 @@
 import { generateKeyPairSync } from 'node:crypto';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { fingerprintOfKey, formatBatchKey, parseBatchKey } from './batch-key.ts';
 import { encodeClaim, encodeManifest, readClaim, readSignedManifest, signManifest } from './manifest.ts';
 import {

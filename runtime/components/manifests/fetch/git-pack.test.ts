@@ -1,8 +1,8 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { deflateSync } from 'node:zlib';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { readPack } from './git-pack.ts';
 import { SourceError } from './source-error.ts';
 import { openSourceServer } from './testing/source-server.ts';

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { duplicateFields } from './duplicate-fields.ts';
 
 const duplicatesIn = (text: string) => duplicateFields(text, JSON.parse(text));

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { checkMetadata, checkMetadataUpdate } from './metadata-rules.ts';
 import { dns1035Label, dnsLabel, dnsSubdomain, labelKey, labelValueOf, pathSegment } from './name-rules.ts';
 import type { ObjectMetadata } from './object-bytes.ts';

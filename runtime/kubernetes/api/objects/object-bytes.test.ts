@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import {
   type ApiObject,
   decodeFromStore,
@@ -39,7 +39,7 @@ t.test(
     const { kind, apiVersion, ...item } = whole;
     t.same(served(stored, true), item);
     const bare = encodeForStore({ ...object, metadata: {} });
-    t.match(served(bare, false), { metadata: { resourceVersion: '17' } });
+    t.has(served(bare, false), { metadata: { resourceVersion: '17' } });
   },
 );
 

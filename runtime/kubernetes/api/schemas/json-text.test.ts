@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { parseJson, stringifyJson } from './json-text.ts';
 import type { JsonValue } from './protobuf/json-value.ts';
 

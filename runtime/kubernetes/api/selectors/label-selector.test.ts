@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { matchesLabels, parseLabelSelector, SelectorError } from './label-selector.ts';
 
 function selects(text: string, labels: Record<string, string>): boolean {

@@ -152,7 +152,7 @@ t.test(
       spec: { expirationSeconds: 600 },
     };
     const issued = await post('/api/v1/namespaces/d/serviceaccounts/web/token', request);
-    t.match(issued, {
+    t.has(issued, {
       code: 201,
       object: { kind: 'TokenRequest', metadata: { name: 'web', namespace: 'd' } },
     });

@@ -143,7 +143,9 @@ t.test('limitRanger sets defaults and enforces bounds', async (t) => {
           'LimitRanger plugin set: cpu, memory request for container c; cpu limit for container c',
       },
     },
-    spec: { containers: [{ resources: { limits: { cpu: '1' }, requests: { cpu: '500m', memory: '1Gi' } } }] },
+    spec: {
+      containers: [{ resources: { limits: { cpu: /^1$/ }, requests: { cpu: '500m', memory: '1Gi' } } }],
+    },
   });
   const asking = (requests: object, limits: object) =>
     pod({ containers: [container({ resources: { requests, limits } })] });
@@ -248,12 +250,9 @@ t.test('defaultStorageClass and defaultIngressClass choose the newest class mark
   t.same((await mutated(claims, ask('persistentvolumeclaims', { spec: { storageClassName: '' } }))).spec, {
     storageClassName: '',
   });
-  t.match(
-    (await mutated(defaultIngressClass(reads), ask('ingresses.networking.k8s.io', { spec: {} }))).spec,
-    {
-      ingressClassName: 'i',
-    },
-  );
+  t.has((await mutated(defaultIngressClass(reads), ask('ingresses.networking.k8s.io', { spec: {} }))).spec, {
+    ingressClassName: 'i',
+  });
 });
 
 t.test(
@@ -333,7 +332,7 @@ t.test('runtimeClass adds the overhead and node selector of a class, or refuses 
       'runtimeClasses r': { overhead: { podFixed: { cpu: '1' } }, scheduling: { nodeSelector: { a: 'b' } } },
     }),
   );
-  t.match((await mutated(plugin, ask('pods', pod({ runtimeClassName: 'r' })))).spec, {
+  t.has((await mutated(plugin, ask('pods', pod({ runtimeClassName: 'r' })))).spec, {
     overhead: { cpu: '1' },
     nodeSelector: { a: 'b' },
   });

@@ -125,7 +125,7 @@ t.test(
       accept: 'application/json',
     };
     const listed = await ask('GET', `${below}?labelSelector=a%3Db`, { headers });
-    t.match(JSON.parse(listed.text), { kind: 'WidgetList', items: [{ metadata: { name: 'one' } }, {}] });
+    t.match(JSON.parse(listed.text), { kind: 'WidgetList', items: [{ metadata: { name: 'one' } }, Object] });
     t.match(listed, { code: 200, headers: { 'x-own': 'yes', 'audit-id': /.+/ } });
     const seen = extension.asked.find(({ url }) => url === `${below}?labelSelector=a%3Db`);
     t.equal(seen?.commonName, 'front-proxy-client');
@@ -135,7 +135,7 @@ t.test(
       'x-remote-uid': 'u-1',
       'x-remote-group': 'system:masters, devs',
       'x-remote-extra-example.com%2fa': 'x, y',
-      'x-own-question': 'a',
+      'x-own-question': /^a$/,
       host: 'things.default.svc',
     });
     for (const name of ['authorization', 'x-remote-extra-scopes', 'x-hop', 'cookie', 'impersonate-user']) {
@@ -373,13 +373,13 @@ t.test(
     t.match(one, { kind: 'APIGroup', preferredVersion: { groupVersion: `${group}/v1alpha1` } });
     t.match(JSON.parse((await ask('GET', root)).text), {
       kind: 'APIResourceList',
-      resources: [{ name: 'widgets' }, {}],
+      resources: [{ name: 'widgets' }, Object],
     });
     const index = JSON.parse((await ask('GET', '/openapi/v3')).text);
     const { serverRelativeURL } = index.paths[`apis/${group}/v1alpha1`];
     t.match(JSON.parse((await ask('GET', serverRelativeURL)).text), { info: { title: 'own' } });
     const swagger = JSON.parse((await ask('GET', '/openapi/v2')).text);
-    t.match(swagger.paths[`/apis/${group}/v1alpha1/widgets`], { get: {} });
+    t.match(swagger.paths[`/apis/${group}/v1alpha1/widgets`], { get: Object });
     t.match(swagger.definitions.Widget, { type: 'object' });
     t.ok(
       '/api/v1/namespaces/{namespace}/pods' in swagger.paths,

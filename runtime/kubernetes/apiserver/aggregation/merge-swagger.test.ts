@@ -46,7 +46,7 @@ t.test(
       },
     };
     const merged = mergeSwagger(own, [other]) as JsonObject & Swagger;
-    t.match(merged, { swagger: '2.0', info: { title: 'own' } });
+    t.has(merged, { swagger: '2.0', info: { title: 'own' } });
     t.strictSame(merged.paths, { ...own.paths, '/apis/g/v1/new': get('New') });
     t.strictSame(merged.definitions, {
       ...own.definitions,

@@ -107,10 +107,10 @@ t.test('openAudit writes events as the policy demands', async (t) => {
     user: { username: 'me', groups: ['system:masters'] },
     sourceIPs: [/127\.0\.0\.1$/],
     userAgent: 'me/1',
-    objectRef: { resource: 'configmaps', namespace: 'd', name: 'a', apiVersion: 'v1' },
+    objectRef: { resource: 'configmaps', namespace: /^d$/, name: /^a$/, apiVersion: 'v1' },
     responseStatus: { code: 201 },
     requestObject: body,
-    responseObject: { metadata: { name: 'a', namespace: 'd' } },
+    responseObject: { metadata: { name: /^a$/, namespace: /^d$/ } },
     requestReceivedTimestamp: '2023-11-14T22:13:20.123000Z',
     annotations: { 'authorization.k8s.io/decision': 'allow' },
   });

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import {
   type AuthenticationOptions,
   authenticate,
@@ -54,9 +55,9 @@ const remote = ['X-Remote-User', 'alice', 'X-Remote-Group', 'ops'];
 t.test('authenticate uses the first valid credential', async (t) => {
   t.match(await ask(jane), {
     user: { name: 'jane', groups: ['dev', 'system:authenticated'] },
-    audiences: [],
+    audiences: empty,
   });
-  t.match(await ask(null, bearer('good')), {
+  t.has(await ask(null, bearer('good')), {
     user: { name: 'token', groups: ['g', 'system:authenticated'] },
     audiences: ['api'],
   });

@@ -1,5 +1,6 @@
 import type { X509Certificate } from 'node:crypto';
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import { checkCertificate, userOfCertificate } from './client-certificate.ts';
 import { clientUsage, makeAuthority, serverUsage } from './testing/certificates.ts';
 
@@ -103,6 +104,6 @@ t.test('userOfCertificate reads the user and the groups from the subject', async
   t.equal(await user('O=dev'), null, 'a subject without a common name names no user');
   // Each subject has only a common name. If the subject were parsed as text, a part of this name would look
   // like a group.
-  t.match(await user('CN=jane\\0AO=system:masters'), { name: 'jane\nO=system:masters', groups: [] });
-  t.match(await user('CN=jane\\, O=system:masters'), { name: 'jane, O=system:masters', groups: [] });
+  t.match(await user('CN=jane\\0AO=system:masters'), { name: 'jane\nO=system:masters', groups: empty });
+  t.match(await user('CN=jane\\, O=system:masters'), { name: 'jane, O=system:masters', groups: empty });
 });

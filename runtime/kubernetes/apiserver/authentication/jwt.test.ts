@@ -1,6 +1,6 @@
 import { createHmac, createPublicKey } from 'node:crypto';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { hasSignatureOf, readToken, signToken, type UnverifiedToken } from './jwt.ts';
 import { makeKey } from './testing/accounts.ts';
 

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import { type RequestInfo, readRequest } from '../request/request-info.ts';
 import { attributesOf, forbiddenRequest } from './attributes.ts';
 import { makeUser } from './testing/objects.ts';
@@ -24,10 +25,10 @@ t.test('attributesOf describes what a request wants to do', async (t) => {
     name: '',
     fields: [{ field: 'spec.nodeName', equal: true, value: 'n1' }],
   });
-  t.match(read('GET', '/api/v1/pods?fieldSelector=nonsense'), { fields: [] });
+  t.match(read('GET', '/api/v1/pods?fieldSelector=nonsense'), { fields: empty });
   t.match(read('POST', '/apis/apps/v1/namespaces/d/deployments?fieldSelector=a%3Db'), {
     verb: 'create',
-    fields: [],
+    fields: empty,
   });
   t.same(read('GET', '/healthz'), { kind: 'nonResource', user: jane, verb: 'get', path: '/healthz' });
 });

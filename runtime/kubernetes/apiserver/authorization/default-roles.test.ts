@@ -113,7 +113,7 @@ t.test(
       kind: 'update',
       object: {
         metadata: {
-          uid: 'u',
+          uid: /^u$/,
           labels,
           annotations: { 'rbac.authorization.kubernetes.io/autoupdate': 'true' },
         },

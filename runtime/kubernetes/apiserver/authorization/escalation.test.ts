@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { UserInfo } from '../../api/user.ts';
 import { missingRules } from './covers.ts';

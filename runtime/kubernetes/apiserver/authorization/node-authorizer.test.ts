@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { nodeRole } from './default-roles/component-roles.ts';
 import { nodeAuthorizer } from './node-authorizer.ts';

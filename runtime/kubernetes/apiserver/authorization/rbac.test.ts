@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { Attributes } from './attributes.ts';
 import { rbacAuthorizer, rulesFor } from './rbac.ts';
 import { asks, asksPath, indexOf, makeBinding, makeRole, makeUser } from './testing/objects.ts';

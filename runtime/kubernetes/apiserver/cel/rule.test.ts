@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { escapeProperty } from './escape.ts';
 import { fromJson, toJson } from './json-values.ts';
 import { compileRule, evaluate, expressionCostLimit, requestCostLimit } from './rule.ts';

@@ -1,5 +1,6 @@
 /** Tests custom resources through the API: their definition, and the whole life of their objects. */
 import t, { type Test } from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import { openServer } from '../http/testing/open-server.ts';
 
 const base = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -117,7 +118,7 @@ t.test('an established definition serves objects with defaults, tables and field
     },
   });
   const found = JSON.parse((await ask('GET', '/apis/ex.io/v1')).text) as { resources: object[] };
-  t.match(found.resources, [{ name: 'widgets', shortNames: ['wd'] }, {}, {}]);
+  t.match(found.resources, [{ name: 'widgets', shortNames: ['wd'] }, Object, Object]);
 
   const spec = { size: 2, port: 'http', free: { x: { y: 1 } }, lost: 1, parts: [{ name: 'a' }] };
   const made = await ask('POST', widgets, { body: widget('a', spec) });
@@ -136,17 +137,19 @@ t.test('an established definition serves objects with defaults, tables and field
   });
   t.equal(object.metadata.generation, 1);
   t.match(object.metadata.managedFields, [
-    { fieldsV1: { 'f:spec': { 'f:parts': { 'k:{"name":"a"}': {} }, 'f:size': {} } } },
+    { fieldsV1: { 'f:spec': { 'f:parts': { 'k:{"name":"a"}': empty }, 'f:size': empty } } },
   ]);
 
   const table = await ask('GET', widgets, {
     headers: { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' },
   });
-  t.match(JSON.parse(table.text), {
+  t.has(JSON.parse(table.text), {
     columnDefinitions: [{ name: 'Name' }, { name: 'Size', type: 'integer' }, { name: 'Part', priority: 1 }],
     rows: [{ cells: ['a', 2, '1'] }],
   });
-  t.match(JSON.parse((await ask('GET', `${widgets}?fieldSelector=spec.color%3Dred`)).text), { items: [{}] });
+  t.match(JSON.parse((await ask('GET', `${widgets}?fieldSelector=spec.color%3Dred`)).text), {
+    items: [Object],
+  });
   t.same(JSON.parse((await ask('GET', `${widgets}?fieldSelector=spec.color%3Dgreen`)).text).items, []);
   for (const query of ['', '?pretty=1']) {
     const { items } = JSON.parse((await ask('GET', widgets + query)).text);
@@ -239,7 +242,7 @@ t.test('custom objects can be patched, scaled, applied and deleted', async (t) =
   t.equal(conflict.code, 409);
   t.match(JSON.parse(conflict.text), { details: { causes: [{ field: '.spec.size' }] } });
   const both = await apply(widget('b', { size: 5, parts: [{ name: 'y' }] }), 'two');
-  t.match(JSON.parse(both.text), {
+  t.has(JSON.parse(both.text), {
     spec: {
       parts: [
         { name: 'x', weight: 2 },
@@ -271,7 +274,11 @@ t.test('deleting a definition deletes its objects', async (t) => {
   t.match(JSON.parse(deleted.text), {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: {
-      conditions: [{}, {}, { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending' }],
+      conditions: [
+        Object,
+        Object,
+        { type: 'Terminating', status: 'True', reason: 'InstanceDeletionPending' },
+      ],
     },
   });
   await soon(server, `${widgets}/a`, ({ code }) => code === 404);

@@ -26,7 +26,7 @@ function settled(definition: CustomResourceDefinition, others: readonly CustomRe
 t.test('planDefinition assigns a contested name to the first definition that claims it', async (t) => {
   const first = settled(define('foos', { shortNames: ['f'] }));
   t.match(first.status, {
-    acceptedNames: { plural: 'foos', shortNames: ['f'] },
+    acceptedNames: { plural: 'foos', shortNames: [/^f$/] },
     conditions: [
       { type: 'NamesAccepted', status: 'True', lastTransitionTime: now },
       { type: 'Established', status: 'True' },

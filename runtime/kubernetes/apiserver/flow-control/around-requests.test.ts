@@ -47,7 +47,7 @@ t.test('aroundRequests refuses a request when no seat is free, and names the pri
     refused = await ask('GET', '/api/v1/pods');
   t.match(refused, {
     code: 429,
-    headers: { 'retry-after': '1' },
+    headers: { 'retry-after': /^1$/ },
     text: 'Too many requests, please try again later.\n',
   });
   t.equal(refused.headers['x-kubernetes-pf-prioritylevel-uid'], 'level');

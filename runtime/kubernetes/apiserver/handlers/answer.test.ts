@@ -58,7 +58,7 @@ t.test('answerObject encodes an object in the requested form', async (t) => {
     apiVersion: 'meta.k8s.io/v1',
     metadata: { resourceVersion: made.metadata.resourceVersion },
     columnDefinitions: [{ name: 'Name' }, { name: 'Data' }, { name: 'Age' }],
-    rows: [{ cells: ['a', 1, '23h'], object: { kind: 'PartialObjectMetadata' } }],
+    rows: [{ cells: [/^a$/, 1, '23h'], object: { kind: 'PartialObjectMetadata' } }],
   });
 });
 
@@ -78,16 +78,16 @@ t.test('answerList encodes a list in the requested form', async (t) => {
   t.same(JSON.parse(text(answer('*/*'))), whole);
   t.same(parseYaml(text(answer('application/yaml'))), whole);
   t.same(decodeObject(registry, Buffer.concat(answer(protobuf))), whole);
-  t.match(JSON.parse(text(answer(`application/json;${partialList}`))), {
+  t.has(JSON.parse(text(answer(`application/json;${partialList}`))), {
     kind: 'PartialObjectMetadataList',
     apiVersion: 'meta.k8s.io/v1',
     items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'a' } }, { metadata: { name: 'b' } }],
   });
-  t.match(JSON.parse(text(answer(table))), { rows: [{ cells: ['a', 1] }, { cells: ['b', 2] }] });
+  t.has(JSON.parse(text(answer(table))), { rows: [{ cells: ['a', 1] }, { cells: ['b', 2] }] });
   const first = await kind.objects.list('d/', planList({ ...nothing, limit: '1' }));
   t.match(JSON.parse(text(answerList(kind, first, options('*/*')))), {
     metadata: { continue: /^\w/, remainingItemCount: 1 },
-    items: [{ metadata: { name: 'a' } }],
+    items: [{ metadata: { name: /^a$/ } }],
   });
   const none = await kind.objects.list('e/', planList(nothing));
   t.same(JSON.parse(text(answerList(kind, none, options('*/*')))).items, []);

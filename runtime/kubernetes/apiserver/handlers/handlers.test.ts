@@ -13,7 +13,7 @@ t.test('createObject sets the fields that belong to the server, and refuses an e
     ...configMap,
     metadata: { name: 'a', uid: 'mine', generation: 7, labels: { b: 'c' } },
   });
-  t.match(made, {
+  t.has(made, {
     metadata: {
       name: 'a',
       namespace: 'd',
@@ -53,7 +53,7 @@ t.test('createObject stores nothing if the object is invalid, or in a dry run', 
     await t.rejects(create(body), { name: 'ApiError', code, message });
   }
   const rehearsed = await create(configMap, { dryRun: true });
-  t.match(rehearsed, { metadata: { uid: /^uid-/ }, data: { k: 'v' } });
+  t.match(rehearsed, { metadata: { uid: /^uid-/ }, data: { k: /^v$/ } });
   t.equal(await get(), null);
 });
 
@@ -80,13 +80,13 @@ t.test('updateObject raises the generation only when the desired state changes',
   t.match(scaled, { metadata: { generation: 2 }, spec: { replicas: 3 } });
   t.notMatch(scaled, { status: { replicas: 9 } });
   const labelled = await update(merging({ metadata: { labels: { b: 'c' } } }));
-  t.match(labelled, { metadata: { generation: 2, labels: { app: 'a', b: 'c' } } });
+  t.has(labelled, { metadata: { generation: 2, labels: { app: 'a', b: 'c' } } });
   const reported = await update(
     merging({ spec: { replicas: 7 }, metadata: { labels: { x: 'y' } }, status: { replicas: 3 } }),
     { subresource: 'status' },
   );
   t.match(reported, { metadata: { generation: 2 }, spec: { replicas: 3 }, status: { replicas: 3 } });
-  t.match(reported.metadata, { labels: { x: 'y' } }, 'metadata can be written with status');
+  t.has(reported.metadata, { labels: { x: 'y' } }, 'metadata can be written with status');
   const managers = reported.metadata.managedFields as { subresource?: string }[];
   t.same(managers.map(({ subresource = '' }) => subresource).sort(), ['', 'status']);
 });
@@ -161,10 +161,10 @@ t.test('updateObject checks preconditions and immutable fields; a dry run stores
   );
   const before = await get();
   const rehearsed = await update(merging({ data: { k: 'x' } }), { dryRun: true });
-  t.match(rehearsed, { data: { k: 'x' } });
+  t.has(rehearsed, { data: { k: 'x' } });
   t.same(await get(), before);
   const { resourceVersion: _, ...anyVersion } = made.metadata;
-  t.match(
+  t.has(
     await update(() => ({ ...made, metadata: anyVersion }) as JsonObject),
     { data: { k: 'v' } },
     'an update without a resource version replaces any version',
@@ -193,7 +193,7 @@ t.test(
       'an update cannot remove the deletion time',
     );
     const last = await update(merging({ metadata: { finalizers: null } }));
-    t.match(last.metadata, { name: 'a' });
+    t.has(last.metadata, { name: 'a' });
     t.equal(await get(), null);
   },
 );
@@ -287,9 +287,9 @@ t.test(
       message: /already allocated/,
     });
     t.match(await update(merging({ data: { x: 'y' } })), {
-      data: { x: 'y', number: numberOf(made[0] as ApiObject) },
+      data: { x: /^y$/, number: numberOf(made[0] as ApiObject) },
     });
-    t.match(await update(merging({ data: { number: '9' } })), { data: { number: '9' } });
+    t.has(await update(merging({ data: { number: '9' } })), { data: { number: '9' } });
     t.match(
       await create(named('f')),
       { data: { number: numberOf(made[0] as ApiObject) } },

@@ -82,7 +82,7 @@ t.test('simultaneous applies of a new object all succeed', async (t) => {
   const apply = (key: string) =>
     patch('apply', { ...configMap, data: { [key]: key } }, { fieldManager: key });
   await Promise.all(['x', 'y', 'z'].map(apply));
-  t.match(await apply('x'), { data: { x: 'x', y: 'y', z: 'z' } });
+  t.has(await apply('x'), { data: { x: 'x', y: 'y', z: 'z' } });
 });
 
 t.test('patchObject warns of unknown fields, or refuses them if validation is strict', async (t) => {

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { isNestedDeeper } from '../../api/objects/nesting.ts';
 import { encodeObject } from '../../api/schemas/protobuf/codec.ts';
 import type { ApiType } from '../../api/schemas/registry.ts';
@@ -36,12 +36,12 @@ t.test('readBody takes the kind from the request if the body names none', async 
   const body = Buffer.from('{"metadata":{"name":"a"},"data":{}}');
   const readWithoutKind = (encoding: Encoding, kind: typeof bodyKind | null) =>
     readBody(registry, kind ?? { ...bodyKind, impliedKind: null }, body, encoding, 'Strict').object;
-  t.match(readWithoutKind('json', bodyKind), {
+  t.has(readWithoutKind('json', bodyKind), {
     kind: 'ConfigMap',
     apiVersion: 'v1',
     metadata: { name: 'a' },
   });
-  t.match(readWithoutKind('yaml', bodyKind), {
+  t.has(readWithoutKind('yaml', bodyKind), {
     kind: 'ConfigMap',
     apiVersion: 'v1',
     metadata: { name: 'a' },
@@ -140,7 +140,7 @@ t.test('readBody reads any input, or refuses it with an ApiError', async () => {
 t.test('readBody reports duplicate keys in YAML by line, and uses the last value', async (t) => {
   const twice = 'kind: ConfigMap\napiVersion: v1\ndata:\n  k: "1"\n  k: "2"\n  j: "3"\nkind: ConfigMap\n';
   const { object, warnings } = read(twice, 'yaml');
-  t.match(object.data, { k: '2', j: '3' });
+  t.has(object.data, { k: '2', j: '3' });
   const keys = ['line 5: key "k" already set in map', 'line 7: key "kind" already set in map'];
   t.same(warnings, [`yaml: unmarshal errors: ${keys.join(' ')}`], 'the warning has no line breaks');
   t.same(read(twice, 'yaml', 'Ignore').warnings, []);

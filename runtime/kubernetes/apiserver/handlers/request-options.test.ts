@@ -28,7 +28,7 @@ t.test('deleting a collection obeys limit', async (t) => {
   const { ask } = await openServer(t);
   for (const name of ['a', 'b']) await ask('POST', maps, { body: map(name) });
   await ask('DELETE', `${maps}?limit=1`);
-  t.match(JSON.parse((await ask('GET', maps)).text).items, { length: 1, 0: { metadata: { name: 'b' } } });
+  t.has(JSON.parse((await ask('GET', maps)).text).items, { length: 1, 0: { metadata: { name: 'b' } } });
 });
 
 t.test('admission answers before a create with a resource version is refused', async (t) => {

@@ -1,4 +1,5 @@
 import t, { type Test } from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { decodeObject, encodeObject } from '../../api/schemas/protobuf/codec.ts';
 import { ApiError, forbidden } from '../../api/status.ts';
@@ -71,19 +72,19 @@ t.test('a dry run returns no resource version for a create, and the stored one f
 
 t.test('serve creates, reads, lists, changes and deletes objects, in JSON and protobuf', async (t) => {
   const { ask, json } = await open(t);
-  t.match(await json('POST', base, { body: configMap }), {
+  t.has(await json('POST', base, { body: configMap }), {
     code: 201,
     metadata: { name: 'a', namespace: 'd' },
   });
-  t.match(await json('GET', `${base}/a`), { code: 200, kind: 'ConfigMap', data: { k: 'v' } });
+  t.has(await json('GET', `${base}/a`), { code: 200, kind: 'ConfigMap', data: { k: 'v' } });
   const next = { ...configMap, data: { k: 'w' } };
-  t.match(await json('PUT', `${base}/a`, { body: next }), { code: 200, data: { k: 'w' } });
+  t.has(await json('PUT', `${base}/a`, { body: next }), { code: 200, data: { k: 'w' } });
   const merge = 'application/merge-patch+json';
   const patched = await json('PATCH', `${base}/a?fieldManager=me`, {
     type: merge,
     body: { data: { x: 'y' } },
   });
-  t.match(patched, { code: 200, data: { k: 'w', x: 'y' } });
+  t.has(patched, { code: 200, data: { k: 'w', x: 'y' } });
   t.same(patched.metadata.managedFields.map((entry: { manager: string }) => entry.manager).sort(), [
     'curl',
     'me',
@@ -95,16 +96,16 @@ t.test('serve creates, reads, lists, changes and deletes objects, in JSON and pr
   };
   const made = await ask('POST', base, sent);
   t.equal(made.mediaType, protobuf);
-  t.match(decodeObject(registry, Buffer.concat(made.pieces)), { metadata: { name: 'b', namespace: 'd' } });
-  t.match(await json('GET', '/api/v1/configmaps'), { kind: 'ConfigMapList', items: [{}, {}] });
-  t.match(await json('GET', '/api/v1/namespaces/e/configmaps'), { items: [] });
+  t.has(decodeObject(registry, Buffer.concat(made.pieces)), { metadata: { name: 'b', namespace: 'd' } });
+  t.match(await json('GET', '/api/v1/configmaps'), { kind: 'ConfigMapList', items: [Object, Object] });
+  t.match(await json('GET', '/api/v1/namespaces/e/configmaps'), { items: empty });
   t.match(await json('DELETE', `${base}/a`), {
     kind: 'Status',
     status: 'Success',
-    details: { name: 'a', kind: 'configmaps', uid: /^uid-/ },
+    details: { name: /^a$/, kind: 'configmaps', uid: /^uid-/ },
   });
-  t.match(await json('DELETE', base), { kind: 'ConfigMapList', items: [{ metadata: { name: 'b' } }] });
-  t.match(await json('GET', base), { items: [] });
+  t.has(await json('DELETE', base), { kind: 'ConfigMapList', items: [{ metadata: { name: 'b' } }] });
+  t.match(await json('GET', base), { items: empty });
 });
 
 t.test('objects of kinds with a limited life are stored with a lease', async (t) => {
@@ -112,7 +113,7 @@ t.test('objects of kinds with a limited life are stored with a lease', async (t)
   await kind.objects.create('d/a', { ...configMap, metadata: { name: 'a' } } as never);
   const { items } = await store.range({ key: Buffer.from('/registry/configmaps/d/a') });
   const lease = items[0]?.lease ?? 0;
-  t.match(await store.lease(lease, true), { grantedSeconds: 3660, keys: [{}] });
+  t.match(await store.lease(lease, true), { grantedSeconds: 3660, keys: [Object] });
 });
 
 t.test('serve lists the selected objects in pages, and deletes only selected objects', async (t) => {
@@ -133,7 +134,7 @@ t.test('serve lists the selected objects in pages, and deletes only selected obj
   const last = await json('GET', `${base}?fieldSelector=metadata.name%3Dn6&limit=1`);
   t.same(names(last), ['n6']);
   t.notOk('continue' in last.metadata, 'there is no further page after the last object');
-  t.match(await json('DELETE', `${base}?labelSelector=parity%3Dodd`), { items: [{}, {}, {}] });
+  t.match(await json('DELETE', `${base}?labelSelector=parity%3Dodd`), { items: [Object, Object, Object] });
   t.same(names(await json('GET', base)), ['n2', 'n4', 'n6']);
 });
 
@@ -231,7 +232,7 @@ t.test(
       warn: (_, old) => [old === null ? 'first' : 'again'],
     });
     const made = await json('PUT', `${base}/a`, { body: configMap });
-    t.match(made, { code: 201, warnings: ['first'], data: { k: 'v', made: 'yes' } });
+    t.has(made, { code: 201, warnings: ['first'], data: { k: 'v', made: 'yes' } });
     await t.rejects(json('PUT', `${base}/a`, { body: configMap }), {
       code: 422,
       message: /metadata\.resourceVersion: Invalid value: 0x0: must be specified for an update/,
@@ -239,7 +240,7 @@ t.test(
     const { resourceVersion } = made.metadata;
     const next = { ...configMap, metadata: { ...configMap.metadata, resourceVersion }, data: { k: 'w' } };
     const changed = await json('PUT', `${base}/a`, { body: next });
-    t.match(changed, { code: 200, warnings: ['again'], data: { k: 'w', before: 'v' } });
+    t.has(changed, { code: 200, warnings: ['again'], data: { k: 'w', before: 'v' } });
   },
 );
 
@@ -263,7 +264,7 @@ t.test(
         },
       },
     );
-    t.match(await json('POST', base, { body: configMap }), { code: 201, data: { k: 'v', admitted: 'yes' } });
+    t.has(await json('POST', base, { body: configMap }), { code: 201, data: { k: 'v', admitted: 'yes' } });
     await json('PUT', `${base}/a?dryRun=All`, { body: configMap });
     await t.rejects(json('DELETE', `${base}/a`), { code: 403, message: /it stays/ });
     t.match(await json('GET', `${base}/a`), { code: 200 });
@@ -275,7 +276,7 @@ t.test('serve answers 201 if an apply creates the object, and 200 if it changes 
   const { json } = await open(t);
   const type = 'application/apply-patch+yaml';
   const path = `${base}/a?fieldManager=me`;
-  t.match(await json('PATCH', path, { type, body: configMap }), { code: 201, data: { k: 'v' } });
+  t.has(await json('PATCH', path, { type, body: configMap }), { code: 201, data: { k: 'v' } });
   const next = { ...configMap, data: { k: 'w' } };
-  t.match(await json('PATCH', path, { type, body: next }), { code: 200, data: { k: 'w' } });
+  t.has(await json('PATCH', path, { type, body: next }), { code: 200, data: { k: 'w' } });
 });

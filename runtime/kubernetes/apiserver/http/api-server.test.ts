@@ -18,8 +18,8 @@ t.test('an object is created, changed and deleted over HTTP/1.1', async (t) => {
   t.equal(made.code, 201);
   t.equal(made.headers['content-type'], 'application/json');
   t.match(made.headers['audit-id'], /^[0-9a-f-]{36}$/);
-  t.match(JSON.parse(made.text), { kind: 'ConfigMap', metadata: { name: 'a', namespace: 'd' } });
-  t.match(JSON.parse((await ask('GET', `${base}/a`)).text), { data: { k: 'v' } });
+  t.has(JSON.parse(made.text), { kind: 'ConfigMap', metadata: { name: 'a', namespace: 'd' } });
+  t.has(JSON.parse((await ask('GET', `${base}/a`)).text), { data: { k: 'v' } });
   const warned = await ask('PUT', `${base}/a`, { body: { ...configMap, 'od\'d "ä': 1 } });
   t.same(warned.headers.warning, `299 - "unknown field \\"od'd \\"?\\""`);
   t.equal((await ask('DELETE', `${base}/a`)).code, 200);
@@ -83,9 +83,9 @@ t.test('discovery, OpenAPI documents and health checks are served', async (t) =>
   const url = paths['apis/apps/v1']?.serverRelativeURL ?? '';
   const document = await ask('GET', url, { headers: { 'accept-encoding': 'gzip' } });
   t.match(document.headers, { 'content-encoding': 'gzip', 'cache-control': 'public, immutable' });
-  t.match(JSON.parse(gunzipSync(document.bytes).toString()), { openapi: '3.0.0' });
+  t.has(JSON.parse(gunzipSync(document.bytes).toString()), { openapi: '3.0.0' });
   t.match(await ask('GET', url.replace(/hash=.*/, 'hash=old')), { code: 301, headers: { location: url } });
-  t.match(JSON.parse((await ask('GET', url)).text), { openapi: '3.0.0' });
+  t.has(JSON.parse((await ask('GET', url)).text), { openapi: '3.0.0' });
   t.equal((await ask('GET', '/openapi/v2')).code, 200);
   t.match(JSON.parse((await ask('GET', '/version')).text), { gitVersion: 'v1.32.3' });
   t.match(await ask('GET', '/livez'), { code: 200, text: 'ok' });
@@ -136,7 +136,7 @@ t.test('a refusal names the user, verb and resource, but not why a credential is
   t.match(JSON.parse((await ask('GET', path)).text), {
     code: 403,
     reason: 'Forbidden',
-    details: { name: 'a', group: 'apps', kind: 'deployments' },
+    details: { name: /^a$/, group: 'apps', kind: 'deployments' },
     message:
       'deployments.apps "a" is forbidden: User "eve" cannot get resource "deployments/status" in API group "apps" in the namespace "d"',
   });

@@ -64,7 +64,7 @@ t.test('a watch from a resource version sends the events since then, and new one
   await until('the watch has sent both events', () => events().length >= 2);
   t.same(events().map(brief), ['ADDED b', 'DELETED a']);
   const [added, deleted] = events() as [WatchEvent, WatchEvent];
-  t.match(added.object, { kind: 'ConfigMap', apiVersion: 'v1', data: { k: 'v' } });
+  t.has(added.object, { kind: 'ConfigMap', apiVersion: 'v1', data: { k: 'v' } });
   t.ok(Number(deleted.object.metadata.resourceVersion) > Number(added.object.metadata.resourceVersion));
 });
 
@@ -141,14 +141,14 @@ t.test('a watch can send tables, only metadata, or protobuf', async (t) => {
   await server.ask('POST', base, { body: named('b') });
   await until('the watch has sent both objects as tables', () => tables.events().length >= 2);
   const [first, second] = tables.events() as [WatchEvent, WatchEvent];
-  t.match(first.object, {
+  t.has(first.object, {
     kind: 'Table',
     columnDefinitions: [{ name: 'Name' }],
     rows: [{ cells: ['a', 1] }],
   });
-  t.match(second.object, { kind: 'Table', columnDefinitions: null, rows: [{ cells: ['b', 1] }] });
+  t.has(second.object, { kind: 'Table', columnDefinitions: null, rows: [{ cells: ['b', 1] }] });
   await until('the watch has sent the metadata of both objects', () => partial.events().length >= 2);
-  t.match(partial.events()[0], { object: { kind: 'PartialObjectMetadata', metadata: { name: 'a' } } });
+  t.has(partial.events()[0], { object: { kind: 'PartialObjectMetadata', metadata: { name: 'a' } } });
   t.notOk('data' in (partial.events()[0]?.object ?? {}));
   const frames = (): Buffer[] => {
     const found: Buffer[] = [];
@@ -165,7 +165,7 @@ t.test('a watch can send tables, only metadata, or protobuf', async (t) => {
   const event = new Decoder(registry).message(type, frames()[0] as Buffer) as { type: string };
   t.equal(event.type, 'ADDED');
   const object = frames()[0]?.subarray((frames()[0] as Buffer).indexOf('k8s\0'));
-  t.match(decodeObject(registry, object as Buffer), { kind: 'ConfigMap', metadata: { name: 'a' } });
+  t.has(decodeObject(registry, object as Buffer), { kind: 'ConfigMap', metadata: { name: 'a' } });
 });
 
 t.test('a watch from a compacted resource version ends with the error 410', async (t) => {

@@ -37,7 +37,7 @@ t.test('a watch over WebSocket sends each event as a text message', async (t) =>
   await ask('POST', base, { body: named('b') });
   await until('both events have arrived', () => messages.length === 2);
   const events = messages.map((message) => JSON.parse(message as string));
-  t.match(events, [
+  t.has(events, [
     { type: 'ADDED', object: { metadata: { name: 'a' } } },
     { type: 'ADDED', object: { metadata: { name: 'b' } } },
   ]);

@@ -60,10 +60,10 @@ t.test('too many or too long headers are refused, and the table stays correct', 
     block(5, newest, secondNewest),
   );
   for (const id of [1, 3]) {
-    t.match(String(client.framesOf(frameTypes.headers, id)[0]?.payload), '431');
+    t.match(String(client.framesOf(frameTypes.headers, id)[0]?.payload), /^431$/);
     t.match(String(client.bodyOf(id)), 'too large');
   }
-  t.match(client.streams[0]?.head.headers, { a: /^x{2048}$/, b: 'c' });
+  t.match(client.streams[0]?.head.headers, { a: /^x{2048}$/, b: /^c$/ });
 });
 
 t.test('the server stops reading from a client that does not read the replies to its frames', async (t) => {

@@ -79,7 +79,7 @@ t.test('the client may change the size of its table between requests', async (t)
   const { session, ask } = await connect(t);
   for (const settings of [{ headerTableSize: 100 }, { headerTableSize: 65_536 }] satisfies Settings[]) {
     await new Promise((resolve) => session.settings(settings, resolve));
-    t.match((await ask({ 'x-a': 'b' })).headers, { 'x-a': 'b' });
+    t.has((await ask({ 'x-a': 'b' })).headers, { 'x-a': 'b' });
   }
 });
 

@@ -1,6 +1,7 @@
 /** Seeded property tests of the frame reader and of whole connections. */
-import fc from 'fast-check';
+
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { FrameReader } from './frame-reader.ts';
 import {
   encodeFrames,
@@ -58,7 +59,7 @@ t.test('FrameReader finds the same frames however the bytes are split', async (t
     for (let at = 0; at < bytes.length; at += size) reader.read(bytes.subarray(at, at + size));
     return encodeFrames(found).equals(sent);
   });
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 1_000 }));
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('no sequence of frames causes a fault of the server', async (t) => {
@@ -66,7 +67,7 @@ t.test('no sequence of frames causes a fault of the server', async (t) => {
   const property = fc.asyncProperty(ending, frames, async (...values) =>
     (await converse(...values)).errors.every((error) => !/^goAway \d+ internal/.test(error)),
   );
-  await t.resolves(fc.assert(property, { seed: 2, numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('a connection that stays open gives back all memory of its closed streams', async (t) => {
@@ -75,5 +76,5 @@ t.test('a connection that stays open gives back all memory of its closed streams
     fc.pre(!errors.some((error) => error.startsWith('goAway')));
     return chargedBytes === 0;
   });
-  await t.resolves(fc.assert(property, { seed: 3, numRuns: 1_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 1_000 }));
 });

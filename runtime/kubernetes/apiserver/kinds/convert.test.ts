@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { arbitraryObject } from '../../api/schemas/testing/arbitrary-object.ts';
 import { convertStored } from './convert.ts';
@@ -31,7 +31,7 @@ t.test('convertStored converts events between their groups without loss', async 
       assert.deepEqual(normalize(convertStored(there, event)), object);
     }),
   );
-  t.match(
+  t.has(
     convertStored(
       { kind: 'Event', apiVersion: 'v1', metadata: {}, message: 'm', involvedObject: { name: 'p' } },
       event,

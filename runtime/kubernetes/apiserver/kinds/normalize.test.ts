@@ -93,7 +93,7 @@ t.test('a write of the status can change metadata, but not the labels of a deplo
     await create(patched(sample, { metadata: { name: 'a' } }));
     return (await update((current) => patched(current, report) as never, { subresource: 'status' })).metadata;
   };
-  t.match(await written('batch', 'jobs', job), {
+  t.has(await written('batch', 'jobs', job), {
     labels: { l: 'm' },
     annotations: { a: 'b' },
     generation: 1,
@@ -104,7 +104,7 @@ t.test('a write of the status can change metadata, but not the labels of a deplo
     metadata: {},
     spec: { containers: [{ name: 'c', image: 'i' }] },
   };
-  t.match(await written('', 'pods', pod), { labels: { l: 'm' } });
+  t.has(await written('', 'pods', pod), { labels: { l: 'm' } });
   const ofDeployment = await written('apps', 'deployments', deployment);
   t.same([ofDeployment.labels, ofDeployment.annotations], [undefined, { a: 'b' }]);
 });

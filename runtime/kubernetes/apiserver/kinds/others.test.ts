@@ -1,7 +1,7 @@
 /** Tests properties that all kinds outside the core group share, with random objects. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { arbitraryObject } from '../../api/schemas/testing/arbitrary-object.ts';
 import type { Strategy } from '../handlers/served-kind.ts';

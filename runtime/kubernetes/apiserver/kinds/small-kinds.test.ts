@@ -162,7 +162,7 @@ t.test('API services get their first status, and invalid ones are refused', asyn
     metadata: { name: 'v1.g.io', creationTimestamp: '2026-01-01T00:00:00Z' },
     spec: { group: 'g.io', version: 'v1', groupPriorityMinimum: 1000, versionPriority: 15 },
   };
-  t.match(created(apiServices, local).status, {
+  t.has(created(apiServices, local).status, {
     conditions: [
       { type: 'Available', status: 'True', reason: 'Local', lastTransitionTime: '2026-01-01T00:00:00Z' },
     ],

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import { fieldElement, indexElement, keyElement, valueElement } from './element.ts';
 import {

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../../api/schemas/generated-files.ts';
 import { Decoder } from '../../api/schemas/protobuf/decode.ts';
 import type { JsonObject, JsonValue } from '../../api/schemas/protobuf/json-value.ts';

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import type { JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 import { applyJsonPatch, PatchError } from './json-patch.ts';
 

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../../api/schemas/generated-files.ts';
 import { isObject, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 import { type ApiType, Registry } from '../../api/schemas/registry.ts';

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { type RequestInfo, type ResourceRequest, readRequest } from './request-info.ts';
 
 function read(method: string, url: string): RequestInfo | null {

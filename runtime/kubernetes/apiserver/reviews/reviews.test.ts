@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { readToken } from '../authentication/jwt.ts';
 import { serviceAccountTokens } from '../authentication/service-account-token.ts';
@@ -164,7 +165,7 @@ t.test('answerReview returns the identity and the rules of the user who asks', a
     user: node,
     object: object({ namespace: 'd' }),
   };
-  t.match((await answerReview(context, request))?.status, { resourceRules: [], incomplete: true });
+  t.match((await answerReview(context, request))?.status, { resourceRules: empty, incomplete: true });
 });
 
 t.test('answerReview returns the user of a token', async (t) => {

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { ApiError } from '../../api/status.ts';
 import { decodeContinue, encodeContinue } from './continue-token.ts';
 import { type ListOptions, planList } from './list-plan.ts';

@@ -42,8 +42,8 @@ t.test('an object can be created, read, changed and deleted, but not created twi
   t.ok(created);
   t.equal(await objects.create('d/a', configMap('a')), null);
   t.match(read(await objects.get('d/a')), {
-    metadata: { name: 'a', resourceVersion: String(created?.revision) },
-    data: { k: '1' },
+    metadata: { name: /^a$/, resourceVersion: String(created?.revision) },
+    data: { k: /^1$/ },
   });
   const changed = await change(objects, (current) => ({ ...current, data: { k: '2' } }));
   t.ok((changed?.revision ?? 0) > (created?.revision ?? 0));
@@ -62,7 +62,7 @@ t.test('an object can be created, read, changed and deleted, but not created twi
   );
   const deleted = await objects.change('d/a', remove);
   t.equal(deleted?.kind, 'deleted');
-  t.match(read(deleted?.object ?? null), { data: { k: '2' } });
+  t.has(read(deleted?.object ?? null), { data: { k: '2' } });
   t.ok((deleted?.object.revision ?? 0) > (changed?.revision ?? 0));
   t.equal(await objects.get('d/a'), null);
   t.equal(
@@ -80,7 +80,7 @@ t.test('`change` calls `decide` again after a simultaneous change, so that no ch
       return { ...current, data: { count: String(Number(count) + 1) } };
     });
   await Promise.all(Array.from({ length: 20 }, add));
-  t.match(read(await objects.get('d/a')), { data: { count: '20' } });
+  t.has(read(await objects.get('d/a')), { data: { count: '20' } });
 });
 
 t.test('if `decide` throws, nothing is written', async (t) => {

@@ -1,8 +1,8 @@
 /** Compares the columns of every resource with those of Kubernetes 1.32, and prints random objects. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { builtInGroupVersions } from '../resources/built-in.ts';
 import { printerOf } from './printers.ts';
 

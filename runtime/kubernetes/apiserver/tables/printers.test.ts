@@ -80,7 +80,7 @@ t.test('printerOf prints jobs and cron jobs', async (t) => {
   });
   const conditions = [{ type: 'Complete', status: 'True' }];
   t.match(job({ parallelism: 2 }, { conditions, startTime, completionTime: '2026-01-01T00:52:00Z' }), {
-    Status: 'Complete',
+    Status: /^Complete$/,
     Completions: '0/1 of 2',
     Duration: '2m',
   });
@@ -189,7 +189,7 @@ t.test('printerOf prints services, endpoints and ingresses', async (t) => {
     const spec = { rules: hosts.map((host) => ({ host })) };
     t.match(cellsOf('networking.k8s.io', 'ingresses', { spec }), { Hosts: expected });
   }
-  t.match(cellsOf('networking.k8s.io', 'ingresses', {}), { Hosts: '*', Ports: '80' });
+  t.has(cellsOf('networking.k8s.io', 'ingresses', {}), { Hosts: '*', Ports: '80' });
 });
 
 t.test('printerOf prints nodes', async (t) => {
@@ -236,7 +236,7 @@ t.test('printerOf prints volumes', async (t) => {
   });
   t.match(claim(''), { Capacity: '', 'Access Modes': '' });
   const claimRef = { namespace: 'a', name: 'c' };
-  t.match(cellsOf('', 'persistentvolumes', { metadata: { deletionTimestamp: 'x' }, spec: { claimRef } }), {
+  t.has(cellsOf('', 'persistentvolumes', { metadata: { deletionTimestamp: 'x' }, spec: { claimRef } }), {
     Capacity: '0',
     Status: 'Terminating',
     Claim: 'a/c',
@@ -252,7 +252,7 @@ t.test('printerOf prints volumes', async (t) => {
     VolumeBindingMode: 'Immediate',
     AllowVolumeExpansion: false,
   });
-  t.match(cellsOf('storage.k8s.io', 'csidrivers', { spec: { tokenRequests: [{ audience: 'x' }] } }), {
+  t.has(cellsOf('storage.k8s.io', 'csidrivers', { spec: { tokenRequests: [{ audience: 'x' }] } }), {
     AttachRequired: true,
     PodInfoOnMount: false,
     TokenRequests: 'x',
@@ -296,7 +296,7 @@ t.test('printerOf prints events of both API groups, which have different field n
   t.same(cellsOf('events.k8s.io', 'events', own), expected);
   const series = { count: 9, lastObservedTime: '2026-01-01T00:59:00.000000Z' };
   const eventTime = '2026-01-01T00:00:00.000000Z';
-  t.match(cellsOf('', 'events', { eventTime, series, reportingComponent: 'k' }), {
+  t.has(cellsOf('', 'events', { eventTime, series, reportingComponent: 'k' }), {
     'Last Seen': '60s',
     'First Seen': '60m',
     Count: 9,
@@ -340,7 +340,7 @@ t.test('printerOf prints the remaining resources, such as quotas, role bindings 
     'Max Unavailable': 'N/A',
     'Allowed Disruptions': 0,
   });
-  t.match(cellsOf('policy', 'poddisruptionbudgets', { spec: { maxUnavailable: 0 } }), {
+  t.has(cellsOf('policy', 'poddisruptionbudgets', { spec: { maxUnavailable: 0 } }), {
     'Max Unavailable': '0',
   });
   const conditions = [{ type: 'Available', status: 'False', reason: 'MissingEndpoints' }];
@@ -371,5 +371,5 @@ t.test('printerOf prints the remaining resources, such as quotas, role bindings 
 
 t.test('labels whose value is not a string are ignored', async (t) => {
   const labels = { 'node-role.kubernetes.io/x': { toString: 1 }, 'node-role.kubernetes.io/y': '' };
-  t.match(cellsOf('', 'nodes', { metadata: { labels } }), { Roles: 'y' });
+  t.has(cellsOf('', 'nodes', { metadata: { labels } }), { Roles: 'y' });
 });

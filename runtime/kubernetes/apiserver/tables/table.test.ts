@@ -8,7 +8,7 @@ const pod = { kind: 'Pod', apiVersion: 'v1', metadata: { name: 'a' }, status: { 
 
 t.test('makeTable gives a row for each object, with the requested part of the object', async (t) => {
   const table = makeTable(pods, [pod], { resourceVersion: '7' }, options);
-  t.match(table, { kind: 'Table', apiVersion: 'meta.k8s.io/v1', metadata: { resourceVersion: '7' } });
+  t.has(table, { kind: 'Table', apiVersion: 'meta.k8s.io/v1', metadata: { resourceVersion: '7' } });
   t.equal(table.columnDefinitions?.length, 9);
   t.same(table.rows[0]?.object, {
     kind: 'PartialObjectMetadata',

@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import t, { type Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
+import { fc } from '../../../testing/fast-check.ts';
 import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
@@ -127,7 +127,7 @@ t.test('openInformer reports existing objects to a late listener, without unused
   const whole = openInformer({ ...common, of, signal: stop.signal });
   const partial = openInformer({ ...common, of: { ...of, metadataOnly: true }, signal: stop.signal });
   await Promise.all([whole.synced, partial.synced]);
-  t.match(whole.lister.get('d', 'a'), {
+  t.has(whole.lister.get('d', 'a'), {
     kind: 'ConfigMap',
     data: { value: '1' },
     metadata: { labels: { x: 'y' } },

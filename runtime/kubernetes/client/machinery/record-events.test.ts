@@ -21,7 +21,7 @@ t.test('eventRecorder counts repeated events, and limits the events of an object
     const all = await events();
     return all[0]?.count === 2 && all;
   });
-  t.match(counted, { involvedObject: { uid: 'u' }, source: { component: 'test' }, message: 'once' });
+  t.has(counted, { involvedObject: { uid: 'u' }, source: { component: 'test' }, message: 'once' });
   await client.removeAll({ ...resources.events, namespace: 'd' });
   record(about, event);
   await until('a deleted event is written again', async () => (await events()).length === 1);

@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { fakeClock, settle } from '../../../testing/fake-clock.ts';
+import { fc } from '../../../testing/fast-check.ts';
 import { retryDelays } from './retry-delays.ts';
 import { openWorkQueue } from './work-queue.ts';
 

@@ -66,11 +66,11 @@ t.test(
     t.same(others, []);
     const ill = (write as { readonly object: ApiObject }).object;
     t.match(listAt(ill, 'status', 'conditions'), [
-      { type: 'Available', ...verdict, lastTransitionTime: 'first' },
+      { type: /^Available$/, ...verdict, lastTransitionTime: 'first' },
     ]);
     t.same(planAvailability({ apiService: ill, verdict, now: 'later' }), []);
     const other = { ...verdict, message: 'b' };
-    t.match(planAvailability({ apiService: ill, verdict: other, now: 'later' }), [
+    t.has(planAvailability({ apiService: ill, verdict: other, now: 'later' }), [
       {
         subresource: 'status',
         object: { status: { conditions: [{ message: 'b', lastTransitionTime: 'first' }] } },
@@ -124,7 +124,7 @@ t.test('startControllers creates and checks APIServices, and publishes CAs for t
   );
   const find = (name: string) => client.find({ ...resources.apiServices, namespace: '', name });
   const core = await until('the core group has an APIService', () => find('v1.'));
-  t.match(core, { status: { conditions: [{ type: 'Available', status: 'True', reason: 'Local' }] } });
+  t.has(core, { status: { conditions: [{ type: 'Available', status: 'True', reason: 'Local' }] } });
   const ref = { ...resources.apiServices, namespace: '', name: 'v2.autoscaling' };
   const autoscaling = await until('autoscaling/v2 has an APIService', () => client.find(ref));
   await client.remove(ref);

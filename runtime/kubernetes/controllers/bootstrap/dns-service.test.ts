@@ -8,5 +8,5 @@ t.test('every cluster has the Service kube-dns', async (t) => {
   runControllers(t, cluster);
   const ref = { ...resources.services, namespace: 'kube-system', name: 'kube-dns' };
   const service = await until('the service exists', () => cluster.client.find(ref), 20);
-  t.match(service, { spec: { clusterIP: '10.96.0.10', ports: [{ protocol: 'UDP' }, { protocol: 'TCP' }] } });
+  t.has(service, { spec: { clusterIP: '10.96.0.10', ports: [{ protocol: 'UDP' }, { protocol: 'TCP' }] } });
 });

@@ -22,9 +22,9 @@ t.test('planKubernetesService creates missing objects, with distinct IPs of one 
     ['create', 'create', 'create'],
   );
   const [service, endpoints, slice] = objectsOf(writes);
-  t.match(service, { spec: { clusterIP: '10.96.0.1', ports: [{ targetPort: 6443 }] } });
-  t.match(endpoints, { subsets: [{ addresses: [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }] }] });
-  t.match(slice, {
+  t.has(service, { spec: { clusterIP: '10.96.0.1', ports: [{ targetPort: 6443 }] } });
+  t.has(endpoints, { subsets: [{ addresses: [{ ip: '192.0.2.1' }, { ip: '192.0.2.2' }] }] });
+  t.has(slice, {
     addressType: 'IPv4',
     endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }],
   });
@@ -47,7 +47,7 @@ t.test('planKubernetesService updates only the objects that differ, and keeps ad
     writes.map(({ kind }) => kind),
     ['update', 'update'],
   );
-  t.match(objectsOf(writes)[1], {
+  t.has(objectsOf(writes)[1], {
     metadata: { labels: { own: 'yes' } },
     endpoints: [{ addresses: ['192.0.2.1'] }],
   });

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { planAggregation } from './aggregate.ts';
 
@@ -37,5 +38,5 @@ t.test('planAggregation collects each rule once, ordered by selector and role na
 t.test('planAggregation ignores ordinary roles, and removes all rules if no role is selected', async (t) => {
   t.same(planAggregation({ role: others[0] as ApiObject, all: others }), []);
   t.same(planAggregation({ role: null, all: others }), []);
-  t.match(planAggregation({ role: view, all: [view] }), [{ patch: { body: { rules: [] } } }]);
+  t.match(planAggregation({ role: view, all: [view] }), [{ patch: { body: { rules: empty } } }]);
 });

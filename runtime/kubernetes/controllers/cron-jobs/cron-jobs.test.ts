@@ -113,7 +113,7 @@ t.test('a cron job starts a job in the cluster, and lists it as active', async (
     return active.length > 0 ? active : null;
   });
   const job = await client.get({ ...resources.jobs, namespace: 'd', name: status[0]?.name ?? '' });
-  t.match(job.metadata.ownerReferences, [{ kind: 'CronJob', name: 'n', controller: true }]);
+  t.has(job.metadata.ownerReferences, [{ kind: 'CronJob', name: 'n', controller: true }]);
 });
 
 t.test('a daily cron job starts when the clock is set past its time', async (t) => {

@@ -69,8 +69,8 @@ t.test('a Deployment creates its pods, and replaces them within the limits of it
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 1 } };
   await client.create(resources.deployments, deployment(4, { strategy }));
   const first = await rolledOut(client, 'web:1', 4);
-  t.match(first.metadata.annotations, { 'deployment.kubernetes.io/revision': '1' });
-  t.match(first.status, {
+  t.has(first.metadata.annotations, { 'deployment.kubernetes.io/revision': '1' });
+  t.has(first.status, {
     replicas: 4,
     readyReplicas: 4,
     conditions: [
@@ -90,11 +90,11 @@ t.test('a Deployment creates its pods, and replaces them within the limits of it
   // `kubectl rollout undo` writes the template of the old ReplicaSet.
   await client.patch(ref, { kind: 'strategic', body: withImage('web:1') });
   const undone = await rolledOut(client, 'web:1', 4);
-  t.match(undone.metadata.annotations, { 'deployment.kubernetes.io/revision': '3' });
+  t.has(undone.metadata.annotations, { 'deployment.kubernetes.io/revision': '3' });
   const sets = await client.list({ ...resources.replicaSets, namespace: 'd' });
   t.equal(sets.items.length, 2, 'the old ReplicaSet is used again');
   const current = sets.items.find((set) => numberAt(set, 'spec', 'replicas') === 4);
-  t.match(current?.metadata.annotations, {
+  t.has(current?.metadata.annotations, {
     'deployment.kubernetes.io/revision': '3',
     'deployment.kubernetes.io/revision-history': '1',
   });

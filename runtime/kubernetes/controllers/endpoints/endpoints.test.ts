@@ -53,7 +53,7 @@ t.test('a Service gets the EndpointSlices and Endpoints of its pods', async (t) 
   });
   const port = (one: EndpointSlice) => [one.ports?.[0]?.port, one.endpoints[0]?.addresses[0]].join();
   t.same(found.map(port).sort(), ['8080,10.42.0.1', '9090,10.42.0.2']);
-  t.match(found[0], {
+  t.has(found[0], {
     metadata: {
       labels: { 'kubernetes.io/service-name': 'web' },
       ownerReferences: [{ kind: 'Service', name: 'web' }],
@@ -70,7 +70,7 @@ t.test('a Service gets the EndpointSlices and Endpoints of its pods', async (t) 
   const terminating = await until('the deleted pod is marked as terminating', async () =>
     (await slices()).flatMap(({ endpoints: all = [] }) => all).find((one) => one.conditions?.terminating),
   );
-  t.match(terminating, {
+  t.has(terminating, {
     addresses: ['10.42.0.1'],
     conditions: { ready: false, serving: true, terminating: true },
   });
@@ -95,7 +95,7 @@ t.test('a Service gets the EndpointSlices and Endpoints of its pods', async (t) 
     const all = await slices();
     return all.length === 1 && all;
   });
-  t.match(copy, {
+  t.has(copy, {
     endpoints: [{ addresses: ['192.0.2.9'], conditions: { ready: true } }],
     ports: [{ port: 1 }],
   });

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import type { Write } from '../../client/writes.ts';
@@ -116,7 +117,7 @@ t.test('planSlices describes each endpoint', async (t) => {
   ] as const)
     t.same(endpoint(of, one)?.conditions, expected, name);
   const named = pod(1, { spec: { hostname: 'h', subdomain: 'web' } });
-  t.match(endpoint(service({ trafficDistribution: 'PreferClose' }), named), {
+  t.has(endpoint(service({ trafficDistribution: 'PreferClose' }), named), {
     addresses: ['10.42.0.1'],
     hostname: 'h',
     nodeName: 'n',
@@ -129,13 +130,13 @@ t.test('planSlices describes each endpoint', async (t) => {
     ['IPv6', 'IPv4'],
   );
   const headless = apply(plan(service({ clusterIP: 'None', ports: [] }), [pod(1)]))[0];
-  t.match(headless, { ports: [], metadata: { labels: { 'service.kubernetes.io/headless': '' } } });
+  t.match(headless, { ports: empty, metadata: { labels: { 'service.kubernetes.io/headless': '' } } });
 });
 
 t.test('planEndpoints separates ready addresses from others', async (t) => {
   const found = [pod(1), pod(2, { isReady: false }), pod(3, { isDeleted: true })];
   const [write] = planEndpoints({ service: service(), pods: found, endpoints: null });
-  t.match(write, {
+  t.has(write, {
     kind: 'create',
     object: {
       subsets: [
@@ -154,5 +155,5 @@ t.test('planEndpoints separates ready addresses from others', async (t) => {
   t.match(truncated, { kind: 'update', object: { metadata: { annotations } } });
   const headless = service({ clusterIP: 'None', ports: [] });
   const [bare] = planEndpoints({ service: headless, pods: [pod(1)], endpoints: null });
-  t.match(bare, { object: { subsets: [{ addresses: [{ ip: '10.42.0.1' }] }] } });
+  t.has(bare, { object: { subsets: [{ addresses: [{ ip: '10.42.0.1' }] }] } });
 });

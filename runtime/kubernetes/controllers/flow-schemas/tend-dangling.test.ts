@@ -23,7 +23,7 @@ t.test(
       return write?.kind === 'update' ? listAt(write.object, 'status', 'conditions') : null;
     };
     const found = conditionOf(schemaWith(), true);
-    t.match(found, [{ type: 'Dangling', status: 'False', reason: 'Found', lastTransitionTime: now }]);
+    t.match(found, [{ type: 'Dangling', status: 'False', reason: /^Found$/, lastTransitionTime: now }]);
     t.equal(conditionOf(schemaWith(found as object[]), true), null);
     const missing = conditionOf(schemaWith(found as object[]), false);
     t.match(missing, [

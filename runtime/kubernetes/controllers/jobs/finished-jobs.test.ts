@@ -18,7 +18,7 @@ t.test('planJobRemoval deletes a succeeded or failed job after its time to live'
   for (const type of ['Complete', 'Failed']) {
     t.equal(removalDueIn(job(10, type), finishedMilliseconds + 4000), 6000);
     t.same(planJobRemoval(job(10, type), finishedMilliseconds + 9999), []);
-    t.match(planJobRemoval(job(10, type), finishedMilliseconds + 10_000), [
+    t.has(planJobRemoval(job(10, type), finishedMilliseconds + 10_000), [
       { kind: 'remove', options: { uid: 'u', resourceVersion: '3', propagation: 'Foreground' } },
     ]);
   }

@@ -78,7 +78,7 @@ t.test('a job runs its pods in parallel until enough have succeeded', async (t) 
   });
   t.match(status, { succeeded: 3 });
   t.notOk(status.active);
-  t.match(status.conditions, [
+  t.has(status.conditions, [
     { type: 'SuccessCriteriaMet', status: 'True', reason: 'CompletionsReached' },
     { type: 'Complete', status: 'True' },
   ]);
@@ -111,7 +111,7 @@ t.test(
     });
     t.equal(indexOf(again), 1);
     await until('the failure is counted', async () => (await statusOf(client, 'b')).failed === 1);
-    t.match(await statusOf(client, 'b'), { completedIndexes: '0', succeeded: 1 });
+    t.has(await statusOf(client, 'b'), { completedIndexes: '0', succeeded: 1 });
     await end(client, again, 1);
     const status = await until('the job has failed', async () => {
       const found = await statusOf(client, 'b');

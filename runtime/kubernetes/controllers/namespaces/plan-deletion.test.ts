@@ -57,8 +57,8 @@ t.test('planNamespaceDeletion retries a failed deletion and reports the error', 
   t.equal(removal?.kind, 'removeAll');
   t.match((told as { object: ApiObject }).object.status, {
     conditions: [
-      {},
-      {},
+      Object,
+      Object,
       { status: 'True', message: 'Failed to delete all resource types, 1 remaining: pods is forbidden' },
     ],
   });
@@ -68,7 +68,9 @@ t.test('planNamespaceDeletion retries a failed deletion and reports the error', 
 t.test('planNamespaceDeletion reports success first, and then removes the finalizer', async (t) => {
   const [told] = planNamespaceDeletion({ namespace, contents: [], stale: [], now });
   const { object } = told as { object: ApiObject };
-  t.match(object.status, { conditions: [{}, {}, {}, { status: 'False', reason: 'ContentRemoved' }, {}] });
+  t.match(object.status, {
+    conditions: [Object, Object, Object, { status: 'False', reason: 'ContentRemoved' }, Object],
+  });
   t.match(planNamespaceDeletion({ namespace: object, contents: [], stale: [], now }), [
     { kind: 'finalize', object: { spec: { finalizers: ['example.com/own'] } } },
   ]);

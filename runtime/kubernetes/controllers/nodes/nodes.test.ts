@@ -1,5 +1,6 @@
 import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
+import { empty } from '../../../testing/empty.ts';
 import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
@@ -43,14 +44,14 @@ const member = { id: 'id-1', isOnline: true };
 t.test('newNode returns the Node object of a machine, tainted if the machine is not ready', async (t) => {
   t.match(newNode(observation, now), {
     metadata: { labels: { 'kubernetes.io/arch': 'arm64', 'topology.kubernetes.io/zone': 'shed' } },
-    spec: {},
+    spec: empty,
     status: {
       addresses: [
-        { type: 'InternalIP', address: '192.0.2.1' },
+        { type: 'InternalIP', address: /^192\.0\.2\.1$/ },
         { type: 'Hostname', address: 'pi-1' },
       ],
-      capacity: { cpu: '4', memory: '4194304Ki', 'ephemeral-storage': '33554432Ki', pods: '110' },
-      nodeInfo: { kernelVersion: '6.12', operatingSystem: 'linux' },
+      capacity: { cpu: /^4$/, memory: '4194304Ki', 'ephemeral-storage': '33554432Ki', pods: /^110$/ },
+      nodeInfo: { kernelVersion: /^6\.12$/, operatingSystem: 'linux' },
     },
   });
   t.match(newNode(unready, now), { spec: { taints: [{ effect: 'NoSchedule' }] } });
@@ -66,7 +67,7 @@ t.test('planOwnNode writes changes at once, and an unchanged status every five m
   t.same(others, []);
   const conditions = listAt(changed, 'patch', 'body', 'status', 'conditions');
   t.match(conditions, [
-    { type: 'Ready', status: 'False', lastTransitionTime: 'later' },
+    { type: /^Ready$/, status: 'False', lastTransitionTime: 'later' },
     { type: 'MemoryPressure', status: 'False', lastTransitionTime: now, lastHeartbeatTime: 'later' },
   ]);
   t.match(plan({ ...observation, failureDomain: 'barn' }, nowMilliseconds), [
@@ -233,7 +234,7 @@ t.test('a node applies changes of its settings and devices, and keeps the change
   const first = await report({
     marks: { labels: { room: 'a', old: 'x' }, taints: ['start', 'old'].map(taint) },
   });
-  t.match(first, { metadata: { labels: { room: 'a' } }, spec: { taints: ['start', 'old'].map(taint) } });
+  t.match(first, { metadata: { labels: { room: /^a$/ } }, spec: { taints: ['start', 'old'].map(taint) } });
   await client.patch(place, { kind: 'merge', body: { spec: { taints: ['old', 'admin'].map(taint) } } });
   const status = { capacity: { 'example.com/dongle': '4', 'hugepages-2Mi': '2Mi' } };
   await client.patch({ ...place, subresource: 'status' }, { kind: 'merge', body: { status } });

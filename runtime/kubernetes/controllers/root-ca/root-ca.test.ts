@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { planDefaultAccount } from '../service-accounts/default-accounts.ts';
 import { planRootCa } from './root-ca.ts';
@@ -20,9 +21,7 @@ const described = { 'kubernetes.io/description': 'whatever it says' };
 t.test('planRootCa creates or repairs the ConfigMap, but only in an active namespace', async (t) => {
   const plan = (found: ApiObject | null, phase = 'Active') =>
     planRootCa({ namespace: namespace(phase), configMap: found, certificate: 'CA' });
-  t.match(plan(null), [
-    { kind: 'create', object: { metadata: { namespace: 'd' }, data: { 'ca.crt': 'CA' } } },
-  ]);
+  t.has(plan(null), [{ kind: 'create', object: { metadata: { namespace: 'd' }, data: { 'ca.crt': 'CA' } } }]);
   t.same(plan(null, 'Terminating'), []);
   t.same(plan(configMap({ 'ca.crt': 'CA' }, described)), []);
   for (const found of [
@@ -31,14 +30,14 @@ t.test('planRootCa creates or repairs the ConfigMap, but only in an active names
     configMap({ 'ca.crt': 'CA' }, {}),
   ]) {
     const [write] = plan(found);
-    t.match(write, { kind: 'update', object: { metadata: { annotations: {} } } });
+    t.match(write, { kind: 'update', object: { metadata: { annotations: empty } } });
     t.same((write as { object: ApiObject }).object.data, { 'ca.crt': 'CA' });
   }
   t.same(planRootCa({ namespace: null, configMap: null, certificate: 'CA' }), []);
 });
 
 t.test('planDefaultAccount creates a missing account, but only in an active namespace', async (t) => {
-  t.match(planDefaultAccount({ namespace: namespace('Active'), hasDefault: false }), [
+  t.has(planDefaultAccount({ namespace: namespace('Active'), hasDefault: false }), [
     { kind: 'create', object: { metadata: { name: 'default', namespace: 'd' } } },
   ]);
   t.same(planDefaultAccount({ namespace: namespace('Active'), hasDefault: true }), []);

@@ -47,7 +47,7 @@ t.test('planTokenSecret deletes the Secret of an account that was deleted or rep
   const secret = secretOf({ [nameKey]: 'a', [uidKey]: 'uid-before' });
   for (const found of [null, account]) {
     const plan = planTokenSecret({ secret, account: found, certificate: '', tokens });
-    t.match(plan, [{ kind: 'remove', options: { uid: 'u' } }]);
+    t.has(plan, [{ kind: 'remove', options: { uid: 'u' } }]);
   }
 });
 

@@ -68,7 +68,7 @@ t.test('a StatefulSet creates, updates and deletes its pods one after the other'
   }
   await until('all pods are counted', async () => (await status()).readyReplicas === 3);
   const [first] = await pods();
-  t.match(first, {
+  t.has(first, {
     metadata: {
       labels: { 'statefulset.kubernetes.io/pod-name': 'db-0', 'apps.kubernetes.io/pod-index': '0' },
     },

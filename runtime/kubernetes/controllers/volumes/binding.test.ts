@@ -138,7 +138,7 @@ t.test('a pod gets claims for its ephemeral volumes, which are deleted with the 
     spec: { containers: [{ name: 'c', image: 'i' }], volumes: [volume('scratch'), volume('taken')] },
   } as ApiObject);
   const made = await until('the claim exists', () => client.find(claimOf('p-scratch')));
-  t.match(made, { metadata: { labels: { of: 'p' }, ownerReferences: [{ kind: 'Pod', name: 'p' }] } });
+  t.has(made, { metadata: { labels: { of: 'p' }, ownerReferences: [{ kind: 'Pod', name: 'p' }] } });
   const event = await until('an event explains the conflict', async () => {
     const { items } = await client.list({ ...resources.events, namespace: 'd' });
     return items.find(({ reason }) => reason === 'FailedBinding');
@@ -179,7 +179,7 @@ t.test(
       return planBinding({ claim, volumes, storageClass: { ...localClass, provisioner }, node });
     };
     t.same(plan(noProvisioner, null), []);
-    t.match(plan(noProvisioner, 'b'), [
+    t.has(plan(noProvisioner, 'b'), [
       { object: { metadata: { name: 'b' }, spec: { claimRef: { uid: 'u' } } } },
     ]);
     t.same(plan(noProvisioner, 'c'), []);

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { claimsOf, planClaim, planVolume } from './plan-protection.ts';
 
@@ -78,7 +79,7 @@ t.test('planVolume keeps the finalizer while the volume is bound, and adds a mis
   const deleted = { deletionTimestamp, finalizers: ['kubernetes.io/pv-protection'] };
   t.same(planVolume(volume('Bound', deleted)), []);
   t.match(planVolume(volume('Available', deleted)), [
-    { kind: 'update', object: { metadata: { finalizers: [] } } },
+    { kind: 'update', object: { metadata: { finalizers: empty } } },
   ]);
   t.match(planVolume(volume('Pending', {})), [
     { object: { metadata: { finalizers: ['kubernetes.io/pv-protection'] } } },

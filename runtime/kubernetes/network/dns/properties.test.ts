@@ -1,8 +1,8 @@
 /** Seeded property tests of the DNS parsers. `dns-packet` is the independent reader and writer. */
 import assert from 'node:assert/strict';
 import { type Answer, decode, encode } from 'dns-packet';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { answerFrom } from './answer-questions.ts';
 import type { ClusterNames } from './cluster-names.ts';
 import { agedCopy, findTimes } from './time-to-live.ts';
@@ -51,7 +51,7 @@ t.test('a valid question gets a readable answer that repeats it, and fits', asyn
     assert.deepEqual([answered.id, answered.questions], [asked.id, asked.questions]);
     assert.ok(isTcp || bytes.length <= 512);
   });
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 2_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 2_000 }));
 });
 
 t.test('a damaged or overlong question gets a small answer, which is never answered itself', async (t) => {
@@ -63,7 +63,7 @@ t.test('a damaged or overlong question gets a small answer, which is never answe
     const bytes = await answer(message, false);
     return bytes === null || (bytes.length <= 1232 && (await answer(bytes, false)) === null);
   });
-  await t.resolves(fc.assert(property, { seed: 2, numRuns: 5_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 5_000 }));
 });
 
 t.test('agedCopy changes only the TTLs', async (t) => {
@@ -72,7 +72,7 @@ t.test('agedCopy changes only the TTLs', async (t) => {
     const aged = responseOf(all.map((record) => ({ ...record, ttl: Math.max(0, record.ttl - seconds) })));
     return agedCopy(message, findTimes(message) ?? [], 0, seconds).equals(aged);
   });
-  t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 1_000 }));
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('a damaged answer of another server causes no error', async (t) => {
@@ -82,5 +82,5 @@ t.test('a damaged answer of another server causes no error', async (t) => {
     const bytes = await answerFrom(cluster, { ask: async () => message })(alias, false);
     assert.ok(bytes !== null && bytes.length <= 512);
   });
-  await t.resolves(fc.assert(property, { seed: 4, numRuns: 2_000 }));
+  await t.resolves(fc.assert(property, { numRuns: 2_000 }));
 });

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../testing/fast-check.ts';
 import { HtmlLinks, proxiedLink } from './proxied-links.ts';
 
 const prefix = '/api/v1/namespaces/d/pods/web:80/proxy';

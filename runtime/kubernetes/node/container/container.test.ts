@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { Container, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { environmentOf, type PodSources } from './environment.ts';
 import { hugePageLimits, resourcesOf } from './resources.ts';
@@ -82,8 +83,8 @@ t.test('environmentOf reads objects, fields and earlier variables', async (t) =>
     NODE: 'n1',
     ADDRESSES: '10.42.0.2,fd42::2',
     TIER: 'a "b"',
-    CPUS: '2',
-    MEGABYTES: '2048',
+    CPUS: /^2$/,
+    MEGABYTES: /^2048$/,
   });
   t.notOk('OPTIONAL' in environment({ env }));
   t.notOk('SET_a=b' in environment({ envFrom }));
@@ -138,7 +139,7 @@ t.test('securityOf hides parts of /proc from containers, unless they are privile
     namespaceOptions: { network: 0, pid: 1 },
   });
   t.ok(of({}).maskedPaths.includes('/proc/kcore'));
-  t.match(of({ securityContext: { privileged: true } }), { maskedPaths: [], seccomp: { profileType: 1 } });
+  t.match(of({ securityContext: { privileged: true } }), { maskedPaths: empty, seccomp: { profileType: 1 } });
   const ofPod = { securityContext: { runAsUser: 5, fsGroup: 7, runAsNonRoot: true } };
   t.match(of({}, ofPod), { runAsUser: { value: 5 }, supplementalGroups: [7] });
   t.match(of({ securityContext: { runAsUser: 6, capabilities: { add: ['CAP_NET_ADMIN'] } } }, ofPod), {

@@ -31,7 +31,7 @@ t.test('containers behind an init container wait, even after the pod has failed'
   exit(pod, 'one', 1);
   t.match(pod.status, {
     phase: 'Failed',
-    initContainerStatuses: [{}, initializing],
+    initContainerStatuses: [Object, initializing],
     containerStatuses: [initializing],
   });
 });

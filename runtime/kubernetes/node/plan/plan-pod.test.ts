@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { SimulatedPod } from '../testing/simulated-pod.ts';
 import { phaseOf } from './phase.ts';
@@ -16,7 +17,7 @@ t.test('a pod starts its containers, and a deleted pod ends them and disappears'
   const pod = makePod({ containers: [container('web'), container('log')] });
   t.equal(pod.settle(), null);
   t.same(pod.history, ['sandbox 0', 'start web', 'start log']);
-  t.match(pod.status, {
+  t.has(pod.status, {
     phase: 'Running',
     podIP: '10.42.0.2',
     containerStatuses: [{ ready: true }, { ready: true }],
@@ -173,7 +174,7 @@ t.test('an evicted pod gets the phase Failed, but only after it has stopped', as
     containerStatuses: [{ state: { terminated: { exitCode: 0 } } }],
   });
   t.ok(pod.status.conditions?.some(({ type, status }) => type === 'DisruptionTarget' && status === 'True'));
-  t.match(pod.seen, { hasVolumes: false, containers: [] }, 'the disk space of the pod is free');
+  t.match(pod.seen, { hasVolumes: false, containers: empty }, 'the disk space of the pod is free');
 });
 
 t.test('if a sandbox cannot start, the next try follows after a pause', async (t) => {

@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import { type NewChannelIndex, readIndex } from './channel-index.ts';
 import { chooseUpdate, isInShare } from './choose-update.ts';
 import { readFirstRoot, readNextRoot } from './root-document.ts';
@@ -29,7 +30,7 @@ const index = (change: Partial<NewChannelIndex> = {}): SignedDocument =>
 
 t.test('readIndex reads an index that an index key has signed', async (t) => {
   const read = readIndex(root, parseSignedDocument(JSON.stringify(index()), 'stable.json'), 'stable');
-  t.match(read, { number: 7, withdrawn: [], paused: false, versions: [{ share: 1 }, {}, {}] });
+  t.match(read, { number: 7, withdrawn: empty, paused: false, versions: [{ share: 1 }, Object, Object] });
 });
 
 t.test('readIndex refuses an index with a wrong signature, channel, path or format', async (t) => {

@@ -328,7 +328,7 @@ await t.test('kubectl describe, expose, run, label, patch, replace, delete and d
     /testing-label-value/,
   );
   await kubectl('patch', 'pod', 'e2e-pod', '-p', '{"metadata":{"annotations":{"x":"y"}}}', ...within);
-  t.match((await ask('GET', pod)).object.metadata.annotations, { x: 'y' });
+  t.has((await ask('GET', pod)).object.metadata.annotations, { x: 'y' });
   const image = '{"spec":{"containers":[{"name":"e2e-pod","image":"registry.example/busybox:1"}]}}';
   const dry = await kubectl('patch', 'pod', 'e2e-pod', '-p', image, '--dry-run=server', ...within);
   t.match(dry, { code: 0, out: /patched/ });

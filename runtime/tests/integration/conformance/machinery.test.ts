@@ -358,13 +358,13 @@ await t.test('defaults of custom resources apply to requests and to stored objec
     'a stored object is returned with the new default of the field `a`',
     async () => (await ask('GET', `${one.place}/first`)).object.a === 'A',
   );
-  t.match((await make('second')).object, { a: 'A' });
+  t.has((await make('second')).object, { a: 'A' });
   t.equal((await change({}, { default: 'B' })).code, 200);
   await until(
     'a stored object is returned with the new default of the field `b`',
     async () => (await ask('GET', `${one.place}/second`)).object.b === 'B',
   );
-  t.match((await ask('GET', `${one.place}/second`)).object, { a: 'A', b: 'B' });
+  t.has((await ask('GET', `${one.place}/second`)).object, { a: 'A', b: 'B' });
   t.equal((await ask('GET', `${one.place}/first`)).object.a, undefined);
 });
 
@@ -457,7 +457,7 @@ await t.test('namespaces can be changed, and are deleted with their content', as
     object: { metadata: { labels: { testLabel: 'testValue' } } },
   });
   const status = await ask('GET', `${path}/status`);
-  t.match(status.object, { status: { phase: 'Active' } });
+  t.has(status.object, { status: { phase: 'Active' } });
   const condition = {
     type: 'StatusPatch',
     status: 'True',

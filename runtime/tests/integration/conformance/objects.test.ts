@@ -340,7 +340,7 @@ await t.test(
     await remove('c', 'Foreground');
     await untilGone('c');
     t.equal((await ask('GET', `${place}/c-1`)).code, 404, 'the dependent was deleted before its owner');
-    t.match((await ask('GET', `${place}/cd`)).object.metadata, {
+    t.has((await ask('GET', `${place}/cd`)).object.metadata, {
       ownerReferences: [{ name: 'd' }],
       deletionTimestamp: undefined,
     });

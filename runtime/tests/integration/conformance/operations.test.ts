@@ -3,6 +3,7 @@
  * conformance tests do ("API operations" and lifecycles).
  */
 import t, { type Test } from 'tap';
+import { empty } from '../../../testing/empty.ts';
 import { until } from '../../../testing/until.ts';
 import { type Json, openCluster } from './testing/open-cluster.ts';
 import { type OperatedKind, operatedKinds } from './testing/operated-kinds.ts';
@@ -129,7 +130,7 @@ await t.test('certificate requests can be approved only through their approval s
   const condition = { type: 'Approved', status: 'True', reason: 'E2E', message: 'Set from an e2e test' };
   const status = { conditions: [condition] };
   t.match(await patch(`${all}/approved/status`, { status }), { code: 422 });
-  t.match((await ask('GET', `${all}/approved/approval`)).object, { kind: kind.kind, status: {} });
+  t.match((await ask('GET', `${all}/approved/approval`)).object, { kind: kind.kind, status: empty });
   const approval = { metadata: { annotations: { patchedapproval: 'true' } }, status };
   const approved = await patch(`${all}/approved/approval`, approval);
   t.match(approved, { code: 200, object: approval }, approved.text);

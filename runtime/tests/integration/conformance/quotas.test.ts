@@ -212,7 +212,7 @@ await t.test('quotas count and limit objects and resources, and the pods of a sc
   });
   await all(t, '0', '1', '1', '0');
   const name = `${place}/resourcequotas/best`;
-  t.match(await patch(name, { spec: { hard: { pods: '7' } } }), {
+  t.has(await patch(name, { spec: { hard: { pods: '7' } } }), {
     object: { spec: { hard: { pods: '7' } } },
   });
   await until(
@@ -223,7 +223,7 @@ await t.test('quotas count and limit objects and resources, and the pods of a sc
     status: { hard: { pods: '9' } },
     spec: { hard: { pods: '11' } },
   });
-  t.match(status.object, { spec: { hard: { pods: '7' } }, status: { hard: { pods: '9' } } });
+  t.has(status.object, { spec: { hard: { pods: '7' } }, status: { hard: { pods: '9' } } });
   await until(
     'the controller has corrected the status',
     async () => (await ask('GET', name)).object.status.hard.pods === '7',

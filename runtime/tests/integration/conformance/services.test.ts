@@ -118,7 +118,7 @@ await t.test('services get the fields of their type, and can change type, affini
     metadata: { annotations: { patchedstatus: 'true' } },
     status: { loadBalancer: { ingress } },
   });
-  t.match(
+  t.has(
     patched,
     {
       code: 200,

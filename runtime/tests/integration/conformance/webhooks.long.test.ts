@@ -574,7 +574,7 @@ await t.test('a webhook converts custom resources, even in lists with both store
   t.equal((await ask('POST', objects('v1'), { body: one })).code, 201);
   t.match(await ask('GET', `${objects('v2')}/one`), {
     code: 200,
-    object: { apiVersion: `${group}/v2`, host: 'localhost', port: '8080' },
+    object: { apiVersion: `${group}/v2`, host: 'localhost', port: /^8080$/ },
   });
   const stored = [
     { op: 'replace', path: '/spec/versions/0/storage', value: false },
@@ -587,7 +587,7 @@ await t.test('a webhook converts custom resources, even in lists with both store
   const two = { apiVersion: `${group}/v1`, kind, metadata: { name: 'two' }, hostPort: 'localhost:8080' };
   t.equal((await ask('POST', objects('v1'), { body: two })).code, 201);
   const { items } = (await ask('GET', objects('v2'))).object;
-  t.match(items, [
+  t.has(items, [
     { host: 'localhost', port: '8080' },
     { host: 'localhost', port: '8080' },
   ]);

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../generated-files.ts';
 import { Registry } from '../registry.ts';
 import { arbitraryObject } from '../testing/arbitrary-object.ts';
@@ -89,7 +89,7 @@ t.test('decodeObject returns an object or throws a CodecError for any bytes', as
     const empty = encodeAs(registry, type, {}, { apiVersion, kind });
     const around = fc.uint8Array({ maxLength: 200 }).map((bytes) => withMessage(empty, bytes));
     fc.assert(fc.property(around, decodable), { numRuns: 100 });
-    const whole = fc.sample(arbitraryObject(type, 4), { numRuns: 1, seed: 7 })[0]!;
+    const whole = fc.sample(arbitraryObject(type, 4), { numRuns: 1 })[0]!;
     const good = encodeObject(registry, { apiVersion, kind, ...whole });
     const changed = fc
       .array(fc.tuple(fc.nat(good.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 })
@@ -209,5 +209,5 @@ t.test('an object that is embedded as protobuf is decoded by the kind in its env
   const read = decodeObject(registry, withMessage(encodeAs(registry, event, {}), message), {
     expected: event,
   });
-  t.match(read.object, { kind: 'ConfigMap', apiVersion: 'v1', data: { a: 'b' } });
+  t.has(read.object, { kind: 'ConfigMap', apiVersion: 'v1', data: { a: 'b' } });
 });

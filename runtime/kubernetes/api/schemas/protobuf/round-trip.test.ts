@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { readGenerated, typesFile } from '../generated-files.ts';
 import { stringifyJson } from '../json-text.ts';
 import { Registry } from '../registry.ts';

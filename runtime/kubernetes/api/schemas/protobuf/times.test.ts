@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { formatDuration, formatTime, parseDuration, parseTime } from './times.ts';
 
 t.test('parseTime accepts the same RFC 3339 times as Go', async (t) => {

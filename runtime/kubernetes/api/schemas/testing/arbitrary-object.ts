@@ -3,7 +3,7 @@
  * and a field that is a pointer in Go may be null. Values of the types `bytes` and `strings` are never empty,
  * because Go treats empty ones as missing when it writes JSON.
  */
-import fc from 'fast-check';
+import { fc } from '../../../../testing/fast-check.ts';
 import { type JsonObject, type JsonValue, setOwn } from '../protobuf/json-value.ts';
 import type { ApiField, ApiType, FieldType, ScalarType } from '../registry.ts';
 import type { SpecialType } from '../types-file.ts';

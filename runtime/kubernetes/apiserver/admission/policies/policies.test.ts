@@ -94,8 +94,8 @@ t.test(
     t.equal(notes['p/n'], '5');
     t.match(JSON.parse(notes['validation.policy.admission.k8s.io/validation_failure'] ?? ''), [
       {
-        policy: 'p',
-        binding: 'b',
+        policy: /^p$/,
+        binding: /^b$/,
         expressionIndex: 0,
         message: 'failed expression: object.spec.replicas <= 3',
       },

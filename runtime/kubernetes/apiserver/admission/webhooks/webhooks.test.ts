@@ -60,8 +60,8 @@ t.test('a mutating webhook receives the whole request and changes the object', a
       kind: { group: '', version: 'v1', kind: 'Pod' },
       resource: { group: '', version: 'v1', resource: 'pods' },
       requestKind: { group: '', version: 'v1', kind: 'Pod' },
-      name: 'x',
-      namespace: 'd',
+      name: /^x$/,
+      namespace: /^d$/,
       operation: 'CREATE',
       userInfo: { username: 'jane', groups: ['system:authenticated'] },
       object: pod,
@@ -70,7 +70,7 @@ t.test('a mutating webhook receives the whole request and changes the object', a
       options: { kind: 'CreateOptions', apiVersion: 'meta.k8s.io/v1' },
     },
   });
-  t.match(
+  t.has(
     seen[1]?.request.object,
     { metadata: { labels: { a: 'b' } } },
     'the second webhook receives the object with the change of the first one',

@@ -62,7 +62,7 @@ t.test('the OpenAPI documents of custom resources are as complete as those of bu
     operationId: 'createStableExIoV1NamespacedKite',
     tags: ['stableExIo_v1'],
     requestBody: { content: { 'application/json': ref, 'application/yaml': ref }, required: true },
-    responses: { 200: {}, 201: {}, 202: {}, 401: {} },
+    responses: { 200: Object, 201: Object, 202: Object, 401: Object },
   });
   t.equal(many.get.parameters.length, 10);
   t.same(
@@ -91,7 +91,7 @@ t.test('the OpenAPI documents of custom resources are as complete as those of bu
   t.notMatch(text, /Deployment|AppsV1|protobuf/);
 
   const { template } = third.components.schemas['io.ex.stable.v1.Kite'].properties;
-  t.match(template, { required: ['kind', 'apiVersion'], properties: { metadata: {} } });
+  t.match(template, { required: ['kind', 'apiVersion'], properties: { metadata: Object } });
 
   const second = JSON.parse((await get('/openapi/v2')).toString());
   const patch = second.paths['/apis/stable.ex.io/v1/islands/{name}'].patch;

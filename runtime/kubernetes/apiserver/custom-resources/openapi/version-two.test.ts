@@ -42,7 +42,7 @@ t.test('withCustomResources converts schemas and paths to v2, and replaces no bu
     },
   });
   t.match(paths, {
-    '/api/': { get: {} },
+    '/api/': { get: Object },
     '/apis/example.io/v1/kites': {
       get: {
         parameters: [{ name: 'limit', in: 'query', type: 'integer' }],

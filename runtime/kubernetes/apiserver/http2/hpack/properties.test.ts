@@ -1,7 +1,7 @@
 /** Seeded property tests of the decoder. */
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { Http2Error } from '../frames.ts';
 import { HeaderDecoder } from './decoder.ts';
 import { encodeHeaders } from './encoder.ts';
@@ -22,7 +22,7 @@ t.test('HeaderDecoder reads what encodeHeaders has written', async (t) => {
       Object.entries(sent),
     );
   });
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 1_000 }));
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 1_000 }));
 });
 
 t.test('the table holds exactly the newest fields that fit', async (t) => {
@@ -38,7 +38,7 @@ t.test('the table holds exactly the newest fields that fit', async (t) => {
       else assert.throws(read, Http2Error);
     }
   });
-  t.doesNotThrow(() => fc.assert(property, { seed: 2, numRuns: 500 }));
+  t.doesNotThrow(() => fc.assert(property, { numRuns: 500 }));
 });
 
 t.test('any blocks yield fields within the limits, or a compression error', async (t) => {
@@ -63,6 +63,6 @@ t.test('any blocks yield fields within the limits, or a compression error', asyn
       outcomes.add(error.code);
     }
   });
-  fc.assert(property, { seed: 3, numRuns: 5_000 });
+  fc.assert(property, { numRuns: 5_000 });
   t.same([...outcomes].sort(), ['compression', 'decoded', 'too large']);
 });

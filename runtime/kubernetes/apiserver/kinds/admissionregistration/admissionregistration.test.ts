@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../../testing/empty.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { errorsOfNew, errorsOfStatus, patched, withDefaults } from '../testing/strategy-steps.ts';
 import { validatingAdmissionPolicies as policies } from './policies.ts';
@@ -226,8 +227,8 @@ t.test('policies get the defaults of the API, and their status is checked', asyn
     failurePolicy: 'Fail',
     matchConstraints: {
       matchPolicy: 'Equivalent',
-      namespaceSelector: {},
-      objectSelector: {},
+      namespaceSelector: empty,
+      objectSelector: empty,
       resourceRules: [{ scope: '*' }],
     },
   });

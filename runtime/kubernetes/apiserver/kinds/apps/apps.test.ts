@@ -48,7 +48,7 @@ t.test('deployments get the defaults of the API', async (t) => {
 });
 
 t.test('daemon sets get the defaults of the API', async (t) => {
-  t.match(created(daemonSets, daemonSet), {
+  t.has(created(daemonSets, daemonSet), {
     metadata: { annotations: { 'deprecated.daemonset.template.generation': '1' } },
     spec: {
       updateStrategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 1, maxSurge: 0 } },

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { created, errorsOfNew, errorsOfStatus, errorsOfUpdate, patched } from '../testing/strategy-steps.ts';
 import { cronJob, job } from '../testing/workloads.ts';
 import { cronJobs } from './cron-jobs.ts';
@@ -29,7 +29,7 @@ t.test('new jobs get labels, a selector and the defaults of the API', async (t) 
     suspend: false,
     manualSelector: false,
     podReplacementPolicy: 'TerminatingOrFailed',
-    selector: { matchLabels: { 'batch.kubernetes.io/controller-uid': 'u' } },
+    selector: { matchLabels: { 'batch.kubernetes.io/controller-uid': /^u$/ } },
     template: { metadata: { labels } },
   });
   const limited = created(

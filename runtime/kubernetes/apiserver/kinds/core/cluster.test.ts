@@ -8,7 +8,7 @@ const namespace = { kind: 'Namespace', apiVersion: 'v1', metadata: { name: 'a' }
 const node = { kind: 'Node', apiVersion: 'v1', metadata: { name: 'n' } };
 
 t.test('new namespaces get a label with their name, a finalizer and a phase', async (t) => {
-  t.match(created(namespaces, namespace), {
+  t.has(created(namespaces, namespace), {
     metadata: { labels: { 'kubernetes.io/metadata.name': 'a' } },
     spec: { finalizers: ['kubernetes'] },
     status: { phase: 'Active' },
@@ -65,7 +65,7 @@ t.test('a new node keeps its status, gets defaults, and loses unsupported fields
     spec: { podCIDR: '10.0.0.0/24' },
     status: { capacity: { cpu: '4' } },
   });
-  t.match(filled, { spec: { podCIDRs: ['10.0.0.0/24'] }, status: { allocatable: { cpu: '4' } } });
+  t.has(filled, { spec: { podCIDRs: ['10.0.0.0/24'] }, status: { allocatable: { cpu: '4' } } });
   const old = {
     spec: { configSource: {} },
     status: { config: {}, features: { supplementalGroupsPolicy: true } },

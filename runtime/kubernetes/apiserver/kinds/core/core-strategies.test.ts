@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { isSameJson, type JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import { arbitraryObject } from '../../../api/schemas/testing/arbitrary-object.ts';

@@ -64,7 +64,7 @@ t.test('a limit range fills in default from max, and defaultRequest from default
     limitRanges,
     range({ type: 'Container', max: { cpu: '2' }, min: { memory: '1Mi' }, default: { memory: '1Gi' } }),
   );
-  t.match((filled.spec as { limits: object[] }).limits[0], {
+  t.has((filled.spec as { limits: object[] }).limits[0], {
     default: { cpu: '2', memory: '1Gi' },
     defaultRequest: { cpu: '2', memory: '1Gi' },
   });

@@ -27,7 +27,7 @@ t.test('a pod can get a new image, a status and ephemeral containers, but no new
       /^Pod "a" is invalid: spec: Forbidden: pod updates may not change fields other than .*\n\+ \thostname: "h"\n$/,
   });
   const status = { phase: 'Running', podIP: '10.0.0.1', qosClass: null };
-  t.match(await update(merging({ status }), { subresource: 'status' }), {
+  t.has(await update(merging({ status }), { subresource: 'status' }), {
     status: { phase: 'Running', qosClass: 'BestEffort', podIPs: [{ ip: '10.0.0.1' }] },
   });
   const ephemeralContainers = [{ name: 'debug', image: 'busybox' }];
@@ -53,7 +53,11 @@ t.test('a new pod with ephemeral containers, or without containers, is refused',
   });
   await t.rejects(create({ ...pod, spec: {} }), {
     message: 'Pod "a" is invalid: spec.containers: Required value',
-    details: { kind: 'Pod', name: 'a', causes: [{ reason: 'FieldValueRequired', field: 'spec.containers' }] },
+    details: {
+      kind: 'Pod',
+      name: /^a$/,
+      causes: [{ reason: 'FieldValueRequired', field: 'spec.containers' }],
+    },
   });
 });
 
@@ -87,7 +91,7 @@ t.test('a change of the spec raises the generation of a replication controller',
     metadata,
     spec: { template },
   });
-  t.match(made, { metadata: { generation: 1 }, spec: { replicas: 1, selector: { app: 'a' } } });
+  t.has(made, { metadata: { generation: 1 }, spec: { replicas: 1, selector: { app: 'a' } } });
   t.equal((await update(merging({ metadata: { labels: { x: 'y' } } }))).metadata.generation, 1);
   t.equal((await update(merging({ spec: { replicas: 2 } }))).metadata.generation, 2);
 });
@@ -102,7 +106,7 @@ t.test('a node can be created with its status', async (t) => {
   const { kind, create } = await openKind(t, '', 'nodes', false, nodes);
   t.equal(kind.resource.namespaced, false);
   const node = { kind: 'Node', apiVersion: 'v1', metadata, status: { capacity: { cpu: '4' } } };
-  t.match(await create(node), { status: { allocatable: { cpu: '4' } } });
+  t.has(await create(node), { status: { allocatable: { cpu: '4' } } });
 });
 
 t.test("a pod's negative grace period is stored as 1", async (t) => {

@@ -113,7 +113,7 @@ const controller = (spec: object): object => ({
 t.test(
   'a replication controller gets defaults, and its labels and selector come from the labels of its template',
   async (t) => {
-    t.match(withDefaults(replicationControllers, controller({})), {
+    t.has(withDefaults(replicationControllers, controller({})), {
       metadata: { labels: { app: 'a' } },
       spec: { replicas: 1, selector: { app: 'a' }, template: { spec: { restartPolicy: 'Always' } } },
     });

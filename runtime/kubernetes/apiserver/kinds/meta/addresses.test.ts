@@ -1,6 +1,6 @@
 import { isIP } from 'node:net';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { describeErrors } from '../testing/strategy-steps.ts';
 import {
   checkAddress,

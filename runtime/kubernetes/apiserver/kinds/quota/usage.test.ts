@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { nanosOf } from '../../../api/quantities.ts';
 import type { Pod } from '../../../api/schemas/generated/types/api-core-v1.ts';
@@ -52,12 +52,12 @@ t.test('podUsage returns the largest amounts that a pod needs, by the names that
     'requests.memory': '2Gi',
   });
   const before = container('1', '10Mi');
-  t.match(podUsage(podOf({ containers, initContainers: [before] }), nowMilliseconds), {
+  t.has(podUsage(podOf({ containers, initContainers: [before] }), nowMilliseconds), {
     cpu: '1',
     memory: '2Gi',
   });
   const stays = container('1', '10Mi', { restartPolicy: 'Always' });
-  t.match(podUsage(podOf({ containers, initContainers: [stays, before] }), nowMilliseconds), {
+  t.has(podUsage(podOf({ containers, initContainers: [stays, before] }), nowMilliseconds), {
     cpu: '2',
     memory: '2058Mi',
   });
@@ -83,7 +83,7 @@ t.test(
       podOf(spec, { metadata: { name: 'p', deletionTimestamp, deletionGracePeriodSeconds: 30 } });
     t.same(podUsage(podOf(spec, { status: { phase: 'Failed' } }), nowMilliseconds), { 'count/pods': '1' });
     t.same(podUsage(deleted('2026-01-01T00:00:29Z'), nowMilliseconds), { 'count/pods': '1' });
-    t.match(podUsage(deleted('2026-01-01T00:00:31Z'), nowMilliseconds), { pods: '1' });
+    t.has(podUsage(deleted('2026-01-01T00:00:31Z'), nowMilliseconds), { pods: '1' });
   },
 );
 
@@ -124,17 +124,14 @@ t.test('usageOf counts every object, the node ports of services, and the storage
   t.same(usage('deployments', {}, 'apps'), { 'count/deployments.apps': '1' });
   t.same(usage('secrets', {}), { 'count/secrets': '1', secrets: '1' });
   const ports = [{ port: 80, nodePort: 30_000 }, { port: 81 }];
-  t.match(usage('services', { spec: { type: 'NodePort', ports } }), {
+  t.has(usage('services', { spec: { type: 'NodePort', ports } }), {
     services: '1',
     'services.nodeports': '2',
   });
-  t.match(
-    usage('services', { spec: { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false, ports } }),
-    {
-      'services.nodeports': '1',
-      'services.loadbalancers': '1',
-    },
-  );
+  t.has(usage('services', { spec: { type: 'LoadBalancer', allocateLoadBalancerNodePorts: false, ports } }), {
+    'services.nodeports': '1',
+    'services.loadbalancers': '1',
+  });
   const claim = { spec: { storageClassName: 'fast', resources: { requests: { storage: '1.5Gi' } } } };
   t.same(usage('persistentvolumeclaims', claim), {
     'count/persistentvolumeclaims': '1',

@@ -47,7 +47,7 @@ const clusterBinding = {
 t.test('bindings get the defaults of the API, and are checked', async (t) => {
   t.match(withDefaults(roleBindings, binding), {
     roleRef: { apiGroup: group },
-    subjects: [{ apiGroup: group }, { kind: 'ServiceAccount', name: 's' }],
+    subjects: [{ apiGroup: group }, { kind: 'ServiceAccount', name: /^s$/ }],
   });
   t.same(errorsOfNew(roleBindings, binding), []);
   t.same(errorsOfNew(clusterRoleBindings, clusterBinding), ['subjects[1].namespace: Required value']);

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap';
 import type { Change } from '../../../../datastore/state-machine/model.ts';
 import type { Store } from '../../../../datastore/store.ts';
 import { openSoloStore } from '../../../../datastore/testing/solo-store.ts';
+import { empty } from '../../../../testing/empty.ts';
 import { until } from '../../../../testing/until.ts';
 import { type ApiObject, decodeFromStore } from '../../../api/objects/object-bytes.ts';
 import { ObjectStore } from '../object-store.ts';
@@ -263,7 +264,7 @@ t.test('leases, maintenance, and watches of deletions work as in the underlying 
   const { id } = await store.grantLease(0, 60);
   t.same(await store.leases(), [id]);
   t.equal(await store.keepLeaseAlive(id), 60);
-  t.match(await store.lease(id, true), { id, keys: [] });
+  t.match(await store.lease(id, true), { id, keys: empty });
   await put(store, `${prefix}a`, 'x');
   t.same(await store.hash(0), await behind.hash(0));
   t.equal((await store.status()).revision, (await behind.status()).revision);

@@ -1,6 +1,6 @@
 import { createDecipheriv } from 'node:crypto';
-import fc from 'fast-check';
 import t from 'tap';
+import { fc } from '../../../../testing/fast-check.ts';
 import { isEncrypted, SealedValueError, ValueCipher } from './value-cipher.ts';
 
 const one = { id: '11111111', key: '11'.repeat(32) };

@@ -103,7 +103,7 @@ await test('Job should adopt matching orphans and release non-matching pods', as
   t.equal(all.length, 2);
   const name = nameOf(all[0]);
   await pods.update(name, ({ metadata }) => Object.assign(metadata, { ownerReferences: null }));
-  t.match(controllerOf(await pods.until(name, controllerOf)), { kind: 'Job', name: 'j', uid });
+  t.match(controllerOf(await pods.until(name, controllerOf)), { kind: 'Job', name: /^j$/, uid });
   await pods.update(name, ({ metadata }) => Object.assign(metadata, { labels: null }));
   await pods.until(name, (one) => controllerOf(one) === undefined);
 });

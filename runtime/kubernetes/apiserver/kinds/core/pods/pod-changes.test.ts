@@ -137,7 +137,7 @@ t.test(
     const bound = bindPod(pod(), binding({ kind: 'Node', name: 'n' }, { annotations: { by: 'me' } }), now);
     t.match(bound, {
       metadata: { annotations: { by: 'me' } },
-      spec: { nodeName: 'n' },
+      spec: { nodeName: /^n$/ },
       status: { conditions: [{ type: 'PodScheduled', status: 'True', lastTransitionTime: now }] },
     });
     const refused = 'Operation cannot be fulfilled on pods/binding "web": ';

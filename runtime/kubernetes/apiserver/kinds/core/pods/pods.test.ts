@@ -1,4 +1,5 @@
 import t from 'tap';
+import { empty } from '../../../../../testing/empty.ts';
 import {
   created,
   describeErrors,
@@ -95,7 +96,7 @@ t.test('every part of a pod gets its defaults', async (t) => {
       },
     ],
     volumes: [
-      { emptyDir: {} },
+      { emptyDir: empty },
       { secret: { defaultMode: 420 } },
       { projected: { defaultMode: 420, sources: [{ serviceAccountToken: { expirationSeconds: 3600 } }] } },
       { hostPath: { type: '' } },
@@ -159,7 +160,7 @@ t.test('AppArmor profiles are copied between annotations and fields', async (t) 
   const key = 'container.apparmor.security.beta.kubernetes.io/c';
   const securityContext = { appArmorProfile: { type: 'RuntimeDefault' } };
   t.match(created(pods, pod({ securityContext })).metadata, { annotations: { [key]: 'runtime/default' } });
-  t.match(created(pods, pod({}, { annotations: { [key]: 'localhost/p' } })).spec, {
+  t.has(created(pods, pod({}, { annotations: { [key]: 'localhost/p' } })).spec, {
     containers: [{ securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'p' } } }],
   });
 });
@@ -176,8 +177,8 @@ t.test('an update of the status keeps the QoS class and drops fields of features
 t.test('podIP and podIPs are filled in from each other, and podIP is kept if they differ', async (t) => {
   const filled = (status: object) => normalize(pods.setDefaults!(normalize({ ...pod(), status }))).status;
   t.same(filled({ podIP: '10.0.0.1' }), { podIP: '10.0.0.1', podIPs: [{ ip: '10.0.0.1' }] });
-  t.match(filled({ podIPs: [{ ip: '10.0.0.1' }] }), { podIP: '10.0.0.1' });
-  t.match(filled({ podIP: '10.0.0.2', podIPs: [{ ip: '10.0.0.1' }] }), { podIPs: [{ ip: '10.0.0.2' }] });
+  t.has(filled({ podIPs: [{ ip: '10.0.0.1' }] }), { podIP: '10.0.0.1' });
+  t.has(filled({ podIP: '10.0.0.2', podIPs: [{ ip: '10.0.0.1' }] }), { podIPs: [{ ip: '10.0.0.2' }] });
 });
 
 t.test('new pods cannot have ephemeral containers, or a node together with scheduling gates', async (t) => {

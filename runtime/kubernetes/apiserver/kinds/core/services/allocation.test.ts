@@ -1,6 +1,6 @@
-import fc from 'fast-check';
 import t from 'tap';
 import { type AddressRange, readAddressRange } from '../../../../../base/cluster-network.ts';
+import { fc } from '../../../../../testing/fast-check.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { ServiceSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
@@ -15,7 +15,7 @@ const halves = (): number => 0.5;
 
 t.test('allocateService allocates the addresses and ports that the type needs', async (t) => {
   const plain = allocateService(usual, service({ type: 'ClusterIP', ports: [{ port: 80 }] }), halves);
-  t.match(plain.spec, {
+  t.has(plain.spec, {
     clusterIP: '10.104.0.127',
     clusterIPs: ['10.104.0.127'],
     ipFamilies: ['IPv4'],

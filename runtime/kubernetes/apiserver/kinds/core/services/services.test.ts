@@ -193,7 +193,7 @@ const allocated = {
 
 t.test('an update that leaves out allocated values keeps them', async (t) => {
   const old = created(services, service(allocated));
-  t.match(specOf(updated(services, service({ type: 'NodePort' }), old)), {
+  t.has(specOf(updated(services, service({ type: 'NodePort' }), old)), {
     clusterIP: '10.96.0.1',
     clusterIPs: ['10.96.0.1'],
     ports: [{ nodePort: 30000 }],

@@ -1,0 +1,23 @@
+/** Counts the assertions in TAP (version 14): the test points that contain no other test points. */
+
+export interface Counts {
+  passed: number;
+  failed: number;
+  skipped: number;
+}
+
+export function countAssertions(output: string): Counts {
+  const counts = { passed: 0, failed: 0, skipped: 0 };
+  // Diagnostics can contain lines that look like test points.
+  const points = output.replace(/^( +)---\n[\s\S]*?^\1\.\.\.$/gm, '').matchAll(/^( *)(not )?ok\b(.*)$/gm);
+  let lastDepth = 0;
+  for (const [, indentation = '', not, description = ''] of points) {
+    // A parent follows its children.
+    const isParent = indentation.length < lastDepth;
+    lastDepth = indentation.length;
+    if (isParent) continue;
+    if (/ # (skip|todo)\b/i.test(description)) counts.skipped += 1;
+    else counts[not === undefined ? 'passed' : 'failed'] += 1;
+  }
+  return counts;
+}

@@ -1,0 +1,70 @@
+/**
+ * Decides which test files share a process, and which run beside each other. Clusters mostly wait, but must
+ * get a processor at once when they need it. Builds and simulations use the time that is left.
+ */
+import type { SourceFile } from '../sources.ts';
+import { isScenario } from './choose-files.ts';
+
+/** The files of one process. */
+export interface Job {
+  readonly files: readonly string[];
+  /** The increment for `nice`. With 5 more, a process gets a third of another's share. */
+  readonly niceness: number;
+}
+
+export interface Lane {
+  readonly jobs: readonly Job[];
+  /** The number of jobs that run at a time. */
+  readonly width: number;
+  /** Whether a lane that has finished may take jobs from this one. */
+  readonly takesHelp: boolean;
+}
+
+const kinds = {
+  failover: { niceness: 0, width: 1, takesHelp: false },
+  cluster: { niceness: 5, width: 2, takesHelp: true },
+  unit: { niceness: 5, width: 1, takesHelp: true },
+  scenario: { niceness: 5, width: 1, takesHelp: false },
+  computing: { niceness: 8, width: 1, takesHelp: true },
+} as const;
+
+/** Limits the memory of a process, and keeps jobs short enough to be spread over the lanes. */
+const maxFilesPerProcess = 25;
+/** Marks a file that depends on the state of its process, changes it, or starts slow programs. */
+const needsOwnProcess =
+  /\bprocess\.(?!execPath|getuid|pid)|globalThis|import\.meta\.(filename|url)|\bt\.(mock|plan|chdir|jobs)|node:(child_process|test|v8)|testing\/(open-node|lab|namespaces)\.ts/;
+
+export function planLanes(files: readonly SourceFile[]): Lane[] {
+  return Object.entries(kinds).map(([kind, { niceness, ...lane }]) => {
+    const own = files.filter(({ path }) => kindOf(path) === kind);
+    const groups =
+      kind === 'unit' || kind === 'computing' ? groupByFolder(own) : own.map(({ path }) => [path]);
+    return { ...lane, jobs: groups.map((group) => ({ files: group, niceness })) };
+  });
+}
+
+/** A long test has the machine to itself. */
+export function planLongLanes(files: readonly SourceFile[]): Lane[] {
+  return [{ jobs: files.map(({ path }) => ({ files: [path], niceness: 0 })), width: 1, takesHelp: false }];
+}
+
+function kindOf(path: string): keyof typeof kinds {
+  if (isScenario(path)) return 'scenario';
+  if (/failover|\/process-faults\/|\/integration\/(roles|slow-machines|upgrade|api-serving)\./.test(path))
+    return 'failover';
+  if (/\/(integration|up)\//.test(path)) return 'cluster';
+  const hasNoTimers =
+    /^image\/(?!cli\/|flash\/|qemu\/)|^runtime\/(tests\/simulation|raft|kubernetes\/apiserver\/kinds)\//;
+  return hasNoTimers.test(path) ? 'computing' : 'unit';
+}
+
+/** Most files take longer to load tap and the code under test than to run. */
+function groupByFolder(files: readonly SourceFile[]): string[][] {
+  const folders = Map.groupBy(files, ({ path, text }) =>
+    needsOwnProcess.test(text) ? path : /^(runtime\/(kubernetes\/)?)?[^/]+/.exec(path)?.[0],
+  );
+  return [...folders.values()].flatMap((folder) => {
+    const paths = folder.map(({ path }) => path);
+    return [...Map.groupBy(paths, (_, index) => Math.floor(index / maxFilesPerProcess)).values()];
+  });
+}

@@ -1,0 +1,72 @@
+/** Prints a line for each test file, the whole log of a file that fails, and the totals. */
+import { type Counts, countAssertions } from './count-assertions.ts';
+import type { FileResult } from './run-job.ts';
+
+/** Tests that take longer than this get a line of their own, because they decide how long a run takes. */
+const slowMilliseconds = 20_000;
+
+export class Report {
+  readonly #say: (text: string) => void;
+  readonly #counts: Counts = { passed: 0, failed: 0, skipped: 0 };
+  /** The flaky and the failed files, for the end of the report. */
+  readonly #summary: string[] = [];
+  #processorSeconds = 0;
+
+  constructor(say: (text: string) => void) {
+    this.#say = say;
+  }
+
+  /** A file that has failed is counted only after its second run. */
+  firstRun(result: FileResult): void {
+    this.#print(result.failure === null ? 'ok' : 'AGAIN', result);
+    if (result.failure === null) this.#count(result);
+  }
+
+  secondRun(result: FileResult, first: FileResult): void {
+    const verdict = result.failure === null ? 'FLAKY' : 'FAILED';
+    this.#print(verdict, result);
+    if (verdict === 'FLAKY') this.#say(`    The log of its first run:\n${logOf(first)}`);
+    this.#summary.push(`${verdict.padEnd(8)}${result.file}`);
+    this.#count(result);
+  }
+
+  /** Counts a failure that belongs to no file. */
+  fail(message: string): void {
+    this.#summary.push(`FAILED  ${message}`);
+    this.#counts.failed += 1;
+  }
+
+  /** @returns whether the run has passed. */
+  end(seconds: number): boolean {
+    const { passed, failed, skipped } = this.#counts;
+    for (const line of ['', ...this.#summary]) this.#say(line);
+    this.#say(`all tests took ${formatTimes(seconds, this.#processorSeconds)}; ${skipped} skipped`);
+    this.#say(`${passed} passed, ${failed} failed`);
+    return failed === 0;
+  }
+
+  #print(verdict: string, result: FileResult): void {
+    this.#processorSeconds += result.processorSeconds;
+    this.#say(`${verdict.padEnd(8)}${result.file}  ${formatTimes(result.seconds, result.processorSeconds)}`);
+    for (const [, name, time] of result.output.matchAll(/^(?:not )?ok \d+ - (.*) # time=([\d.]+)ms$/gm))
+      if (Number(time) > slowMilliseconds)
+        this.#say(`          ${Math.round(Number(time) / 1000)} s  ${name}`);
+    if (result.failure !== null) this.#say(logOf(result));
+  }
+
+  #count({ output, failure }: FileResult): void {
+    const { passed, failed, skipped } = countAssertions(output);
+    this.#counts.passed += passed;
+    this.#counts.skipped += skipped;
+    // A file can fail although all its assertions have passed, for example by a crash.
+    this.#counts.failed += Math.max(failed, failure === null ? 0 : 1);
+  }
+}
+
+function formatTimes(seconds: number, processorSeconds: number): string {
+  return `${seconds.toFixed(1)} s, processor ${processorSeconds.toFixed(1)} s`;
+}
+
+function logOf({ output, errors, failure }: FileResult): string {
+  return `${output}${errors}${failure}`.replace(/^/gm, '    ');
+}

@@ -1,0 +1,55 @@
+import t, { type Test } from 'tap';
+import { Report } from './report.ts';
+import { runJob } from './run-job.ts';
+import { runLanes } from './run-lanes.ts';
+
+t.setTimeout(600_000);
+
+/** Runs files with these test bodies in one process, and returns the report. */
+async function run(t: Test, bodies: Readonly<Record<string, string>>): Promise<string> {
+  const head = "import fs from 'node:fs'; import t from 'tap';";
+  const files = Object.fromEntries(
+    Object.entries(bodies).map(([name, body]) => [
+      `${name}.mjs`,
+      `${head} t.test('x', async (t) => { ${body} });`,
+    ]),
+  );
+  const { signal } = new AbortController();
+  const options = { directory: t.testdir(files), environment: {}, signal };
+  const lines: string[] = [];
+  const report = new Report((line) => lines.push(line));
+  const lane = { jobs: [{ files: Object.keys(files), niceness: 0 }], width: 1, takesHelp: false };
+  await runLanes([lane], { run: (job) => runJob(job, options), report, signal });
+  report.end(0);
+  return lines.join('\n');
+}
+
+t.test('runLanes repeats a failed file, and lists it as flaky with its first log', async (t) => {
+  const report = await run(t, {
+    flaky: "t.ok(fs.existsSync('mark'), 'has a mark'); fs.writeFileSync('mark', '')",
+    good: 't.equal(1, 1); t.equal(2, 2)',
+  });
+  t.match(report, /^ok +good.mjs +[\d.]+ s, processor [\d.]+ s$/m);
+  t.match(report, /^FLAKY +flaky.mjs .*not ok 1 - has a mark/ms);
+  t.match(report, /\n3 passed, 0 failed$/);
+});
+
+t.test('runLanes counts files that fail twice, and runs the files after a crash', async (t) => {
+  const report = await run(t, {
+    wrong: 't.equal(1, 2)',
+    invalid: '(',
+    crash: "await new Promise((go) => setTimeout(go, 50)); process.kill(process.pid, 'SIGKILL')",
+    good: 't.equal(1, 1)',
+  });
+  t.match(report, /^FAILED +wrong.mjs\nFAILED +invalid.mjs\nFAILED +crash.mjs$/m);
+  t.match(report, /\n1 passed, 3 failed$/);
+});
+
+t.test('runLanes finds the file that makes a shared process fail after its tests', async (t) => {
+  const report = await run(t, {
+    late: "t.equal(1, 1); process.on('exit', () => process.exit(3))",
+    good: 't.equal(1, 1)',
+  });
+  t.match(report, /^FAILED +late.mjs$/m);
+  t.match(report, /\n2 passed, 1 failed$/);
+});
