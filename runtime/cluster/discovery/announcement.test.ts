@@ -208,7 +208,7 @@ t.test('readPacket rejects names that are long chains of pointers', async (t) =>
     bytes.writeUInt16BE(0xfff0, at + 2);
   }
   t.equal(decode(bytes).answers?.length, records, 'the decoder reads the whole packet');
-  t.not(readPacket(bytes), null, 'the number of pointers is within the limit');
+  t.equal(readPacket(bytes), null);
   bytes.fill(0xc1, 1_200, 1_300);
   t.equal(readPacket(bytes), null);
 });
