@@ -323,9 +323,10 @@ export class ReplicatedCore implements StoreCore {
   #pageAtLeader({
     serializable: _serializable,
     hint: _hint,
+    maxItems,
     ...query
   }: CorePageQuery): Promise<CorePage | null> {
-    return this.#leader.ask<CorePage>('store.page', query, attemptMilliseconds);
+    return this.#leader.ask<CorePage>('store.page', { ...query, mostItems: maxItems }, attemptMilliseconds);
   }
 
   /** Returns the leader's current revision. Every page contains it, so a page without items is enough. */

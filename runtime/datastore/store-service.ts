@@ -27,7 +27,8 @@ const pageParams = z.object({
   key: bytes,
   end: bytes.optional(),
   revision: whole,
-  maxItems: whole,
+  /** Members of all versions send this name. */
+  mostItems: whole,
   keysOnly: z.boolean(),
   count: z.boolean(),
 });
@@ -49,10 +50,10 @@ export class StoreService {
     switch (method) {
       case 'store.propose':
         return this.#propose(params, from);
-      case 'store.page':
-        return requireReadable(
-          local.page({ end: undefined, ...pageParams.parse(params), serializable: false }),
-        );
+      case 'store.page': {
+        const { mostItems: maxItems, ...query } = pageParams.parse(params);
+        return requireReadable(local.page({ end: undefined, ...query, maxItems, serializable: false }));
+      }
       case 'store.changes':
         return this.#changes(params);
       case 'store.keepLeaseAlive':
