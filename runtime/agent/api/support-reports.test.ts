@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { supportReport } from './support-reports.ts';
 
 function report(part: string, items: readonly object[], next = ''): Promise<string> {
@@ -9,7 +10,7 @@ function report(part: string, items: readonly object[], next = ''): Promise<stri
     resourceVersion: '1',
     remaining: 0,
   });
-  return supportReport({ client: { list }, dataDirectory: '.', use: null }, part);
+  return supportReport({ client: { list: list as ApiClient['list'] }, dataDirectory: '.', use: null }, part);
 }
 
 t.test('supportReport leaves out the fields that can contain passwords', async (t) => {

@@ -3,7 +3,7 @@
  * requests come from `user`. Every method rejects with `ApiError` if the server refuses the request.
  */
 
-import type { ApiObject } from '../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike, Typed } from '../api/objects/object-bytes.ts';
 import { stringifyJson } from '../api/schemas/json-text.ts';
 import { ApiError } from '../api/status.ts';
 import type { UserInfo } from '../api/user.ts';
@@ -11,13 +11,13 @@ import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { HttpAnswer } from '../apiserver/http/exchange.ts';
 import { errorOf, objectOf, readAnswer } from './answers.ts';
 import { type ObjectList, readList, type WatchEvent, watchFrames } from './lists.ts';
-import { type ObjectRef, pathOf, type ResourceName } from './object-ref.ts';
+import { type ObjectRef, pathOf, type Resource } from './object-ref.ts';
 
 export interface ApiClient {
-  readonly get: (ref: ObjectRef) => Promise<ApiObject>;
+  readonly get: <Type>(ref: ObjectRef<Type>) => Promise<Typed<Type>>;
   /** Null if the object does not exist. */
-  readonly find: (ref: ObjectRef) => Promise<ApiObject | null>;
-  readonly list: (of: Listed, options?: ListOptions) => Promise<ObjectList>;
+  readonly find: <Type>(ref: ObjectRef<Type>) => Promise<Typed<Type> | null>;
+  readonly list: <Type>(of: Listed<Type>, options?: ListOptions) => Promise<ObjectList<Type>>;
   /** Resolves when the watch ends. The server ends every watch after some time. */
   readonly watch: (
     of: Listed,
@@ -25,12 +25,16 @@ export interface ApiClient {
     onEvent: (event: WatchEvent) => void,
     signal: AbortSignal,
   ) => Promise<void>;
-  readonly create: (of: ResourceName, object: ApiObject) => Promise<ApiObject>;
+  readonly create: <Type>(of: Resource<Type>, object: NoInfer<ObjectLike<Type>>) => Promise<Typed<Type>>;
   /** Creates a subresource such as `token` or `eviction`, and returns the answer. */
   readonly post: (ref: ObjectRef, object: ApiObject) => Promise<ApiObject>;
   /** Updates the object, or only the fields that belong to `subresource`. */
-  readonly update: (of: ResourceName, object: ApiObject, subresource?: string) => Promise<ApiObject>;
-  readonly patch: (ref: ObjectRef, patch: Patch) => Promise<ApiObject>;
+  readonly update: <Type>(
+    of: Resource<Type>,
+    object: NoInfer<ObjectLike<Type>>,
+    subresource?: string,
+  ) => Promise<Typed<Type>>;
+  readonly patch: <Type>(ref: ObjectRef<Type>, patch: Patch) => Promise<Typed<Type>>;
   readonly remove: (ref: ObjectRef, options?: RemoveOptions) => Promise<void>;
   readonly removeAll: (of: Listed) => Promise<void>;
   /** Reads a document that is not an object of a resource, such as a discovery document. */
@@ -45,7 +49,7 @@ export interface ApiClientOptions {
 }
 
 /** Selects the objects of a resource in one namespace, or in all namespaces if `namespace` is ''. */
-export interface Listed extends ResourceName {
+export interface Listed<Type = unknown> extends Resource<Type> {
   readonly namespace: string;
   /** Return only metadata, as `PartialObjectMetadata`. Default: false. */
   readonly metadataOnly?: boolean;
@@ -88,15 +92,17 @@ const never = new AbortController().signal;
 
 export function apiClient(options: ApiClientOptions): ApiClient {
   const send = (method: string, path: string, more: Sent = {}) => ask(options, method, path, more);
-  const sendObject = async (method: string, path: string, more: Sent) =>
-    objectOf(await send(method, path, more));
-  const get = (ref: ObjectRef) => sendObject('GET', pathOf(ref, ref), {});
+  const sendObject = async <Type>(method: string, path: string, more: Sent) =>
+    objectOf(await send(method, path, more)) as Typed<Type>;
+  const get = <Type>(ref: ObjectRef<Type>) => sendObject<Type>('GET', pathOf(ref, ref), {});
   return {
     get,
     find: (ref) => get(ref).catch(nullIfMissing),
-    list: async (of, requested = {}) => {
+    list: async <Type>(of: Listed<Type>, requested: ListOptions = {}) => {
       const query = { ...requested, ...selectionOf(of) };
-      return readList(await send('GET', pathOf(of, of), { query, accept: acceptOf(of, 'List') }));
+      return readList(
+        await send('GET', pathOf(of, of), { query, accept: acceptOf(of, 'List') }),
+      ) as ObjectList<Type>;
     },
     watch: async (of, requested, onEvent, signal) => {
       const query = { ...requested, ...selectionOf(of), watch: 'true', allowWatchBookmarks: 'true' };

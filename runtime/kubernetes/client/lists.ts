@@ -1,13 +1,13 @@
 /** Reads the lists and watches that the server sends. */
 
-import type { ApiObject } from '../api/objects/object-bytes.ts';
+import type { ApiObject, Typed } from '../api/objects/object-bytes.ts';
 import { listAt, numberAt, stringAt } from '../api/objects/read-path.ts';
 import { parseJson } from '../api/schemas/json-text.ts';
 import type { HttpAnswer } from '../apiserver/http/exchange.ts';
 import { errorOfStatus, readAnswer } from './answers.ts';
 
-export interface ObjectList {
-  readonly items: readonly ApiObject[];
+export interface ObjectList<Type = unknown> {
+  readonly items: readonly Typed<Type>[];
   readonly resourceVersion: string;
   /** '' on the last page. */
   readonly continue: string;

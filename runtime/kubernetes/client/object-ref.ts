@@ -1,5 +1,20 @@
 /** The names of resources, and the request paths of objects. Pure. */
 import type { ObjectMetadata } from '../api/objects/object-bytes.ts';
+import type * as admissionregistration from '../api/schemas/generated/types/api-admissionregistration-v1.ts';
+import type * as apps from '../api/schemas/generated/types/api-apps-v1.ts';
+import type * as batch from '../api/schemas/generated/types/api-batch-v1.ts';
+import type * as certificates from '../api/schemas/generated/types/api-certificates-v1.ts';
+import type * as coordination from '../api/schemas/generated/types/api-coordination-v1.ts';
+import type * as core from '../api/schemas/generated/types/api-core-v1.ts';
+import type * as discovery from '../api/schemas/generated/types/api-discovery-v1.ts';
+import type * as flowcontrol from '../api/schemas/generated/types/api-flowcontrol-v1.ts';
+import type * as node from '../api/schemas/generated/types/api-node-v1.ts';
+import type * as policy from '../api/schemas/generated/types/api-policy-v1.ts';
+import type * as rbac from '../api/schemas/generated/types/api-rbac-v1.ts';
+import type * as scheduling from '../api/schemas/generated/types/api-scheduling-v1.ts';
+import type * as storage from '../api/schemas/generated/types/api-storage-v1.ts';
+import type * as apiextensions from '../api/schemas/generated/types/apiextensions-v1.ts';
+import type * as apiregistration from '../api/schemas/generated/types/apiregistration-v1.ts';
 
 export interface ResourceName {
   /** '' for the core group. */
@@ -8,7 +23,15 @@ export interface ResourceName {
   readonly resource: string;
 }
 
-export interface ObjectRef extends ResourceName {
+declare const objectType: unique symbol;
+
+/** A resource whose objects have this type. Clients and informers infer their results from it. */
+export interface Resource<Type = unknown> extends ResourceName {
+  /** Exists only for the compiler. */
+  readonly [objectType]?: Type;
+}
+
+export interface ObjectRef<Type = unknown> extends Resource<Type> {
   /** '' for objects without a namespace. */
   readonly namespace: string;
   readonly name: string;
@@ -35,7 +58,10 @@ export function pathOf(
   return `/${parts.map(encodeURIComponent).join('/')}`;
 }
 
-export function refIn(of: ResourceName, { namespace = '', name = '' }: ObjectMetadata): ObjectRef {
+export function refIn<Type>(
+  of: Resource<Type>,
+  { namespace = '', name = '' }: ObjectMetadata,
+): ObjectRef<Type> {
   const { group, version, resource } = of;
   return { group, version, resource, namespace, name };
 }
@@ -54,47 +80,68 @@ export function splitKey(key: string): { readonly namespace: string; readonly na
   return at < 0 ? { namespace: '', name: key } : { namespace: key.slice(0, at), name: key.slice(at + 1) };
 }
 
-function named(group: string, version: string, resource: string): ResourceName {
+/** @param resource the plural in lower case, as in the path */
+export function defineResource<Type>(group: string, version: string, resource: string): Resource<Type> {
   return { group, version, resource };
 }
 
 /** The resources that the controllers use. */
 export const resources = {
-  admissionPolicies: named('admissionregistration.k8s.io', 'v1', 'validatingadmissionpolicies'),
-  apiServices: named('apiregistration.k8s.io', 'v1', 'apiservices'),
-  customResourceDefinitions: named('apiextensions.k8s.io', 'v1', 'customresourcedefinitions'),
-  csiNodes: named('storage.k8s.io', 'v1', 'csinodes'),
-  storageClasses: named('storage.k8s.io', 'v1', 'storageclasses'),
-  controllerRevisions: named('apps', 'v1', 'controllerrevisions'),
-  daemonSets: named('apps', 'v1', 'daemonsets'),
-  deployments: named('apps', 'v1', 'deployments'),
-  events: named('', 'v1', 'events'),
-  replicaSets: named('apps', 'v1', 'replicasets'),
-  statefulSets: named('apps', 'v1', 'statefulsets'),
-  configMaps: named('', 'v1', 'configmaps'),
-  namespaces: named('', 'v1', 'namespaces'),
-  cronJobs: named('batch', 'v1', 'cronjobs'),
-  jobs: named('batch', 'v1', 'jobs'),
-  nodes: named('', 'v1', 'nodes'),
-  persistentVolumeClaims: named('', 'v1', 'persistentvolumeclaims'),
-  persistentVolumes: named('', 'v1', 'persistentvolumes'),
-  podDisruptionBudgets: named('policy', 'v1', 'poddisruptionbudgets'),
-  pods: named('', 'v1', 'pods'),
-  replicationControllers: named('', 'v1', 'replicationcontrollers'),
-  resourceQuotas: named('', 'v1', 'resourcequotas'),
-  runtimeClasses: named('node.k8s.io', 'v1', 'runtimeclasses'),
-  secrets: named('', 'v1', 'secrets'),
-  serviceAccounts: named('', 'v1', 'serviceaccounts'),
-  services: named('', 'v1', 'services'),
-  endpoints: named('', 'v1', 'endpoints'),
-  endpointSlices: named('discovery.k8s.io', 'v1', 'endpointslices'),
-  certificateRequests: named('certificates.k8s.io', 'v1', 'certificatesigningrequests'),
-  leases: named('coordination.k8s.io', 'v1', 'leases'),
-  priorityClasses: named('scheduling.k8s.io', 'v1', 'priorityclasses'),
-  flowSchemas: named('flowcontrol.apiserver.k8s.io', 'v1', 'flowschemas'),
-  priorityLevels: named('flowcontrol.apiserver.k8s.io', 'v1', 'prioritylevelconfigurations'),
-  clusterRoles: named('rbac.authorization.k8s.io', 'v1', 'clusterroles'),
-  clusterRoleBindings: named('rbac.authorization.k8s.io', 'v1', 'clusterrolebindings'),
-  roles: named('rbac.authorization.k8s.io', 'v1', 'roles'),
-  roleBindings: named('rbac.authorization.k8s.io', 'v1', 'rolebindings'),
+  admissionPolicies: defineResource<admissionregistration.ValidatingAdmissionPolicy>(
+    'admissionregistration.k8s.io',
+    'v1',
+    'validatingadmissionpolicies',
+  ),
+  apiServices: defineResource<apiregistration.APIService>('apiregistration.k8s.io', 'v1', 'apiservices'),
+  customResourceDefinitions: defineResource<apiextensions.CustomResourceDefinition>(
+    'apiextensions.k8s.io',
+    'v1',
+    'customresourcedefinitions',
+  ),
+  csiNodes: defineResource<storage.CSINode>('storage.k8s.io', 'v1', 'csinodes'),
+  storageClasses: defineResource<storage.StorageClass>('storage.k8s.io', 'v1', 'storageclasses'),
+  controllerRevisions: defineResource<apps.ControllerRevision>('apps', 'v1', 'controllerrevisions'),
+  daemonSets: defineResource<apps.DaemonSet>('apps', 'v1', 'daemonsets'),
+  deployments: defineResource<apps.Deployment>('apps', 'v1', 'deployments'),
+  events: defineResource<core.Event>('', 'v1', 'events'),
+  replicaSets: defineResource<apps.ReplicaSet>('apps', 'v1', 'replicasets'),
+  statefulSets: defineResource<apps.StatefulSet>('apps', 'v1', 'statefulsets'),
+  configMaps: defineResource<core.ConfigMap>('', 'v1', 'configmaps'),
+  namespaces: defineResource<core.Namespace>('', 'v1', 'namespaces'),
+  cronJobs: defineResource<batch.CronJob>('batch', 'v1', 'cronjobs'),
+  jobs: defineResource<batch.Job>('batch', 'v1', 'jobs'),
+  nodes: defineResource<core.Node>('', 'v1', 'nodes'),
+  persistentVolumeClaims: defineResource<core.PersistentVolumeClaim>('', 'v1', 'persistentvolumeclaims'),
+  persistentVolumes: defineResource<core.PersistentVolume>('', 'v1', 'persistentvolumes'),
+  podDisruptionBudgets: defineResource<policy.PodDisruptionBudget>('policy', 'v1', 'poddisruptionbudgets'),
+  pods: defineResource<core.Pod>('', 'v1', 'pods'),
+  replicationControllers: defineResource<core.ReplicationController>('', 'v1', 'replicationcontrollers'),
+  resourceQuotas: defineResource<core.ResourceQuota>('', 'v1', 'resourcequotas'),
+  runtimeClasses: defineResource<node.RuntimeClass>('node.k8s.io', 'v1', 'runtimeclasses'),
+  secrets: defineResource<core.Secret>('', 'v1', 'secrets'),
+  serviceAccounts: defineResource<core.ServiceAccount>('', 'v1', 'serviceaccounts'),
+  services: defineResource<core.Service>('', 'v1', 'services'),
+  endpoints: defineResource<core.Endpoints>('', 'v1', 'endpoints'),
+  endpointSlices: defineResource<discovery.EndpointSlice>('discovery.k8s.io', 'v1', 'endpointslices'),
+  certificateRequests: defineResource<certificates.CertificateSigningRequest>(
+    'certificates.k8s.io',
+    'v1',
+    'certificatesigningrequests',
+  ),
+  leases: defineResource<coordination.Lease>('coordination.k8s.io', 'v1', 'leases'),
+  priorityClasses: defineResource<scheduling.PriorityClass>('scheduling.k8s.io', 'v1', 'priorityclasses'),
+  flowSchemas: defineResource<flowcontrol.FlowSchema>('flowcontrol.apiserver.k8s.io', 'v1', 'flowschemas'),
+  priorityLevels: defineResource<flowcontrol.PriorityLevelConfiguration>(
+    'flowcontrol.apiserver.k8s.io',
+    'v1',
+    'prioritylevelconfigurations',
+  ),
+  clusterRoles: defineResource<rbac.ClusterRole>('rbac.authorization.k8s.io', 'v1', 'clusterroles'),
+  clusterRoleBindings: defineResource<rbac.ClusterRoleBinding>(
+    'rbac.authorization.k8s.io',
+    'v1',
+    'clusterrolebindings',
+  ),
+  roles: defineResource<rbac.Role>('rbac.authorization.k8s.io', 'v1', 'roles'),
+  roleBindings: defineResource<rbac.RoleBinding>('rbac.authorization.k8s.io', 'v1', 'rolebindings'),
 } as const;

@@ -33,7 +33,10 @@ t.test('startControllers creates the default objects of a new cluster', async (t
   t.has(slice, { endpoints: [{ addresses: ['192.0.2.1'] }, { addresses: ['192.0.2.2'] }] });
   const counts = { priorityClasses: 2, flowSchemas: 13, priorityLevels: 8 } as const;
   for (const [name, count] of Object.entries(counts)) {
-    const { items } = await client.list({ ...resources[name as keyof typeof counts], namespace: '' });
+    const { items } = await client.list<unknown>({
+      ...resources[name as keyof typeof counts],
+      namespace: '',
+    });
     t.equal(items.length, count, name);
   }
   t.same(warnings, []);

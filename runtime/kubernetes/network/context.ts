@@ -1,8 +1,10 @@
 /** The data and functions of a node that every part of its network uses. */
+
 import type { networkInterfaces } from 'node:os';
 import type { Clock } from '../../base/clock.ts';
 import type { AskHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
+import type { Pod } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../client/machinery/informer.ts';
 import type { Informers } from '../client/machinery/informers.ts';
 import type { Members } from './members.ts';
@@ -24,7 +26,7 @@ export interface NetworkContext {
   readonly informers: Informers;
   readonly services: ServiceIndex;
   /** The pods of this node, for their host ports. Default: none. */
-  readonly pods?: Informer;
+  readonly pods?: Informer<Pod>;
   readonly members: Members;
   readonly ask: AskHelper;
   /** The network interfaces. Default: those of this machine. */

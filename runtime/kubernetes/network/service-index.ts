@@ -22,7 +22,7 @@ const serviceLabel = 'kubernetes.io/service-name';
 export function openServiceIndex(informers: Informers): ServiceIndex {
   const services = informers.of(resources.services);
   const slices = informers.of(resources.endpointSlices);
-  const byService = new Map<string, Map<string, ApiObject>>();
+  const byService = new Map<string, Map<string, EndpointSlice>>();
   const listeners: ((key: string) => void)[] = [];
   const tell = (key: string): void => {
     for (const listener of listeners) listener(key);
@@ -39,7 +39,7 @@ export function openServiceIndex(informers: Informers): ServiceIndex {
     if (next !== null) {
       const owner = ownerOf(next);
       owners.add(owner);
-      const own = byService.get(owner) ?? new Map<string, ApiObject>();
+      const own = byService.get(owner) ?? new Map<string, EndpointSlice>();
       byService.set(owner, own.set(keyOf(next), next));
     }
     for (const owner of owners) tell(owner);
@@ -47,9 +47,9 @@ export function openServiceIndex(informers: Informers): ServiceIndex {
   return {
     synced: Promise.all([services.synced, slices.synced]),
     keys: () => services.lister.all().map(keyOf),
-    service: (key) => services.lister.byKey(key) as unknown as Service | null,
+    service: (key) => services.lister.byKey(key),
     hasNamespace: (name) => services.lister.inNamespace(name).length > 0,
-    slices: (key) => [...(byService.get(key)?.values() ?? [])] as unknown as readonly EndpointSlice[],
+    slices: (key) => [...(byService.get(key)?.values() ?? [])],
     listen: (listener) => {
       listeners.push(listener);
       for (const key of services.lister.all().map(keyOf)) listener(key);

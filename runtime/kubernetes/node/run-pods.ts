@@ -76,13 +76,13 @@ export interface RunPodsOptions {
   /** A client that may read all PersistentVolumes. Default: `api`. */
   readonly volumeReader?: ApiClient;
   /** The pods that are assigned to this node, as `copy` follows them. */
-  readonly pods: Informer;
-  readonly services: Informer;
+  readonly pods: Informer<Pod>;
+  readonly services: Informer<Service>;
   readonly copy: LocalCopy;
   /** Called with each observation of a pod. */
   readonly onObserved?: (seen: ObservedPod) => void;
   /** The EndpointSlices of the cluster. */
-  readonly endpointSlices: Informer;
+  readonly endpointSlices: Informer<EndpointSlice>;
   readonly engine: CriClient;
   readonly shims: ShimPaths;
   /** Default: the engine is not checked. */
@@ -126,23 +126,22 @@ export interface RunningPods {
 }
 
 /** The pods that are assigned to this node. */
-export function podsOfNode(informers: Informers, nodeName: string): Informer {
+export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod> {
   return informers.of(resources.pods, { fieldSelector: `spec.nodeName=${nodeName}` });
 }
 
 export function runPods(options: RunPodsOptions): RunningPods {
   const { nodeName, api, pods, services, copy, engine, directories, clock, log, signal } = options;
   const apiOrCopy = copy.withFallback(copy.recording(api));
-  const allPods = () => pods.lister.all() as unknown as readonly Pod[];
+  const allPods = () => pods.lister.all();
   const findPod = (uid: string): Pod | null =>
-    (pods.lister.all().find(({ metadata }) => metadata.uid === uid) as unknown as Pod | undefined) ?? null;
+    pods.lister.all().find(({ metadata }) => metadata.uid === uid) ?? null;
 
   const tell = eventTeller({ client: api, nodeName, clock, log, signal });
   const onChange = (uid: string): void => queue.add(uid);
   const duties = { engine, clock, tell, log, onChange, signal };
   const problems = new StartProblems(clock.now);
-  const slicesIn = (namespace: string) =>
-    options.endpointSlices.lister.inNamespace(namespace) as unknown as readonly EndpointSlice[];
+  const slicesIn = (namespace: string) => options.endpointSlices.lister.inNamespace(namespace);
   const ends = new ContainerEnds({ ...duties, drains: new Drains({ ...duties, slicesIn }) });
   const startHooks = new StartHooks(duties);
   const exits = new ExitCodes(options);
@@ -216,7 +215,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     ask,
     volumes,
     earlier,
-    services: () => services.lister.all() as unknown as readonly Service[],
+    services: () => services.lister.all(),
     pods: activePods,
     node: options.node,
     ends,

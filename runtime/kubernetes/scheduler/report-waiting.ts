@@ -1,7 +1,7 @@
 /** Tells users why a pod has no node yet, with the pod's condition PodScheduled and an event. */
 
 import { type Clock, timeOf } from '../../base/clock.ts';
-import type { ApiObject } from '../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../api/objects/object-bytes.ts';
 import type { Pod, PodCondition } from '../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../client/api-client.ts';
 import type { EventText, RecordEvent } from '../client/machinery/record-events.ts';
@@ -48,8 +48,8 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
 }
 
 /** Returns null if the pod has this condition already. */
-function waitingCondition(pod: ApiObject, message: string, now: string): PodCondition | null {
-  const { status } = pod as unknown as Pod;
+function waitingCondition(pod: ObjectLike<Pod>, message: string, now: string): PodCondition | null {
+  const { status } = pod;
   const before = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message };
   const isSame = before?.status === 'False' && before.reason === condition.reason;

@@ -29,6 +29,15 @@ export interface ApiObject {
   readonly [field: string]: unknown;
 }
 
+/** An object that the server has sent, such as `Typed<Pod>`. It is both a `Pod` and an `ApiObject`. */
+export type Typed<Type> = Type & ApiObject;
+
+/**
+ * An object with the fields of `Type`, whatever its `kind` says. As a parameter, it accepts a `Typed<Type>`
+ * and an untyped `ApiObject`, but no object whose fields have other types.
+ */
+export type ObjectLike<Type> = Partial<Omit<Type, 'kind' | 'apiVersion'>> & ApiObject;
+
 /** The fields of metav1.ObjectMeta that are needed here. */
 export interface ObjectMetadata {
   readonly name?: string;

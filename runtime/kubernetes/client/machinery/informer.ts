@@ -7,7 +7,7 @@
 
 import { type Clock, pause } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient, Listed } from '../api-client.ts';
 import type { WatchEvent } from '../lists.ts';
@@ -15,13 +15,13 @@ import { keyOf } from '../object-ref.ts';
 import { type Lister, objectIndex } from './object-index.ts';
 
 /** A creation has only `next`, a deletion has only `old`, and an update has both. */
-export interface Change {
-  readonly old: ApiObject | null;
-  readonly next: ApiObject | null;
+export interface Change<Type = unknown> {
+  readonly old: Typed<Type> | null;
+  readonly next: Typed<Type> | null;
 }
 
-export interface Informer {
-  readonly lister: Lister;
+export interface Informer<Type = unknown> {
+  readonly lister: Lister<Type>;
   /** Resolves when the first list is complete. Never resolves if the informer is stopped before that. */
   readonly synced: Promise<void>;
   readonly hasSynced: () => boolean;
@@ -31,7 +31,7 @@ export interface Informer {
    */
   readonly hasReached: (resourceVersion: string) => boolean;
   /** The listener first gets all known objects, as new ones. It must not throw. */
-  readonly listen: (listener: (change: Change) => void) => void;
+  readonly listen: (listener: (change: Change<Type>) => void) => void;
 }
 
 export interface InformerOptions {

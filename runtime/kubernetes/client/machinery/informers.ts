@@ -3,25 +3,27 @@
  * opened when a controller first asks for it.
  */
 import type { Listed } from '../api-client.ts';
-import type { ResourceName } from '../object-ref.ts';
+import type { Resource } from '../object-ref.ts';
 import { type Informer, type InformerOptions, openInformer } from './informer.ts';
 
+type Part = Pick<Listed, 'metadataOnly' | 'fieldSelector'>;
+
 export interface Informers {
-  readonly of: (resource: ResourceName, part?: Pick<Listed, 'metadataOnly' | 'fieldSelector'>) => Informer;
+  readonly of: <Type>(resource: Resource<Type>, part?: Part) => Informer<Type>;
 }
 
 export function openInformers(options: Omit<InformerOptions, 'of'>): Informers {
   const open = new Map<string, Informer>();
   return {
-    of: ({ group, version, resource }, part = {}) => {
+    of: <Type>({ group, version, resource }: Resource<Type>, part: Part = {}) => {
       const { metadataOnly = false, fieldSelector = '' } = part;
       const key = [group, version, resource, metadataOnly, fieldSelector].join('/');
       const known = open.get(key);
-      if (known !== undefined) return known;
+      if (known !== undefined) return known as Informer<Type>;
       const of: Listed = { group, version, resource, namespace: '', ...part };
       const informer = openInformer({ ...options, of });
       open.set(key, informer);
-      return informer;
+      return informer as Informer<Type>;
     },
   };
 }

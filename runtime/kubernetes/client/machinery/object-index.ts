@@ -1,14 +1,15 @@
 /** The objects that an informer knows, by key and by namespace. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+
+import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
 import { keyOf } from '../object-ref.ts';
 
 /** Read access to the objects of an informer. They are shared, so callers must not change them. */
-export interface Lister {
+export interface Lister<Type = unknown> {
   /** @param namespace '' for objects without a namespace */
-  readonly get: (namespace: string, name: string) => ApiObject | null;
-  readonly byKey: (key: string) => ApiObject | null;
-  readonly all: () => readonly ApiObject[];
-  readonly inNamespace: (namespace: string) => readonly ApiObject[];
+  readonly get: (namespace: string, name: string) => Typed<Type> | null;
+  readonly byKey: (key: string) => Typed<Type> | null;
+  readonly all: () => readonly Typed<Type>[];
+  readonly inNamespace: (namespace: string) => readonly Typed<Type>[];
 }
 
 export interface ObjectIndex {

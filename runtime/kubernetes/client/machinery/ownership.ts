@@ -3,7 +3,7 @@
  * without an owner is adopted. An owned object that no longer matches the selector is released.
  * (pkg/controller/controller_ref_manager.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { ReplicationController } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { LabelSelector, OwnerReference } from '../../api/schemas/generated/types/meta-v1.ts';
@@ -67,10 +67,9 @@ function isAdoptable({ metadata }: ApiObject): boolean {
   return !isSet(metadata, 'deletionTimestamp');
 }
 
-function selectorOf(owner: ApiObject): LabelSelector | undefined {
+function selectorOf(owner: ObjectLike<ReplicationController>): LabelSelector | undefined {
   // A ReplicationController has only a map of labels.
-  if (owner.kind === 'ReplicationController')
-    return { matchLabels: (owner as unknown as ReplicationController).spec?.selector };
+  if (owner.kind === 'ReplicationController') return { matchLabels: owner.spec?.selector };
   return (owner as { readonly spec?: { readonly selector?: LabelSelector } }).spec?.selector;
 }
 

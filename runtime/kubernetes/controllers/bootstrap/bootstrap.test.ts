@@ -20,7 +20,7 @@ t.test('createDefaults changes nothing when it runs again, and two calls can run
   await Promise.all([createDefaults(options, signal), createDefaults(options, signal)]);
   const versions = async (): Promise<readonly unknown[]> => {
     const lists = await Promise.all(
-      Object.values(resources).map((resource) => client.list({ ...resource, namespace: '' })),
+      Object.values(resources).map((resource) => client.list<unknown>({ ...resource, namespace: '' })),
     );
     const all = lists.flatMap(({ items }) => items);
     return all.map(({ kind, metadata: { name, resourceVersion } }) => `${kind} ${name} ${resourceVersion}`);

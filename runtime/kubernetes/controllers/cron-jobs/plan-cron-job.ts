@@ -4,7 +4,7 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { CronJob, CronJobStatus, Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import { referenceTo } from '../../client/machinery/ownership.ts';
@@ -17,7 +17,7 @@ import { readSchedule } from './schedule.ts';
 
 export interface ObservedCronJob {
   /** null if it was deleted */
-  readonly cronJob: ApiObject | null;
+  readonly cronJob: ObjectLike<CronJob> | null;
   /** The jobs that the cron job owns. */
   readonly jobs: readonly ApiObject[];
   readonly nowMilliseconds: number;
@@ -83,7 +83,7 @@ export function planCronJob(observed: ObservedCronJob): readonly CronAction[] {
 /** Milliseconds until the next job is due; null for never. */
 export function nextStartInMilliseconds(observed: ObservedCronJob): number | null {
   const { cronJob, nowMilliseconds } = observed;
-  const { schedule = '', timeZone, suspend } = (cronJob as unknown as CronJob | null)?.spec ?? {};
+  const { schedule = '', timeZone, suspend } = cronJob?.spec ?? {};
   if (cronJob === null || suspend === true || schedule === '') return null;
   if (doubtOf(observed) !== null) return doubtMilliseconds;
   const next = readSchedule(schedule, timeZone ?? null).nextAfter(nowMilliseconds);
@@ -101,7 +101,7 @@ interface Due {
 function findDue(observed: ObservedCronJob): Due {
   const { cronJob, jobs, nowMilliseconds } = observed;
   const none = { startMilliseconds: null, replaces: false, events: [] };
-  const { metadata, spec, status } = cronJob as unknown as CronJob;
+  const { metadata, spec, status } = cronJob as ObjectLike<CronJob>;
   const { schedule = '', timeZone, suspend, startingDeadlineSeconds, concurrencyPolicy } = spec ?? {};
   if (suspend === true || schedule === '') return none;
   const doubt = doubtOf(observed);
@@ -168,8 +168,8 @@ function jobNameOf({ metadata }: ApiObject, startMilliseconds: number): string {
   return `${metadata.name}-${Math.floor(startMilliseconds / 60_000)}`;
 }
 
-function createJob(cronJob: ApiObject, startMilliseconds: number): CronAction {
-  const { jobTemplate } = (cronJob as unknown as CronJob).spec ?? {};
+function createJob(cronJob: ObjectLike<CronJob>, startMilliseconds: number): CronAction {
+  const { jobTemplate } = cronJob.spec ?? {};
   const { labels, annotations } = jobTemplate?.metadata ?? {};
   const name = jobNameOf(cronJob, startMilliseconds);
   const object = {
@@ -225,9 +225,8 @@ function missingEvents(
 }
 
 /** Deletes the oldest finished jobs that exceed the history limits for successful and failed jobs. */
-function oldJobs(cronJob: ApiObject, jobs: readonly ApiObject[]): readonly CronAction[] {
-  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } =
-    (cronJob as unknown as CronJob).spec ?? {};
+function oldJobs(cronJob: ObjectLike<CronJob>, jobs: readonly ApiObject[]): readonly CronAction[] {
+  const { successfulJobsHistoryLimit = 3, failedJobsHistoryLimit = 1 } = cronJob.spec ?? {};
   const finished = jobs.filter(
     (job) => isFinished(job.status ?? {}) && !isSet(job.metadata, 'deletionTimestamp'),
   );
@@ -265,7 +264,7 @@ function startOf(job: ApiObject): string {
   return stringAt(job, 'status', 'startTime');
 }
 
-function hasFailed(job: ApiObject): boolean {
-  const { conditions } = (job as unknown as Job).status ?? {};
+function hasFailed(job: ObjectLike<Job>): boolean {
+  const { conditions } = job.status ?? {};
   return (conditions ?? []).some(({ type, status }) => type === 'Failed' && status === 'True');
 }

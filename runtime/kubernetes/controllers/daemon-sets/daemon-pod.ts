@@ -2,7 +2,7 @@
  * Makes the pods of a DaemonSet. The scheduler binds each of them to the node that its affinity names.
  * (pkg/controller/daemon/util) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type {
@@ -19,8 +19,8 @@ const generationLabel = 'pod-template-generation';
 const generationAnnotation = 'deprecated.daemonset.template.generation';
 const nodeNameField = 'metadata.name';
 
-export function daemonPod(set: ApiObject, nodeName: string, hash: string): ApiObject {
-  const { template = {} } = (set as unknown as DaemonSet).spec ?? {};
+export function daemonPod(set: ObjectLike<DaemonSet>, nodeName: string, hash: string): ApiObject {
+  const { template = {} } = set.spec ?? {};
   const generation = stringAt(set.metadata, 'annotations', generationAnnotation);
   const spec = withNode(daemonSpec(template), nodeName);
   const labelled = withLabel({ ...template, spec }, revisionLabel, hash);

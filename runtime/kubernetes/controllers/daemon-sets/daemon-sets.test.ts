@@ -39,7 +39,7 @@ async function runsOn(client: ApiClient, image: string, names: readonly string[]
     const { items } = await client.list({ ...resources.pods, namespace: 'd' });
     const isRight = items.every((pod) => JSON.stringify(pod.spec).includes(`"image":"${image}"`));
     const set = await client.get(ref);
-    const { numberReady, updatedNumberScheduled } = set.status as Readonly<Record<string, number>>;
+    const { numberReady, updatedNumberScheduled } = set.status ?? {};
     const isReady = numberReady === names.length && updatedNumberScheduled === names.length;
     return isRight && isReady && items.map(nodeOf).sort().join() === names.join() && set;
   });

@@ -2,7 +2,7 @@
  * Keeps one pod of a DaemonSet on each node that fits, and writes the DaemonSet's status.
  * (pkg/controller/daemon) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { DaemonSet, DaemonSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { claimOwned } from '../../client/machinery/ownership.ts';
@@ -23,7 +23,7 @@ import { type DaemonFacts, isUpdated, planDaemonPods, podsByNode } from './plan-
 
 export interface ObservedDaemonSet {
   /** null if it was deleted */
-  readonly set: ApiObject | null;
+  readonly set: ObjectLike<DaemonSet> | null;
   /** The pods and revisions that the DaemonSet owns or may adopt. */
   readonly pods: readonly ApiObject[];
   readonly revisions: readonly ApiObject[];
@@ -47,7 +47,7 @@ export function planDaemonSet(observed: ObservedDaemonSet): readonly PodAction[]
   // The pods need the hash of the revision. If this plan only creates the revision, the pods wait for the
   // next plan.
   if (revisions.current === null) return claimed;
-  const { spec = { selector: {}, template: {} } } = set as unknown as DaemonSet;
+  const { spec = { selector: {}, template: {} } } = set;
   const hash = hashOf(revisions.current);
   const daemon = daemonSpec(spec.template);
   const fits = new Map(nodes.map((node) => [node.metadata.name ?? '', fitOf(daemon, node)]));
@@ -76,7 +76,10 @@ function planStatus(set: ApiObject, facts: DaemonFacts): readonly PodAction[] {
   return [{ kind: 'write', owner: set, write }];
 }
 
-function statusOf(set: ApiObject, { fits, pods, hash, spec, nowMilliseconds }: DaemonFacts): DaemonSetStatus {
+function statusOf(
+  set: ObjectLike<DaemonSet>,
+  { fits, pods, hash, spec, nowMilliseconds }: DaemonFacts,
+): DaemonSetStatus {
   const byNode = podsByNode(pods);
   const wanted = [...fits].filter(([, fit]) => fit === 'run').map(([name]) => name);
   const placed = wanted.flatMap((name) => byNode.get(name)?.slice(0, 1) ?? []);
@@ -92,6 +95,6 @@ function statusOf(set: ApiObject, { fits, pods, hash, spec, nowMilliseconds }: D
     numberAvailable: available,
     numberUnavailable: wanted.length - available,
     updatedNumberScheduled: placed.filter((pod) => isUpdated(pod, hash)).length,
-    observedGeneration: (set as unknown as DaemonSet).metadata?.generation,
+    observedGeneration: set.metadata?.generation,
   };
 }

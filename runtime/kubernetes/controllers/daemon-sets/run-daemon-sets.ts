@@ -1,7 +1,7 @@
 /**
  * The controller for the pods of DaemonSets. `plan-daemon-set.ts` decides which pods to create and delete.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { numberAt, stringAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -84,10 +84,10 @@ export function runDaemonSets(context: ControllerContext): void {
    * Increases `collisionCount` if the name of the new revision is taken by another object. This changes the
    * hash in the name.
    */
-  const countCollision = async (owner: ApiObject, wanted: ApiObject): Promise<void> => {
+  const countCollision = async (owner: ObjectLike<DaemonSet>, wanted: ApiObject): Promise<void> => {
     const of = resources.controllerRevisions;
     const existing = await client.get(refIn(of, wanted.metadata));
-    const { template = {} } = (owner as unknown as DaemonSet).spec ?? {};
+    const { template = {} } = owner.spec ?? {};
     if (isControlledBy(existing, owner) && isRevisionOf(existing, template)) return;
     const collisionCount = numberAt(owner, 'status', 'collisionCount') + 1;
     const object = { ...owner, status: { ...(owner.status as object), collisionCount } };

@@ -2,7 +2,7 @@
  * Replaces the pods of a Deployment step by step after its template has changed: the ReplicaSet with the new
  * template grows while the others shrink. (pkg/controller/deployment) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
@@ -236,8 +236,8 @@ function statusChange(
   return [{ kind: 'write', deployment: object, write }];
 }
 
-function removals(object: ApiObject, { old }: Revisions): readonly DeploymentAction[] {
-  const { revisionHistoryLimit = 10 } = (object as unknown as Deployment).spec ?? {};
+function removals(object: ObjectLike<Deployment>, { old }: Revisions): readonly DeploymentAction[] {
+  const { revisionHistoryLimit = 10 } = object.spec ?? {};
   return obsoleteRevisions(old, revisionHistoryLimit).map((set) => ({
     kind: 'write',
     deployment: object,

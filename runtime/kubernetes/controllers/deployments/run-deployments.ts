@@ -1,7 +1,7 @@
 /**
  * The controller for the ReplicaSets of Deployments. `plan-deployment.ts` decides which to create and resize.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Deployment, ReplicaSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -82,10 +82,13 @@ export function runDeployments(context: ControllerContext): void {
    * Increases `collisionCount` if the name of the new ReplicaSet is taken by another object. This changes the
    * hash in the name.
    */
-  const countCollision = async (deployment: ApiObject, write: DeploymentAction['write']): Promise<void> => {
+  const countCollision = async (
+    deployment: ObjectLike<Deployment>,
+    write: DeploymentAction['write'],
+  ): Promise<void> => {
     const { namespace = '' } = deployment.metadata;
     const existing = await client.get(refIn(resources.replicaSets, { namespace, name: nameOf(write) }));
-    const { spec, status } = deployment as unknown as Deployment;
+    const { spec, status } = deployment;
     const { template = {} } = (existing as unknown as ReplicaSet).spec ?? {};
     const isOwn =
       isControlledBy(existing, deployment) && isSameTemplate(template, spec?.template ?? {}, hashLabel);
@@ -124,8 +127,8 @@ export function runDeployments(context: ControllerContext): void {
   );
 }
 
-function isRecreated(deployment: ApiObject | null): boolean {
-  return (deployment as unknown as Deployment | null)?.spec?.strategy?.type === 'Recreate';
+function isRecreated(deployment: ObjectLike<Deployment> | null): boolean {
+  return deployment?.spec?.strategy?.type === 'Recreate';
 }
 
 function nameOf(write: DeploymentAction['write']): string {

@@ -3,7 +3,7 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type {
   PodDisruptionBudget,
@@ -18,7 +18,7 @@ import { type Amount, amountOf } from '../workloads/amounts.ts';
 
 export interface ObservedBudget {
   /** null if it was deleted */
-  readonly budget: ApiObject | null;
+  readonly budget: ObjectLike<PodDisruptionBudget> | null;
   /** The pods that the budget selects. */
   readonly pods: readonly ApiObject[];
   /** The sum of the replicas that the pods' controllers want, or why it is unknown. */
@@ -40,7 +40,7 @@ export function planBudget(observed: ObservedBudget): readonly Write[] {
 
 function statusOf(observed: ObservedBudget & { readonly budget: ApiObject }): PodDisruptionBudgetStatus {
   const { budget, pods, scale, nowMilliseconds } = observed;
-  const { metadata, spec, status } = budget as unknown as PodDisruptionBudget;
+  const { metadata, spec, status } = budget;
   const disruptedPods = evictedOf(status?.disruptedPods, pods, nowMilliseconds);
   const healthy = pods.filter(
     (pod) =>

@@ -1,5 +1,5 @@
 /** The controller that keeps the status of disruption budgets up to date. Evictions depend on this status. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { PodDisruptionBudget } from '../../api/schemas/generated/types/api-policy-v1.ts';
 import { selects } from '../../apiserver/kinds/meta/selection.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -26,8 +26,8 @@ export function runBudgets(context: ControllerContext): void {
     ReplicationController: informers.of(resources.replicationControllers),
   };
   const scaleOf = ownerScales(client, scalable);
-  const selected = (budget: ApiObject, pod: ApiObject): boolean => {
-    const { selector } = (budget as unknown as PodDisruptionBudget).spec ?? {};
+  const selected = (budget: ObjectLike<PodDisruptionBudget>, pod: ApiObject): boolean => {
+    const { selector } = budget.spec ?? {};
     return selector ? selects(selector, pod.metadata.labels) === true : false;
   };
   const keysOfPod = (pod: ApiObject): readonly string[] =>
@@ -69,6 +69,6 @@ export function runBudgets(context: ControllerContext): void {
 }
 
 /** A budget with a plain number in `minAvailable` does not depend on the owners of its pods. */
-function needsScale(budget: ApiObject): boolean {
-  return typeof (budget as unknown as PodDisruptionBudget).spec?.minAvailable !== 'number';
+function needsScale(budget: ObjectLike<PodDisruptionBudget>): boolean {
+  return typeof budget.spec?.minAvailable !== 'number';
 }

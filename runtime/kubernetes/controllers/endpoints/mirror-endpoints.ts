@@ -3,7 +3,7 @@
  * because the network code reads only slices. (pkg/controller/endpointslicemirroring) Pure.
  */
 import { isIPv6 } from 'node:net';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   EndpointAddress,
   EndpointPort,
@@ -17,8 +17,8 @@ import { planSliceWrites, type ServingEndpoint, serviceOfSlice } from './write-s
 
 export interface ObservedMirror {
   /** `service` and `endpoints` are each null if the object does not exist. */
-  readonly service: ApiObject | null;
-  readonly endpoints: ApiObject | null;
+  readonly service: ObjectLike<Service> | null;
+  readonly endpoints: ObjectLike<Endpoints> | null;
   /** The EndpointSlices in the namespace. */
   readonly slices: readonly ApiObject[];
 }
@@ -35,7 +35,7 @@ const electionAnnotation = 'control-plane.alpha.kubernetes.io/leader';
 export function planMirror({ service, endpoints, slices }: ObservedMirror): readonly Write[] {
   if (endpoints === null) return [];
   const { namespace, name, labels = {}, annotations } = endpoints.metadata;
-  const { selector = {} } = (service as unknown as Service | null)?.spec ?? {};
+  const { selector = {} } = service?.spec ?? {};
   const isMirrored =
     service !== null &&
     Object.keys(selector).length === 0 &&
@@ -45,12 +45,10 @@ export function planMirror({ service, endpoints, slices }: ObservedMirror): read
     const own = slices.filter((slice) => serviceOfSlice(slice, mirrorManager) === `${namespace}/${name}`);
     return own.map((slice) => removalOf(resources.endpointSlices, slice));
   }
-  const all = ((endpoints as unknown as Endpoints).subsets ?? []).flatMap(
-    ({ addresses = [], notReadyAddresses = [], ports = [] }) => [
-      ...addresses.map((address) => mirrored(address, ports, true)),
-      ...notReadyAddresses.map((address) => mirrored(address, ports, false)),
-    ],
-  );
+  const all = (endpoints.subsets ?? []).flatMap(({ addresses = [], notReadyAddresses = [], ports = [] }) => [
+    ...addresses.map((address) => mirrored(address, ports, true)),
+    ...notReadyAddresses.map((address) => mirrored(address, ports, false)),
+  ]);
   const byFamily = Map.groupBy(
     all,
     ({ endpoint }): Family => (isIPv6(endpoint.addresses[0]!) ? 'IPv6' : 'IPv4'),

@@ -2,7 +2,7 @@
  * Writes the addresses of a Service's pods into its Endpoints object. Older clients read that object instead
  * of EndpointSlices. (pkg/controller/endpoint/endpoints_controller.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type {
   EndpointAddress,
   EndpointPort,
@@ -24,7 +24,7 @@ import {
 
 export interface ObservedEndpoints {
   /** null if it was deleted */
-  readonly service: ApiObject | null;
+  readonly service: ObjectLike<Service> | null;
   /** The pods in the Service's namespace. */
   readonly pods: readonly ApiObject[];
   /** null if it does not exist */
@@ -46,7 +46,7 @@ export function planEndpoints({ service, pods, endpoints }: ObservedEndpoints): 
   if (service === null) return endpoints === null ? [] : [removalOf(of, endpoints)];
   if (!hasSelector(service)) return [];
   const [family = 'IPv4'] = familiesOf(service);
-  const { publishNotReadyAddresses = false } = (service as unknown as Service).spec ?? {};
+  const { publishNotReadyAddresses = false } = service.spec ?? {};
   const found = podEndpoints(service, pods, family)
     .filter(({ isTerminating }) => publishNotReadyAddresses || !isTerminating)
     .map((one) => ({ one, isReady: publishNotReadyAddresses || one.isServing }))
@@ -74,7 +74,11 @@ type Annotations = Readonly<Record<string, string>>;
  * Returns one subset for each port. `repackSubsets` merges these subsets. A headless Service may have no
  * ports at all.
  */
-function subsetsOf(service: ApiObject, one: PodEndpoint, isReady: boolean): readonly EndpointSubset[] {
+function subsetsOf(
+  service: ObjectLike<Service>,
+  one: PodEndpoint,
+  isReady: boolean,
+): readonly EndpointSubset[] {
   const { hostname, nodeName } = one;
   const address: EndpointAddress = {
     ip: one.address,
@@ -83,7 +87,7 @@ function subsetsOf(service: ApiObject, one: PodEndpoint, isReady: boolean): read
     ...(nodeName === null ? {} : { nodeName }),
   };
   const addresses = isReady ? { addresses: [address] } : { notReadyAddresses: [address] };
-  const { ports = [] } = (service as unknown as Service).spec ?? {};
+  const { ports = [] } = service.spec ?? {};
   if (ports.length === 0) return isHeadless(service) ? [addresses] : [];
   return one.ports.map(({ name, ...port }): EndpointSubset => {
     const named: EndpointPort = name === '' ? port : { name, ...port };

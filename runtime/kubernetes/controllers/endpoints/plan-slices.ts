@@ -1,5 +1,5 @@
 /** Plans the EndpointSlices of a Service that selects pods. (pkg/controller/endpointslice) Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Endpoint } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import type { Write } from '../../client/writes.ts';
@@ -68,8 +68,12 @@ export function planSlices({
   return planSliceWrites({ object: service, manager: sliceManager, labels }, new Map(wanted), slices);
 }
 
-function endpointOf(service: ApiObject, one: PodEndpoint, zones: ReadonlyMap<string, string>): Endpoint {
-  const { publishNotReadyAddresses, trafficDistribution } = (service as unknown as Service).spec ?? {};
+function endpointOf(
+  service: ObjectLike<Service>,
+  one: PodEndpoint,
+  zones: ReadonlyMap<string, string>,
+): Endpoint {
+  const { publishNotReadyAddresses, trafficDistribution } = service.spec ?? {};
   const { isServing, isTerminating, nodeName, hostname } = one;
   const ready = publishNotReadyAddresses === true || (isServing && !isTerminating);
   const zone = zones.get(nodeName ?? '');

@@ -4,7 +4,7 @@
  * Pure.
  */
 import { isIPv6 } from 'node:net';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type {
   Container,
@@ -40,23 +40,23 @@ export interface PodEndpoint {
 export const headlessLabel = 'service.kubernetes.io/headless';
 
 /** Whether the Service has a selector. Without one, a user or another controller writes its endpoints. */
-export function hasSelector(service: ApiObject): boolean {
-  const { selector, type } = (service as unknown as Service).spec ?? {};
+export function hasSelector(service: ObjectLike<Service>): boolean {
+  const { selector, type } = service.spec ?? {};
   return Object.keys(selector ?? {}).length > 0 && type !== 'ExternalName';
 }
 
-export function isHeadless(service: ApiObject): boolean {
-  return (service as unknown as Service).spec?.clusterIP === 'None';
+export function isHeadless(service: ObjectLike<Service>): boolean {
+  return service.spec?.clusterIP === 'None';
 }
 
-export function selectsPod(service: ApiObject, pod: ApiObject): boolean {
-  const { selector = {} } = (service as unknown as Service).spec ?? {};
+export function selectsPod(service: ObjectLike<Service>, pod: ApiObject): boolean {
+  const { selector = {} } = service.spec ?? {};
   return hasSelector(service) && matcherOf({ matchLabels: selector })(pod);
 }
 
 /** The address families of the Service; the preferred one comes first. */
-export function familiesOf(service: ApiObject): readonly Family[] {
-  const { ipFamilies = [], clusterIP = '' } = (service as unknown as Service).spec ?? {};
+export function familiesOf(service: ObjectLike<Service>): readonly Family[] {
+  const { ipFamilies = [], clusterIP = '' } = service.spec ?? {};
   return ipFamilies.length > 0 ? (ipFamilies as readonly Family[]) : [isIPv6(clusterIP) ? 'IPv6' : 'IPv4'];
 }
 
@@ -75,8 +75,8 @@ export function podEndpoints(
     });
 }
 
-function endpointOf(service: ApiObject, object: ApiObject, address: string): PodEndpoint {
-  const { metadata = {}, spec } = object as unknown as Pod;
+function endpointOf(service: ApiObject, object: ObjectLike<Pod>, address: string): PodEndpoint {
+  const { metadata = {}, spec } = object;
   const { namespace, name, uid } = metadata;
   const hasName = (spec?.hostname ?? '') !== '' && spec?.subdomain === service.metadata.name;
   return {
@@ -99,8 +99,8 @@ function addressesOf({ status }: Pod): readonly string[] {
  * Returns the ports of the Service that this pod serves. A named target port can have a different number in
  * each pod. A pod that has no port of that name does not serve the Service's port.
  */
-function portsOf(service: ApiObject, pod: ApiObject): readonly PodPort[] {
-  const { ports = [] } = (service as unknown as Service).spec ?? {};
+function portsOf(service: ObjectLike<Service>, pod: ApiObject): readonly PodPort[] {
+  const { ports = [] } = service.spec ?? {};
   return ports.flatMap((port) => {
     const number = targetOf(port, pod as unknown as Pod);
     if (number === null) return [];

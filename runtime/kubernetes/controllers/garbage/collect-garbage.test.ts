@@ -15,7 +15,7 @@ async function open(t: Test) {
   await client.create(resources.namespaces, namespaceOf('e'));
   const place = (name: string, namespace = 'd') => ({ ...resources.configMaps, namespace, name });
   const make = (name: string, ownerReferences: readonly Owner[] = [], namespace = 'd'): Promise<ApiObject> =>
-    client.create(resources.configMaps, {
+    client.create<unknown>(resources.configMaps, {
       kind: 'ConfigMap',
       apiVersion: 'v1',
       metadata: { name, namespace, ownerReferences },
@@ -57,7 +57,7 @@ t.test('runGarbageCollection deletes objects whose owner never existed', async (
   await make('unknown-kind', [ownedBy(owner, { kind: 'Nonsense', uid: 'n' })]);
   const role = { kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', rules: [] };
   const metadata = { name: 'of-a-namespace', ownerReferences: [ownedBy(owner, { uid: 'u' })] };
-  await client.create(resources.clusterRoles, { ...role, metadata });
+  await client.create<unknown>(resources.clusterRoles, { ...role, metadata });
   await until('the three objects with wrong references are deleted', async () => {
     const other = await client.find({ ...resources.configMaps, namespace: 'e', name: 'wrong-namespace' });
     return (await isGone('wrong-uid')) && (await isGone('wrong-name')) && other === null;

@@ -1,5 +1,5 @@
 /** Deletes finished jobs after their time to live. (pkg/controller/ttlafterfinished) */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt } from '../../api/objects/read-path.ts';
 import type { Job } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -11,9 +11,9 @@ import { perform, type Write } from '../../client/writes.ts';
  * Milliseconds until the job is deleted, at least 0; null if it is not finished, is being deleted or has no
  * time to live.
  */
-export function removalDueIn(job: ApiObject | null, nowMilliseconds: number): number | null {
+export function removalDueIn(job: ObjectLike<Job> | null, nowMilliseconds: number): number | null {
   if (job === null || isSet(job.metadata, 'deletionTimestamp')) return null;
-  const { ttlSecondsAfterFinished: seconds } = (job as unknown as Job).spec ?? {};
+  const { ttlSecondsAfterFinished: seconds } = job.spec ?? {};
   const conditions = listAt(job, 'status', 'conditions') as NonNullable<
     NonNullable<Job['status']>['conditions']
   >;

@@ -1,5 +1,5 @@
 /** Describes the pods of a job: how they are made, and how they ended. (pkg/controller/job) Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, numberAt, stringAt } from '../../api/objects/read-path.ts';
 import type { Job, JobSpec } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { Container, ContainerStatus, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -66,8 +66,8 @@ export function restartsOf(pod: ApiObject): number {
 }
 
 /** @param index null for a job whose pods have no index */
-export function jobPod(job: ApiObject, index: number | null, failures: number): ApiObject {
-  const { template = {}, backoffLimitPerIndex } = (job as unknown as Job).spec ?? {};
+export function jobPod(job: ObjectLike<Job>, index: number | null, failures: number): ApiObject {
+  const { template = {}, backoffLimitPerIndex } = job.spec ?? {};
   const pod = podOf(job, template);
   const { annotations = {}, labels = {} } = pod.metadata;
   const finalizers = listAt(pod.metadata, 'finalizers');

@@ -4,7 +4,7 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type {
   ReplicaSet,
@@ -21,7 +21,7 @@ import { surplusPods } from './rank-pods.ts';
 
 export interface ObservedReplicaSet {
   /** null if it was deleted */
-  readonly set: ApiObject | null;
+  readonly set: ObjectLike<ReplicaSet> | null;
   /** The pods that the ReplicaSet owns or may adopt. */
   readonly pods: readonly ApiObject[];
   /** The active pods of all ReplicaSets of the same Deployment. */
@@ -43,7 +43,7 @@ export function planReplicaSet({
   if (set === null) return [];
   const { owned, writes } = claimOwned(set, resources.pods, pods.filter(isActive));
   const isDeleted = isSet(set.metadata, 'deletionTimestamp');
-  const { spec } = set as unknown as ReplicaSet;
+  const { spec } = set;
   const missing = isDeleted ? 0 : (spec?.replicas ?? 1) - owned.length;
   const status = statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds });
   const isKept = isSameStatus(status, set.status);
@@ -64,23 +64,23 @@ function statusWrite(owner: ApiObject, object: ApiObject): PodAction {
 }
 
 function changeOf(
-  owner: ApiObject,
+  owner: ObjectLike<ReplicaSet>,
   missing: number,
   surplus: () => readonly ApiObject[],
 ): readonly PodAction[] {
   if (missing === 0) return [];
   if (missing < 0) return [{ kind: 'delete pods', owner, pods: surplus().slice(0, maxPodsAtOnce) }];
-  const { template = {} } = (owner as unknown as ReplicaSet).spec ?? {};
+  const { template = {} } = owner.spec ?? {};
   const pods = Array.from({ length: Math.min(missing, maxPodsAtOnce) }, () => podOf(owner, template));
   return [{ kind: 'create pods', owner, pods }];
 }
 
 function statusOf(
-  set: ApiObject,
+  set: ObjectLike<ReplicaSet>,
   owned: readonly ApiObject[],
   { failure, nowMilliseconds }: Pick<ObservedReplicaSet, 'failure' | 'nowMilliseconds'>,
 ): ReplicaSetStatus {
-  const { spec, status, metadata } = set as unknown as ReplicaSet;
+  const { spec, status, metadata } = set;
   const { template, minReadySeconds = 0 } = spec ?? {};
   const hasAllLabels = matcherOf({ matchLabels: template?.metadata?.labels ?? {} });
   const conditions = conditionsOf(status?.conditions ?? [], failure, nowMilliseconds);

@@ -120,7 +120,10 @@ t.test(
     const { warnings } = runWorkloads(t, { server });
     await client.create(resources.namespaces, namespaceOf('d'));
     const { spec } = replicaSet(3);
-    const { selector, template } = spec as { selector: { matchLabels: object }; template: object };
+    const { selector, template } = spec as {
+      selector: { matchLabels: Record<string, string> };
+      template: object;
+    };
     const { metadata } = replicaSet(3);
     const pod = {
       kind: 'Pod',

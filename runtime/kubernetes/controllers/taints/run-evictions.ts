@@ -5,6 +5,7 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
+import type { Informer } from '../../client/machinery/informer.ts';
 import { isReady } from '../../client/machinery/pod-state.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
@@ -102,7 +103,7 @@ export function runEvictions(
 function followPlacement({ informers }: ControllerContext) {
   const claims = informers.of(resources.persistentVolumeClaims);
   const volumes = informers.of(resources.persistentVolumes);
-  const owners = new Map([
+  const owners = new Map<string, Informer>([
     ['ReplicaSet', informers.of(resources.replicaSets)],
     ['ReplicationController', informers.of(resources.replicationControllers)],
     ['StatefulSet', informers.of(resources.statefulSets)],

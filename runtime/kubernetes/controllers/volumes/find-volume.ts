@@ -2,7 +2,7 @@
  * Finds the volumes that a claim can get. The binding controller and the scheduler must agree on these
  * volumes. (k8s.io/component-helpers/storage/volume) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import { roundUpToWhole } from '../../api/quantities.ts';
 import type {
@@ -62,12 +62,16 @@ export function claimOf(volume: ApiObject): ClaimReference | null {
   return volumeSpecOf(volume).claimRef ?? null;
 }
 
-export function claimSpecOf(claim: ApiObject | null): Partial<NonNullable<PersistentVolumeClaim['spec']>> {
-  return (claim as unknown as PersistentVolumeClaim | null)?.spec ?? {};
+export function claimSpecOf(
+  claim: ObjectLike<PersistentVolumeClaim> | null,
+): Partial<NonNullable<PersistentVolumeClaim['spec']>> {
+  return claim?.spec ?? {};
 }
 
-export function volumeSpecOf(volume: ApiObject): Partial<NonNullable<PersistentVolume['spec']>> {
-  return (volume as unknown as PersistentVolume).spec ?? {};
+export function volumeSpecOf(
+  volume: ObjectLike<PersistentVolume>,
+): Partial<NonNullable<PersistentVolume['spec']>> {
+  return volume.spec ?? {};
 }
 
 function bytesOf(quantity: string | undefined): number {

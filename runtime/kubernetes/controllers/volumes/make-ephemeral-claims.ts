@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from '../../../base/message-of.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { Pod, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
@@ -93,8 +93,8 @@ export function planEphemeralClaims({ pod, claim }: ObservedClaims): readonly Cl
   });
 }
 
-function ephemeralVolumes(pod: ApiObject): readonly Volume[] {
-  return ((pod as unknown as Pod).spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
+function ephemeralVolumes(pod: ObjectLike<Pod>): readonly Volume[] {
+  return (pod.spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral);
 }
 
 function claimFor(pod: ApiObject, name: string, { ephemeral }: Volume): ApiObject {

@@ -3,7 +3,7 @@
  * external provisioner, asks that provisioner to create the volume.
  * (pkg/controller/volume/persistentvolume) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
@@ -122,8 +122,8 @@ function bind(claim: ApiObject, volume: ApiObject): Write {
   return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
-function isShownAsBound(claim: ApiObject, volume: ApiObject): boolean {
-  const { phase, capacity } = (claim as unknown as PersistentVolumeClaim).status ?? {};
+function isShownAsBound(claim: ObjectLike<PersistentVolumeClaim>, volume: ApiObject): boolean {
+  const { phase, capacity } = claim.status ?? {};
   return phase === 'Bound' && capacity?.storage === volumeSpecOf(volume).capacity?.storage;
 }
 

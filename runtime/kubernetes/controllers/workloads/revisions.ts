@@ -2,7 +2,7 @@
  * The revisions of a DaemonSet or StatefulSet: one ControllerRevision for each template that it had. `kubectl
  * rollout history` and `undo` read them. (pkg/controller/history, pkg/controller/daemon/update.go) Pure.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, numberAt, objectAt } from '../../api/objects/read-path.ts';
 import type { DaemonSet } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import type { PodTemplateSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -48,11 +48,11 @@ export function planRevision(set: ApiObject, { current, old }: TemplateRevisions
 
 /** Deletes the oldest revisions beyond the history limit, except those that still have pods. */
 export function planOldRevisions(
-  set: ApiObject,
+  set: ObjectLike<DaemonSet>,
   { old }: TemplateRevisions,
   hashesInUse: ReadonlySet<string>,
 ): readonly Write[] {
-  const { revisionHistoryLimit = 10 } = (set as unknown as DaemonSet).spec ?? {};
+  const { revisionHistoryLimit = 10 } = set.spec ?? {};
   const unused = old.filter(
     (one) => !hashesInUse.has(hashOf(one)) && !isSet(one.metadata, 'deletionTimestamp'),
   );
@@ -94,6 +94,6 @@ function patchOf(template: PodTemplateSpec): object {
   return { $patch: 'replace', metadata: sorted, ...others };
 }
 
-function templateOf(set: ApiObject): PodTemplateSpec {
-  return (set as unknown as DaemonSet).spec?.template ?? {};
+function templateOf(set: ObjectLike<DaemonSet>): PodTemplateSpec {
+  return set.spec?.template ?? {};
 }

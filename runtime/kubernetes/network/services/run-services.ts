@@ -60,7 +60,7 @@ export function runServices(options: ServicesOptions): void {
     view = next;
     const podRanges = all.flatMap((node) => stringsAt(node, 'spec', 'podCIDRs'));
     const interfaces = (options.interfaces ?? networkInterfaces)();
-    const localPods = (pods?.lister.all() ?? []) as unknown as readonly Pod[];
+    const localPods = pods?.lister.all() ?? [];
     const keys = [...changed];
     changed.clear();
     for (const table of tables) {
@@ -103,7 +103,7 @@ export function runServices(options: ServicesOptions): void {
   members.listen(() => queue.add(rules));
   options.dnsBackup.listen(() => queue.add(rules));
   pods?.listen(({ old, next }) => {
-    if (hasHostPorts((next ?? old) as unknown as Pod)) queue.add(rules);
+    if (hasHostPorts((next ?? old) as Pod)) queue.add(rules);
   });
   void (async () => {
     while (!signal.aborted) {

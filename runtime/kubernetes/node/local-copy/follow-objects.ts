@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import { type Informers, openInformers } from '../../client/machinery/informers.ts';
-import { type ResourceName, resources } from '../../client/object-ref.ts';
+import { type Resource, resources } from '../../client/object-ref.ts';
 import type { NodeClients } from '../node-clients.ts';
 import { podsOfNode, type RunPodsOptions } from '../run-pods.ts';
 import { completeCopy } from './complete-copy.ts';
@@ -31,7 +31,7 @@ export interface FollowObjectsOptions {
 export interface NodeObjects {
   readonly forPods: Pick<RunPodsOptions, 'pods' | 'services' | 'endpointSlices' | 'copy' | 'onObserved'>;
   /** Every resource that the network asks for becomes a part of the copy. */
-  readonly forNetwork: { readonly pods: Informer; readonly informers: Informers };
+  readonly forNetwork: { readonly pods: Informer<Pod>; readonly informers: Informers };
 }
 
 export function followObjects(options: FollowObjectsOptions): NodeObjects {
@@ -39,10 +39,10 @@ export function followObjects(options: FollowObjectsOptions): NodeObjects {
   const context = { clock, random: Math.random, log, signal };
   const ofCluster = openInformers({ ...context, client: clients.reader });
   const open = new Map<string, Informer>();
-  const of = (name: ResourceName): Informer => {
+  const of = <Type>(name: Resource<Type>): Informer<Type> => {
     const informer = open.get(name.resource) ?? copy.follow(name.resource, ofCluster.of(name));
     open.set(name.resource, informer);
-    return informer;
+    return informer as Informer<Type>;
   };
   const pods = copy.follow('pods', podsOfNode(openInformers({ ...context, client: clients.api }), nodeName));
   const services = of(resources.services);
@@ -51,7 +51,7 @@ export function followObjects(options: FollowObjectsOptions): NodeObjects {
   open.set(resources.endpointSlices.resource, own.slices);
   completeCopy({ ...context, copy, pods, api: clients.master });
   pods.synced
-    .then(() => reserveAddresses(options.addressDirectory, pods.lister.all() as readonly Pod[]))
+    .then(() => reserveAddresses(options.addressDirectory, pods.lister.all()))
     .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'pods may get new addresses'));
   return {
     forPods: { pods, services, endpointSlices: slices, copy, onObserved: own.observe },

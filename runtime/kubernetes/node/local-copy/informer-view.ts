@@ -5,12 +5,12 @@ import type { Change, Informer } from '../../client/machinery/informer.ts';
 import { objectIndex } from '../../client/machinery/object-index.ts';
 import { keyOf } from '../../client/object-ref.ts';
 
-export interface InformerView extends Informer {
+export interface InformerView<Type = unknown> extends Informer<Type> {
   /** Replaces all objects, and tells the listeners the differences. Null returns to the source. */
   readonly show: (objects: readonly ApiObject[] | null) => void;
 }
 
-export function informerView(source: Informer): InformerView {
+export function informerView<Type>(source: Informer<Type>): InformerView<Type> {
   const { lister, put, remove } = objectIndex();
   const listeners: ((change: Change) => void)[] = [];
   const { promise: shown, resolve } = Promise.withResolvers<void>();
@@ -22,7 +22,7 @@ export function informerView(source: Informer): InformerView {
   source.listen(({ old, next }) => {
     if (!isReplaced) change(keyOf((next ?? old) as ApiObject), next);
   });
-  return {
+  const view: InformerView = {
     lister,
     synced: Promise.race([source.synced, shown]),
     hasSynced: () => isReplaced || source.hasSynced(),
@@ -42,4 +42,5 @@ export function informerView(source: Informer): InformerView {
       if (isReplaced) resolve();
     },
   };
+  return view as InformerView<Type>;
 }

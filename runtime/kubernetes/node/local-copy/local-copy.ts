@@ -2,7 +2,8 @@
  * The node's copy of what its pods need. It records what the node reads from the API, and answers in place
  * of the API while there is no quorum. `keep-copy.ts` writes it to disk.
  */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+
+import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
@@ -71,7 +72,7 @@ export class LocalCopy {
   }
 
   /** Records all objects of an informer. Returns the informer that the node must use in its place. */
-  follow(resource: string, source: Informer): Informer {
+  follow<Type>(resource: string, source: Informer<Type>): Informer<Type> {
     const view = informerView(source);
     const saved = () => [...this.#records].filter(([key]) => resourceOf(key) === resource);
     void this.#use.promise.then(() => {
@@ -108,9 +109,9 @@ export class LocalCopy {
 
   /** Returns a client that reads objects from the copy if the API is unavailable. */
   withFallback(client: ApiClient): ApiClient {
-    const saved = (ref: ObjectRef, error: unknown): ApiObject | null => {
+    const saved = <Type>(ref: ObjectRef<Type>, error: unknown): Typed<Type> | null => {
       if (!isOutage(error) || this.#state === 'waiting') throw error;
-      return this.read(recordKey(ref.resource, ref)) as ApiObject | null;
+      return this.read(recordKey(ref.resource, ref)) as Typed<Type> | null;
     };
     return {
       ...client,

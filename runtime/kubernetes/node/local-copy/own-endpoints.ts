@@ -5,7 +5,8 @@
 
 import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import type { ObservedPod } from '../plan/observed.ts';
 import { podStatus } from '../status/pod-status.ts';
@@ -16,9 +17,9 @@ import type { Quorum } from './quorum.ts';
 
 export interface OwnEndpointsOptions {
   readonly nodeName: string;
-  readonly pods: Informer;
-  readonly services: Informer;
-  readonly slices: Informer;
+  readonly pods: Informer<Pod>;
+  readonly services: Informer<Service>;
+  readonly slices: Informer<EndpointSlice>;
   readonly copy: Pick<LocalCopy, 'state' | 'confirmed'>;
   readonly quorum: Pick<Quorum, 'isLost' | 'listen'>;
   readonly hostAddresses: () => readonly string[];
@@ -27,8 +28,8 @@ export interface OwnEndpointsOptions {
 }
 
 export interface OwnEndpoints {
-  readonly pods: Informer;
-  readonly slices: Informer;
+  readonly pods: Informer<Pod>;
+  readonly slices: Informer<EndpointSlice>;
   /** Call this with each observation of a pod. */
   readonly observe: (seen: ObservedPod) => void;
 }

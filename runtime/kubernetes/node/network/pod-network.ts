@@ -4,7 +4,6 @@ import { existsSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
-import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { dnsListener } from '../../network/node-network.ts';
@@ -29,7 +28,7 @@ export async function preparePodNetwork(
   directory: string,
   ask: AskHelper,
 ): Promise<readonly string[]> {
-  const node = (await api.get({ ...resources.nodes, namespace: '', name: nodeName })) as unknown as Node;
+  const node = await api.get({ ...resources.nodes, namespace: '', name: nodeName });
   const ranges = (node.spec?.podCIDRs ?? []).map((pods) => ({ pods, node: firstAddress(pods) }));
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);

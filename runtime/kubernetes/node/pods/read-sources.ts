@@ -119,7 +119,7 @@ export async function readSources(
     return new Map(
       await Promise.all(
         [...wanted].map(async (name): Promise<readonly [string, T | null]> => {
-          const found = await client.find({ ...resources[resource], namespace, name });
+          const found = await client.find<unknown>({ ...resources[resource], namespace, name });
           return [name, found as T | null];
         }),
       ),

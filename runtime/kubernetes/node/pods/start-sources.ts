@@ -2,9 +2,10 @@
 
 import type { Clock } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Typed } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
+import type { ObjectRef } from '../../client/object-ref.ts';
 import { withApiLimit } from '../api-limit.ts';
 import type { LocalCopy } from '../local-copy/local-copy.ts';
 import { recordKey, tokenKey } from '../local-copy/records.ts';
@@ -49,7 +50,10 @@ export class StartSources {
     }
     sources.expire(uid);
     const saved = await readSources(
-      { find: async (place) => copy.read(recordKey(place.resource, place)) as ApiObject | null },
+      {
+        find: async <Type>(ref: ObjectRef<Type>) =>
+          copy.read(recordKey(ref.resource, ref)) as Typed<Type> | null,
+      },
       { get: async (_, projection) => copy.read(tokenKey(pod, projection)) as string | null },
       pod,
       services,

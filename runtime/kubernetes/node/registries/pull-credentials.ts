@@ -54,7 +54,7 @@ export async function pullCredentials(
 }
 
 async function readSecret(api: Pick<ApiClient, 'get'>, namespace: string, name: string): Promise<Secret> {
-  return (await api.get({ ...resources.secrets, namespace, name })) as unknown as Secret;
+  return await api.get({ ...resources.secrets, namespace, name });
 }
 
 function loginIn(secret: Secret, image: string): readonly Credential[] {

@@ -6,11 +6,7 @@ import { statSync } from 'node:fs';
 import path from 'node:path';
 import { HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
-import type {
-  PersistentVolume,
-  PersistentVolumeClaim,
-  Volume,
-} from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
 import { ConfigError } from '../container/config-error.ts';
@@ -64,11 +60,11 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
 async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): Promise<PersistentVolume> {
   const { namespace = '', uid } = pod.metadata ?? {};
   const name = volume.persistentVolumeClaim?.claimName ?? `${pod.metadata?.name}-${volume.name}`;
-  const claim = (await api.find({
+  const claim = await api.find({
     ...resources.persistentVolumeClaims,
     namespace,
     name,
-  })) as unknown as PersistentVolumeClaim | null;
+  });
   if (claim === null) throw new ConfigError(`the claim "${name}" does not exist`);
   if (volume.ephemeral !== undefined && !claim.metadata?.ownerReferences?.some((one) => one.uid === uid))
     refuse(`the claim "${name}" was not created for this pod: delete the claim, or rename the volume`);
@@ -77,7 +73,7 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
   if (claim.status?.phase !== 'Bound' || !volumeName)
     throw new ConfigError(`the claim "${name}" is not bound to a volume yet`);
   const ref = { ...resources.persistentVolumes, namespace: '', name: volumeName };
-  return (await api.get(ref)) as unknown as PersistentVolume;
+  return await api.get(ref);
 }
 
 /** Refuses a missing path instead of creating it, because its disk may not be mounted yet. */

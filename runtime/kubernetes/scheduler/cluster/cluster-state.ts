@@ -2,10 +2,11 @@
  * Keeps the snapshot of the cluster up to date. Each change of a pod changes only the sums of its node and
  * of its group, so a decision never has to go through all pods.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
-import type { Namespace, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { HostPort } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import type { Lister } from '../../client/machinery/object-index.ts';
 import { type NodeFacts, nodeFacts } from './node-facts.ts';
@@ -141,15 +142,14 @@ export function clusterState(listers: {
       groupsIn: groups.inNamespace,
       groupsWithAffinity: groups.withAffinity,
       nodesWithImage: (name) => imageCounts.get(name) ?? 0,
-      servicesIn: (namespace) => listers.services.inNamespace(namespace) as unknown as readonly Service[],
+      servicesIn: (namespace) => listers.services.inNamespace(namespace) as readonly Service[],
       claim: (namespace, name) => listers.claims.get(namespace, name),
       volume: (name) => listers.volumes.get('', name),
       volumes: listers.volumes.all,
       classOf: (claim) => listers.classes.get('', stringAt(claim, 'spec', 'storageClassName')),
       csiNode: (name) => listers.csiNodes.get('', name),
       nodesOfClaim: (namespace, name) => new Set(claimUsers.get(`${namespace}/${name}`)?.values()),
-      namespaceLabels: (name) =>
-        (listers.namespaces.get('', name) as unknown as Namespace | null)?.metadata?.labels ?? {},
+      namespaceLabels: (name) => listers.namespaces.get('', name)?.metadata?.labels ?? {},
       namespaces: () => listers.namespaces.all().map(({ metadata }) => metadata.name ?? ''),
     },
   };

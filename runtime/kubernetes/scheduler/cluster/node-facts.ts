@@ -1,5 +1,5 @@
 /** Reads from a Node what the scheduler needs to know about it. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import type { Node, Taint } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type Amounts, amountsOf } from './amounts.ts';
@@ -14,8 +14,8 @@ export interface NodeFacts {
   readonly images: ReadonlyMap<string, number>;
 }
 
-export function nodeFacts(object: ApiObject): NodeFacts {
-  const { metadata, spec, status } = object as unknown as Node;
+export function nodeFacts(object: ObjectLike<Node>): NodeFacts {
+  const { metadata, spec, status } = object;
   const images = (status?.images ?? []).flatMap(({ names = [], sizeBytes = 0 }) =>
     names.map((name) => [name, Number(sizeBytes)] as const),
   );

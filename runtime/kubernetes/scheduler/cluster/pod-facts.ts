@@ -1,5 +1,5 @@
 /** Reads from a pod what the scheduler needs to know about it. Pure. */
-import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { Affinity, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Labels } from '../../api/selectors/label-selector.ts';
@@ -38,8 +38,8 @@ const estimates: Amounts = new Map([
   ['memory', 200 * 1024 * 1024],
 ]);
 
-export function podFacts(object: ApiObject): PodFacts {
-  const { metadata, spec = { containers: [] } } = object as unknown as Pod;
+export function podFacts(object: ObjectLike<Pod>): PodFacts {
+  const { metadata, spec = { containers: [] } } = object;
   const owner = metadata?.ownerReferences?.find(({ controller }) => controller === true);
   return {
     uid: metadata?.uid ?? '',

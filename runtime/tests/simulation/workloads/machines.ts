@@ -7,6 +7,7 @@ import { timeOf } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { NodeCondition } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
 import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
 import { controllerOf } from '../../../kubernetes/client/machinery/ownership.ts';
@@ -180,7 +181,7 @@ export class Machines {
     await this.#world.client.patch(ref, { kind: 'merge', body });
   }
 
-  #readyConditions(): readonly object[] {
+  #readyConditions(): readonly NodeCondition[] {
     const lastTransitionTime = this.#now();
     return [{ type: 'Ready', status: 'True', reason: 'KubeletReady', message: 'ready', lastTransitionTime }];
   }

@@ -238,7 +238,9 @@ class Run {
       resources.endpointSlices,
     ];
     const all = await Promise.all(
-      [...listed, ...owned].map(async (of) => (await client.list({ ...of, namespace: 'default' })).items),
+      [...listed, ...owned].map(
+        async (of) => (await client.list<unknown>({ ...of, namespace: 'default' })).items,
+      ),
     );
     const uids = new Set(all.flat().map(({ metadata }) => metadata.uid));
     const orphan = all

@@ -75,7 +75,7 @@ export class Users {
   async create(): Promise<void> {
     const { client, random } = this.#world;
     this.made += 1;
-    const of = pick(random, [
+    const of = pick<ResourceName>(random, [
       resources.deployments,
       resources.deployments,
       resources.statefulSets,
