@@ -5,7 +5,6 @@
 import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { EnrolmentAnswer } from '../../runtime/admin/protocol.ts';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
@@ -119,7 +118,7 @@ async function findMembers(machines: readonly Machine[]): Promise<readonly Machi
   }
   const [first] = members;
   if (first === undefined) throw new Error('No machine is a member yet.');
-  const answer = (await first.request('nodes.enrolment', { action: 'list' })) as EnrolmentAnswer;
+  const answer = await first.request('nodes.enrolment', { action: 'list' });
   const waiting = answer.applicants.map(({ id }) => id);
   if (!others.every((id) => id !== undefined && waiting.includes(id)))
     throw new Error('Some machines are not members yet.');

@@ -1,8 +1,10 @@
 /**
  * The client side of the administration protocol, used by the command line and by tests of whole machines.
  */
+
 import { randomUUID } from 'node:crypto';
 import net from 'node:net';
+import type { AdminArguments, AdminEvent, AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
 import { type AdminAnswer, LineSplitter } from './protocol.ts';
 
 export type AdminErrorCode = 'unreachable' | 'timeout' | 'closed' | 'refused';
@@ -38,11 +40,11 @@ export function isAdminError(error: unknown): error is AdminError {
   return error instanceof Error && error.name === 'AdminError';
 }
 
-export interface RequestOptions {
+export interface RequestOptions<Event = unknown> {
   /** Default 60,000. 0 means no limit. */
   readonly timeoutMilliseconds?: number;
   /** Called for every item of a stream. */
-  readonly onEvent?: (event: unknown) => void;
+  readonly onEvent?: (event: Event) => void;
 }
 
 interface Waiting {
@@ -66,9 +68,17 @@ export class AdminClient {
   }
 
   /** Sends one request; rejects with `AdminError`. */
-  request(
+  request<Method extends AdminMethod>(
+    method: Method,
+    ...[params, options]: AdminArguments<Method, RequestOptions<AdminEvent<Method>>>
+  ): Promise<AdminResult<Method>> {
+    return this.requestUnchecked(method, params, options as RequestOptions) as Promise<AdminResult<Method>>;
+  }
+
+  /** Like `request`, for a method or parameters that need not be valid. */
+  requestUnchecked(
     method: string,
-    params: Record<string, unknown> = {},
+    params: UncheckedParams = {},
     options: RequestOptions = {},
   ): Promise<unknown> {
     const id = randomUUID();
@@ -136,15 +146,14 @@ function connectSocket(socketPath: string): Promise<AdminClient> {
 }
 
 /** Sends one request over its own connection. Rejects with `AdminError`. */
-export async function askAgent(
+export async function askAgent<Method extends AdminMethod>(
   agent: AgentAddress,
-  method: string,
-  params: Record<string, unknown> = {},
-  options: RequestOptions = {},
-): Promise<unknown> {
+  method: Method,
+  ...rest: AdminArguments<Method, RequestOptions<AdminEvent<Method>>>
+): Promise<AdminResult<Method>> {
   const client = await connectAdmin(agent);
   try {
-    return await client.request(method, params, options);
+    return await client.request(method, ...rest);
   } finally {
     client.close();
   }

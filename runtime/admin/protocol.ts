@@ -317,6 +317,35 @@ export interface NodeInfo {
   };
 }
 
+/** The machine's progress in joining or forming a cluster (`node.formation`). */
+export interface Formation {
+  readonly isMember: boolean;
+  /** Why the machine is not a member yet; empty for a member. */
+  readonly reason: string;
+  /** True if a cluster has refused the machine. `reason` is then the cluster's answer. */
+  readonly isRefused: boolean;
+}
+
+/** The answer to `recover`. If `done` is false, nothing was changed. */
+export interface RecoverAnswer {
+  readonly done: boolean;
+  readonly plan: {
+    readonly clusterName: string;
+    readonly clusterId: string;
+    readonly log: { readonly term: number; readonly index: number };
+    readonly notReachable: readonly string[];
+    readonly warnings: readonly string[];
+  };
+}
+
+/** One item of the stream of `kv.watch`. */
+export interface KeyEvent {
+  readonly type: 'put' | 'delete';
+  readonly key: string;
+  readonly value: string;
+  readonly revision: number;
+}
+
 export interface KeyValue {
   readonly key: string;
   readonly value: string;

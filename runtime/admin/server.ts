@@ -1,9 +1,11 @@
 /** The agent's side of the administration protocol: a unix socket for root, and console devices. */
+
 import { chmodSync, existsSync, mkdirSync, openSync, unlinkSync } from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import tty from 'node:tty';
 import { messageOf } from '../base/message-of.ts';
+import type { AdminMethod, AdminResult, UncheckedParams } from './methods.ts';
 import { type AdminAnswer, type AdminRequest, LineSplitter, operatorMethod } from './protocol.ts';
 
 /** A handler's refusal: `code` is for programs, the message for people. */
@@ -19,7 +21,7 @@ export class AdminRefusal extends Error {
 
 export interface AdminCall {
   readonly method: string;
-  readonly params: Readonly<Record<string, unknown>>;
+  readonly params: UncheckedParams;
   /** Sends one item of a stream. */
   readonly emit: (event: unknown) => void;
   /**
@@ -34,6 +36,26 @@ export interface AdminCall {
 }
 
 export type AdminHandler = (call: AdminCall) => Promise<unknown>;
+
+/** Handlers for some of the methods. */
+export type AdminHandlers = {
+  readonly [Method in AdminMethod]?: (
+    params: UncheckedParams,
+    call: AdminCall,
+  ) => AdminResult<Method> | Promise<AdminResult<Method>>;
+};
+
+/** Returns null if the method is served elsewhere. */
+export function dispatch(handlers: AdminHandlers, call: AdminCall): Promise<unknown> | null {
+  // The client chooses the name, which could be `constructor`.
+  const handler = Object.hasOwn(handlers, call.method) ? handlers[call.method as AdminMethod] : undefined;
+  return handler === undefined ? null : new Promise((resolve) => resolve(handler(call.params, call)));
+}
+
+/** A request of the agent itself, which is never cancelled. */
+export function localCall(method: string, params: UncheckedParams = {}): AdminCall {
+  return { method, params, emit: () => {}, signal: new AbortController().signal, operator: null };
+}
 
 export interface AdminServer {
   close(): void;

@@ -6,15 +6,22 @@
 
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import type { ClusterStatus } from '../admin/protocol.ts';
-import { type AdminCall, type AdminServer, serveAdminConsole, serveAdminSocket } from '../admin/server.ts';
+import type { AdminMethod, AdminResult } from '../admin/methods.ts';
+import {
+  type AdminCall,
+  type AdminHandlers,
+  type AdminServer,
+  dispatch,
+  localCall,
+  serveAdminConsole,
+  serveAdminSocket,
+} from '../admin/server.ts';
 import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../base/files/durable.ts';
 import { createLog, isWarning, type Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { isComplete } from '../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../config/load.ts';
 import type { Saving } from '../machine/journal/save-regularly.ts';
-import type { Formation } from './administration/admin-methods.ts';
 import { recordOperator } from './administration/audit-log.ts';
 import { ConfigReporter } from './administration/config-report.ts';
 import { answerLogs, type DeviceLogOptions, keepDeviceLog } from './administration/device-log.ts';
@@ -110,7 +117,7 @@ class Running {
     this.#loaded = loadConfig(places);
     this.#work = pause(this.#loaded);
     const config = new ConfigReporter(() => this.#loaded, places);
-    this.#system = new SystemMethods(async () => (await this.#ask('status')) as ClusterStatus, {
+    this.#system = new SystemMethods(async () => await this.#ask('status'), {
       report: () => config.report(),
       warnings: () => [...config.warnings(), ...explainRestart(this.#loaded.config.dataDirectory)],
     });
@@ -129,14 +136,17 @@ class Running {
     return this.#system.warnings();
   }
 
-  async answer(call: AdminCall): Promise<unknown> {
-    recordOperator(call, this.#logging.log);
-    if (call.method === 'join') {
+  readonly #handlers: AdminHandlers = {
+    join: async (_params, call) => {
       this.#joining ??= this.#openJoining();
       return (await this.#joining).serve(call);
-    }
-    if (call.method === 'logs') return await answerLogs(this.logOptions, call.params);
-    return this.#system.serve(call.method, call.params) ?? this.#work.answer(call);
+    },
+    logs: (params) => answerLogs(this.logOptions, params),
+  };
+
+  async answer(call: AdminCall): Promise<unknown> {
+    recordOperator(call, this.#logging.log);
+    return dispatch(this.#handlers, call) ?? dispatch(this.#system.handlers, call) ?? this.#work.answer(call);
   }
 
   async ping(): Promise<void> {
@@ -161,7 +171,7 @@ class Running {
     const isNode = isComplete(config) && isComplete(base);
     this.#work = isNode
       ? await startNode({ ...config, base, settings: loaded.settings }, this.#systemd, this.#logging, {
-          askStatus: () => this.answer(callOf('status')),
+          askStatus: () => this.answer(localCall('status')),
           fail: this.#ended.reject,
           onEnrolled: () => forgetSecrets(loaded, this.#places.bootPartition, log),
         })
@@ -201,21 +211,16 @@ class Running {
     return new Joining({
       log: this.#logging.log,
       loaded: () => this.#loaded,
-      status: async () => (await this.#ask('status')) as ClusterStatus,
-      formation: async () => (await this.#ask('node.formation')) as Formation,
+      status: async () => await this.#ask('status'),
+      formation: async () => await this.#ask('node.formation'),
       restart: (change) => this.#restart(change),
       find: findCluster,
     });
   }
 
-  #ask(method: string): Promise<unknown> {
-    return this.#work.answer(callOf(method));
+  #ask<Method extends AdminMethod>(method: Method): Promise<AdminResult<Method>> {
+    return this.#work.answer(localCall(method)) as Promise<AdminResult<Method>>;
   }
-}
-
-/** A request of the agent itself, which is never cancelled. */
-function callOf(method: string): AdminCall {
-  return { method, params: {}, emit: () => {}, signal: new AbortController().signal, operator: null };
 }
 
 /**

@@ -1,11 +1,10 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t, { type Test } from 'tap';
-import type { ClusterStatus } from '../admin/protocol.ts';
+import type { ClusterStatus, Formation } from '../admin/protocol.ts';
 import { createLog } from '../base/logging/log.ts';
 import { type ConfigPaths, loadConfig } from '../config/load.ts';
 import { joinFile, memberFile } from '../config/member-file.ts';
-import type { Formation } from './administration/admin-methods.ts';
 import { Joining } from './joining.ts';
 
 const token = `t1-${'0'.repeat(8)}-${'1'.repeat(32)}-${'2'.repeat(32)}`;

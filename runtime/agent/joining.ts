@@ -9,7 +9,7 @@ import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import * as z from 'zod';
-import type { ClusterStatus, JoinAnswer } from '../admin/protocol.ts';
+import type { ClusterStatus, Formation, JoinAnswer } from '../admin/protocol.ts';
 import { type AdminCall, AdminRefusal } from '../admin/server.ts';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../base/files/durable.ts';
 import type { Log } from '../base/logging/log.ts';
@@ -24,7 +24,6 @@ import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
 import { caHashOf, parseToken, type Token } from '../peers/token.ts';
 import { splitBundle } from '../peers/trust.ts';
 import type { NodeId } from '../raft/types.ts';
-import type { Formation } from './administration/admin-methods.ts';
 
 export const joinParams = z.object({
   addresses: z.array(addressSchema).min(1).max(16),

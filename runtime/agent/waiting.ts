@@ -1,7 +1,8 @@
 /** The answers of an agent whose machine does not know its cluster yet. They tell the user what to do. */
+
 import { hostname } from 'node:os';
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { AdminRefusal } from '../admin/server.ts';
+import { type AdminHandlers, AdminRefusal, dispatch, localCall } from '../admin/server.ts';
 import type { LoadedConfig } from '../config/load.ts';
 import { describeNode } from './administration/node-info.ts';
 
@@ -43,16 +44,14 @@ export async function answerWaiting(
   method: string,
   reason = explainWaiting(loaded),
 ): Promise<unknown> {
-  switch (method) {
-    case 'ping':
-      return {};
-    case 'status':
-      return waitingStatus(loaded, undefined, reason);
-    case 'node.info':
-      return describeNode({ id: '', name: nameOf(loaded) });
-    default:
-      throw new AdminRefusal('waiting', reason);
-  }
+  const handlers: AdminHandlers = {
+    ping: () => ({}),
+    status: () => waitingStatus(loaded, undefined, reason),
+    'node.info': () => describeNode({ id: '', name: nameOf(loaded) }),
+  };
+  const answer = dispatch(handlers, localCall(method));
+  if (answer === null) throw new AdminRefusal('waiting', reason);
+  return answer;
 }
 
 /** @param fingerprint the fingerprint of the key with which the machine identifies itself to operators */

@@ -14,7 +14,7 @@ export interface ApiKeysOptions {
 export async function apiKeysCommand(operation: string, { agent, json }: ApiKeysOptions): Promise<void> {
   if (operation !== 'status' && operation !== 'rotate')
     throw usageError(`api-keys ${operation}: there is no such action; use status or rotate.`);
-  const answer = (await askAgent(agent, 'api-keys', { action: operation })) as ApiKeysAnswer;
+  const answer = await askAgent(agent, 'api-keys', { action: operation });
   process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatApiKeys(answer)}\n`);
 }
 

@@ -25,13 +25,10 @@ const megabyte = 1_000_000;
 export async function backupCommand(file: string, options: BackupOptions): Promise<void> {
   const client = await connectAdmin(options.agent);
   try {
-    const { id, header } = (await client.request('backup.open', {}, patience)) as {
-      id: number;
-      header: BackupHeader;
-    };
+    const { id, header } = await client.request('backup.open', {}, patience);
     try {
       const read = async (offset: number): Promise<Uint8Array> => {
-        const { data } = (await client.request('backup.piece', { id, offset }, patience)) as { data: string };
+        const { data } = await client.request('backup.piece', { id, offset }, patience);
         return Buffer.from(data, 'base64');
       };
       const onProgress = progress('backup', header.sizeBytes, options.json);

@@ -11,7 +11,7 @@ export interface AuthorityOptions {
 export async function authorityCommand(operation: string, { agent, json }: AuthorityOptions): Promise<void> {
   if (operation !== 'status' && operation !== 'rotate')
     throw usageError(`ca ${operation}: there is no such action; use status or rotate.`);
-  const answer = (await askAgent(agent, 'ca', { action: operation })) as AuthorityAnswer;
+  const answer = await askAgent(agent, 'ca', { action: operation });
   process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatAuthority(answer)}\n`);
 }
 

@@ -66,7 +66,7 @@ export async function configCommand(
 /** Asks the agent. If no agent runs, reads the files that the agent would read. */
 async function fetchReport(agent: AgentAddress): Promise<ConfigReport> {
   try {
-    return (await askAgent(agent, 'config.show')) as ConfigReport;
+    return await askAgent(agent, 'config.show');
   } catch (error) {
     if (typeof agent !== 'string' || !isAdminError(error) || error.code !== 'unreachable') throw error;
     process.stderr.write(`${error.message} This is the configuration in the machine's files:\n`);

@@ -1,6 +1,8 @@
 /** `trivet console`: keeps the machine's status up to date on its consoles. A systemd unit runs it. */
+
 import { hostname, networkInterfaces } from 'node:os';
 import { type AdminClient, connectAdmin } from '../admin/client.ts';
+import type { AdminMethod, AdminParams, AdminResult } from '../admin/methods.ts';
 import type { ClusterStatus, EnrolmentAnswer } from '../admin/protocol.ts';
 import { machineInterfaces } from '../base/cluster-network.ts';
 import { lineSize } from '../machine/console/drawing.ts';
@@ -105,7 +107,7 @@ class Observer {
   async look(): Promise<ConsoleFacts> {
     try {
       this.#client ??= await connectAdmin(this.#socket);
-      this.#status = (await this.#ask('status')) as ClusterStatus;
+      this.#status = await this.#ask('status', {});
       this.#enrolment = await this.#lookAtEnrolment(this.#status);
       this.#silence = null;
     } catch (error) {
@@ -131,7 +133,7 @@ class Observer {
   async #lookAtEnrolment({ self, leader }: ClusterStatus): Promise<EnrolmentAnswer | null> {
     if (self.state !== 'member' || leader === null) return null;
     try {
-      return (await this.#ask('nodes.enrolment', { action: 'list' })) as EnrolmentAnswer;
+      return await this.#ask('nodes.enrolment', { action: 'list' });
     } catch (error) {
       // A refusal means that there is nothing to show. After any other error, keep the last answer, because
       // the leader may just have changed. If the agent itself is gone, the next request will notice.
@@ -139,7 +141,10 @@ class Observer {
     }
   }
 
-  #ask(method: string, params: Record<string, unknown> = {}): Promise<unknown> {
+  #ask<Method extends AdminMethod>(
+    method: Method,
+    params: AdminParams<Method>,
+  ): Promise<AdminResult<Method>> {
     const client = this.#client;
     if (client === null) throw new CommandError('There is no connection to the agent.');
     return client.request(method, params, { timeoutMilliseconds: answerMilliseconds });

@@ -163,7 +163,7 @@ async function untilStatus(
   let last: ClusterStatus | null = null;
   const told = new Set<string>();
   for (;;) {
-    last = (await askAgent(socket, 'status').catch(() => last)) as ClusterStatus | null;
+    last = await askAgent(socket, 'status').catch(() => last);
     if (last !== null && isReached(last)) return last;
     const news = last === null ? 'Waiting for the agent' : (last.reason ?? 'Waiting for the cluster');
     // Print each reason only once: the agent tries the members in turn, so the same reasons come up

@@ -38,10 +38,10 @@ export async function askToJoin(
 ): Promise<JoinAnswer> {
   const { agent, timeout } = options;
   const params = { ...readParams(addresses, options), timeoutSeconds: timeout };
-  return (await askAgent(agent, 'join', params, {
+  return await askAgent(agent, 'join', params, {
     timeoutMilliseconds: timeout * 1000 + marginMilliseconds,
     onEvent: (event) => say(lineOf(event)),
-  }).catch(refuse)) as JoinAnswer;
+  }).catch(refuse);
 }
 
 /** If the agent refuses a parameter as invalid, reports a usage error. */

@@ -1,7 +1,9 @@
 /** `trivet kubeconfig`: gives kubectl access to a cluster, for the operator or for a colleague. */
+
 import { existsSync } from 'node:fs';
 import net from 'node:net';
 import * as z from 'zod';
+import type { AdminParams, AdminResult } from '../admin/methods.ts';
 import type { ClusterStatus, OperatorCertificate } from '../admin/protocol.ts';
 import { colleagueName, grantAccess, revokeAccess } from '../cluster/operator/colleague.ts';
 import { formatKubeconfig, type KubeconfigNode } from '../cluster/operator/kubeconfig.ts';
@@ -55,7 +57,7 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
     process.stdout.write(`${revoke} has no rights in the cluster ${answerer.cluster} any more.\n`);
     return;
   }
-  const sign = async (params: Record<string, unknown>): Promise<unknown> => {
+  const sign = async (params: AdminParams<'certificate'>): Promise<AdminResult<'certificate'>> => {
     const client = await connectRemote(options);
     try {
       return await client.request('certificate', params);

@@ -1,8 +1,9 @@
 /** `trivet kv get|put|del|watch`: reads and changes the datastore, for people and tests. */
+
 import { isUtf8 } from 'node:buffer';
 import { readFileSync } from 'node:fs';
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
-import type { KeyValue } from '../admin/protocol.ts';
+import type { KeyEvent } from '../admin/protocol.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface KvOptions {
@@ -42,11 +43,12 @@ export async function kvCommand(
   }
 }
 
-async function getKeys(client: AdminClient, [key]: readonly string[], options: KvOptions): Promise<void> {
-  const { items, revision } = (await client.request('kv.get', { key, prefix: options.prefix })) as {
-    items: KeyValue[];
-    revision: number;
-  };
+async function getKeys(
+  client: AdminClient,
+  [key = '']: readonly string[],
+  options: KvOptions,
+): Promise<void> {
+  const { items, revision } = await client.request('kv.get', { key, prefix: options.prefix });
   if (options.json) {
     process.stdout.write(`${JSON.stringify({ revision, items }, null, 2)}\n`);
   } else if (options.prefix) {
@@ -60,12 +62,12 @@ async function getKeys(client: AdminClient, [key]: readonly string[], options: K
 
 async function putKey(
   client: AdminClient,
-  [key, value]: readonly string[],
+  [key = '', value = '']: readonly string[],
   options: KvOptions,
 ): Promise<void> {
   // "-" reads the value from standard input, as other tools do.
   const content = value === '-' ? readText() : value;
-  const result = (await client.request('kv.put', { key, value: content })) as { revision: number };
+  const result = await client.request('kv.put', { key, value: content });
   process.stdout.write(options.json ? `${JSON.stringify(result)}\n` : `revision ${result.revision}\n`);
 }
 
@@ -77,20 +79,25 @@ function readText(): string {
   );
 }
 
-async function deleteKeys(client: AdminClient, [key]: readonly string[], options: KvOptions): Promise<void> {
-  const result = (await client.request('kv.del', { key, prefix: options.prefix })) as {
-    revision: number;
-    deleted: number;
-  };
+async function deleteKeys(
+  client: AdminClient,
+  [key = '']: readonly string[],
+  options: KvOptions,
+): Promise<void> {
+  const result = await client.request('kv.del', { key, prefix: options.prefix });
   const keys = `${result.deleted} key${result.deleted === 1 ? '' : 's'}`;
   process.stdout.write(
     options.json ? `${JSON.stringify(result)}\n` : `deleted ${keys}, revision ${result.revision}\n`,
   );
 }
 
-async function watchKeys(client: AdminClient, [key]: readonly string[], options: KvOptions): Promise<void> {
-  const onEvent = (event: unknown): void => {
-    process.stdout.write(options.json ? `${JSON.stringify(event)}\n` : formatWatchEvent(event as WatchEvent));
+async function watchKeys(
+  client: AdminClient,
+  [key = '']: readonly string[],
+  options: KvOptions,
+): Promise<void> {
+  const onEvent = (event: KeyEvent): void => {
+    process.stdout.write(options.json ? `${JSON.stringify(event)}\n` : formatWatchEvent(event));
   };
   const params = { key, prefix: options.prefix, revision: options.revision };
   // Stop when the reader closes the pipe. Otherwise `kv watch … | head -1` would never end.
@@ -98,14 +105,7 @@ async function watchKeys(client: AdminClient, [key]: readonly string[], options:
   await Promise.race([client.request('kv.watch', params, { timeoutMilliseconds: 0, onEvent }), readerGone]);
 }
 
-interface WatchEvent {
-  readonly type: 'put' | 'delete';
-  readonly key: string;
-  readonly value: string;
-  readonly revision: number;
-}
-
-function formatWatchEvent(event: WatchEvent): string {
+function formatWatchEvent(event: KeyEvent): string {
   const value = event.type === 'put' ? ` ${event.value}` : '';
   return `${event.revision} ${event.type} ${event.key}${value}\n`;
 }

@@ -1,6 +1,8 @@
 /** `trivet logs`: prints the log of the agent, of containerd or of the whole system. */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import { type AgentAddress, connectAdmin, isAdminError } from '../admin/client.ts';
+import type { AdminParams } from '../admin/methods.ts';
 import type { LogsAnswer } from '../admin/protocol.ts';
 import { answerLogs } from '../agent/administration/device-log.ts';
 import { logUnits } from '../machine/journal/read-journal.ts';
@@ -17,7 +19,7 @@ export interface LogsOptions {
 
 /** A connection to an agent that answers `logs`. */
 export interface LogSource {
-  readonly ask: (params: Record<string, unknown>) => Promise<LogsAnswer>;
+  readonly ask: (params: AdminParams<'logs'>) => Promise<LogsAnswer>;
   readonly close: () => void;
 }
 
@@ -81,8 +83,7 @@ function isLost(error: unknown): boolean {
 export async function openLog(agent: AgentAddress): Promise<LogSource> {
   try {
     const client = await connectAdmin(agent);
-    const ask = async (params: Record<string, unknown>) =>
-      (await client.request('logs', params)) as LogsAnswer;
+    const ask = async (params: AdminParams<'logs'>) => await client.request('logs', params);
     return { ask, close: () => client.close() };
   } catch (error) {
     if (typeof agent !== 'string' || !isAdminError(error) || error.code !== 'unreachable') throw error;

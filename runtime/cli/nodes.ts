@@ -31,9 +31,9 @@ export async function nodesCommand(
     );
   const takesNode = action === 'approve' || action === 'refuse';
   if (takesNode !== (node !== undefined)) throw usageError(`Usage: ${actions[action]}`);
-  const params = takesNode ? { action, node } : { action };
-  const desk = (await askAgent(agent, 'nodes.enrolment', params)) as EnrolmentAnswer;
-  const { nodes } = (await askAgent(agent, 'status')) as ClusterStatus;
+  const params = takesNode ? { action, node: node ?? '' } : { action };
+  const desk = await askAgent(agent, 'nodes.enrolment', params);
+  const { nodes } = await askAgent(agent, 'status');
   const text = json ? JSON.stringify({ nodes, enrolment: desk }, null, 2) : formatNodes(nodes, desk);
   process.stdout.write(`${text}\n`);
 }

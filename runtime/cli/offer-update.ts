@@ -5,7 +5,6 @@
 import { type FileHandle, open } from 'node:fs/promises';
 import path from 'node:path';
 import { connectAdmin } from '../admin/client.ts';
-import type { SystemStatus } from '../admin/protocol.ts';
 import { openRelay } from '../cluster/operator/session.ts';
 import { offerUpdate } from '../machine/updates/offered-update.ts';
 import { alpn } from '../peers/alpn.ts';
@@ -56,7 +55,7 @@ export async function offerUpdateCommand(
 async function requireImage(remote: RemoteOptions): Promise<void> {
   const client = await connectAdmin(() => connectRemote(remote));
   try {
-    const system = (await client.request('update.status')) as SystemStatus | null;
+    const system = await client.request('update.status');
     if (system === null) throw new CommandError(`${remote.server} does not run a Trivet image.`);
   } finally {
     client.close();

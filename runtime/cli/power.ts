@@ -11,7 +11,7 @@ export async function powerCommand(
   action: 'reboot' | 'shutdown',
   { agent, force, json }: PowerOptions,
 ): Promise<void> {
-  const answer = (await askAgent(agent, 'system.power', { action, force })) as { readonly name: string };
+  const answer = await askAgent(agent, 'system.power', { action, force });
   const text = `${answer.name} ${action === 'reboot' ? 'restarts' : 'is switched off'} now.`;
   process.stdout.write(`${json ? JSON.stringify(answer) : text}\n`);
 }

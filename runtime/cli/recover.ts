@@ -2,7 +2,9 @@
  * `trivet recover`: lists what is lost if this node starts a new cluster with its own data. The node starts
  * the new cluster only if `--confirm` names the old cluster.
  */
+
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { RecoverAnswer } from '../admin/protocol.ts';
 import { CommandError } from './words/command-error.ts';
 
 export interface RecoverOptions {
@@ -11,20 +13,9 @@ export interface RecoverOptions {
   readonly json: boolean;
 }
 
-interface Answer {
-  readonly done: boolean;
-  readonly plan: {
-    readonly clusterName: string;
-    readonly clusterId: string;
-    readonly log: { readonly term: number; readonly index: number };
-    readonly notReachable: readonly string[];
-    readonly warnings: readonly string[];
-  };
-}
-
 export async function recoverCommand({ agent, confirm, json }: RecoverOptions): Promise<void> {
   const params = confirm === null ? {} : { confirm };
-  const answer = (await askAgent(agent, 'recover', params, { timeoutMilliseconds: 120_000 })) as Answer;
+  const answer = await askAgent(agent, 'recover', params, { timeoutMilliseconds: 120_000 });
   process.stdout.write(json ? `${JSON.stringify(answer, null, 2)}\n` : formatAnswer(answer));
   if (!answer.done) {
     const { clusterName } = answer.plan;
@@ -32,7 +23,7 @@ export async function recoverCommand({ agent, confirm, json }: RecoverOptions): 
   }
 }
 
-function formatAnswer({ done, plan }: Answer): string {
+function formatAnswer({ done, plan }: RecoverAnswer): string {
   const { clusterName, clusterId, log, notReachable, warnings } = plan;
   const lines = [
     `cluster:   ${clusterName} (${clusterId})`,

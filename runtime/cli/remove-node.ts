@@ -18,11 +18,7 @@ export async function removeNodeCommand(
   node: string,
   { agent, force, json }: RemoveNodeOptions,
 ): Promise<void> {
-  const answer = (await askAgent(agent, 'node.remove', { node, force }, { timeoutMilliseconds })) as {
-    readonly id: string;
-    readonly name: string;
-    readonly done: boolean;
-  };
+  const answer = await askAgent(agent, 'node.remove', { node, force }, { timeoutMilliseconds });
   if (json) process.stdout.write(`${JSON.stringify(answer, null, 2)}\n`);
   if (!answer.done) {
     throw new CommandError(

@@ -14,7 +14,7 @@ export interface ResetOptions {
 
 export async function resetCommand({ agent, confirm, json }: ResetOptions): Promise<void> {
   const params = confirm === null ? {} : { confirm };
-  const answer = (await askAgent(agent, 'system.reset', params)) as ResetAnswer;
+  const answer = await askAgent(agent, 'system.reset', params);
   process.stdout.write(json ? `${JSON.stringify(answer, null, 2)}\n` : formatReset(answer));
   if (!answer.done) {
     throw new CommandError(`Nothing was done. To go on: trivet reset --confirm ${answer.plan.name}`);

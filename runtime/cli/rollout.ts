@@ -31,7 +31,7 @@ export async function rolloutCommand(
     ...(operation === 'now' ? { retry } : {}),
     ...(version === undefined ? {} : { version }),
   };
-  const answer = (await askAgent(agent, 'update.rollout', params)) as RolloutAnswer;
+  const answer = await askAgent(agent, 'update.rollout', params);
   process.stdout.write(
     json ? `${JSON.stringify(answer, null, 2)}\n` : formatDone(operation, version, answer),
   );

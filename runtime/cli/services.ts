@@ -8,7 +8,7 @@ export interface ServicesOptions {
 }
 
 export async function servicesCommand({ agent, json }: ServicesOptions): Promise<void> {
-  const services = (await askAgent(agent, 'system.services')) as readonly ServiceState[];
+  const services = await askAgent(agent, 'system.services');
   process.stdout.write(`${json ? JSON.stringify(services, null, 2) : formatServices(services)}\n`);
 }
 

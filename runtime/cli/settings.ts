@@ -2,9 +2,11 @@
  * `trivet config set`, `unset` and `settings`: change and list the settings that the cluster keeps for all
  * nodes. They work on any member.
  */
+
 import { readFileSync, statSync } from 'node:fs';
 import { parse, stringify } from 'yaml';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { AdminParams } from '../admin/methods.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
 import { requireText } from '../config/checked-yaml.ts';
 import { explainUnknown, maxPartCharacters, settableFields, treeOf } from '../config/cluster-settings.ts';
@@ -38,12 +40,12 @@ export async function settingsCommand(
 ): Promise<void> {
   if (words.length !== wordCounts[operation]) throw usageError(`Usage: ${operations[operation]}`);
   const [key = '', written = ''] = words;
-  const answer = (await askAgent(agent, 'settings', paramsOf(operation, key, written))) as SettingsAnswer;
+  const answer = await askAgent(agent, 'settings', paramsOf(operation, key, written));
   const text = operation === 'settings' ? formatSettings(answer) : formatChange(answer, key);
   process.stdout.write(json ? `${JSON.stringify(answer, null, 2)}\n` : text);
 }
 
-function paramsOf(operation: Operation, key: string, written: string): Record<string, unknown> {
+function paramsOf(operation: Operation, key: string, written: string): AdminParams<'settings'> {
   switch (operation) {
     case 'set':
       return { action: 'set', key, value: readValue(key, written) };

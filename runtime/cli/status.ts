@@ -32,7 +32,7 @@ export async function statusCommand(options: StatusOptions): Promise<void> {
 }
 
 async function fetchStatus(client: AdminClient): Promise<ClusterStatus> {
-  return (await client.request('status')) as ClusterStatus;
+  return await client.request('status');
 }
 
 async function waitForHa(client: AdminClient, seconds: number): Promise<ClusterStatus> {

@@ -5,7 +5,6 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
 import { type AdminClient, type AgentAddress, connectAdmin } from '../admin/client.ts';
-import type { ClusterStatus, LogsAnswer } from '../admin/protocol.ts';
 import { encodeEntry } from '../base/formats/tar/entry.ts';
 import { paddingBytes } from '../base/formats/tar/tar.ts';
 import { messageOf } from '../base/message-of.ts';
@@ -53,7 +52,7 @@ export async function supportBundleCommand(
 ): Promise<void> {
   const client = await connectAdmin(agent);
   try {
-    const { self } = (await client.request('status')) as ClusterStatus;
+    const { self } = await client.request('status');
     const time = new Date().toISOString().slice(0, 16).replace(/[-:]/g, '');
     const name = `support-${self.name}-${time}`;
     const target = file ?? `${name}.tar.gz`;
@@ -86,7 +85,7 @@ async function collect(client: AdminClient): Promise<readonly Part[]> {
   for (const [name, method] of Object.entries(requests))
     await add(name, async () => `${JSON.stringify(await client.request(method), null, 2)}\n`);
   for (const [name, params] of Object.entries(logs))
-    await add(name, async () => ((await client.request('logs', params)) as LogsAnswer).text);
+    await add(name, async () => (await client.request('logs', params)).text);
   // Ask at the same time, because each report waits for its time limit if the cluster has no quorum.
   await Promise.all(
     Object.entries(reports).map(([name, part]) =>

@@ -1,5 +1,7 @@
 /** `trivet token`: creates, lists and revokes one-time tokens. It works on any member. */
+
 import { type AgentAddress, askAgent } from '../admin/client.ts';
+import type { AdminParams } from '../admin/methods.ts';
 import type { TokensAnswer } from '../admin/protocol.ts';
 import { usageError } from './words/command-error.ts';
 
@@ -16,7 +18,7 @@ export async function tokenCommand(
   options: TokenOptions,
 ): Promise<void> {
   const params = readParams(operation, id, options);
-  const answer = (await askAgent(options.agent, 'token', params)) as TokensAnswer;
+  const answer = await askAgent(options.agent, 'token', params);
   process.stdout.write(`${options.json ? JSON.stringify(answer, null, 2) : formatAnswer(answer)}\n`);
 }
 
@@ -24,9 +26,7 @@ function readParams(
   operation: string,
   id: string | undefined,
   { ttl, role }: TokenOptions,
-): Record<string, unknown> {
-  if (operation === 'revoke' && id === undefined)
-    throw usageError('Usage: trivet token revoke ID (trivet token list shows the ids)');
+): AdminParams<'token'> {
   if ((operation === 'create' || operation === 'list') && id !== undefined)
     throw usageError(`Usage: trivet token ${operation}, without "${id}"`);
   switch (operation) {
@@ -36,6 +36,8 @@ function readParams(
     case 'list':
       return { action: 'list' };
     case 'revoke':
+      if (id === undefined)
+        throw usageError('Usage: trivet token revoke ID (trivet token list shows the ids)');
       return { action: 'revoke', id };
     default:
       throw usageError(`token ${operation}: there is no such action; use create, list, revoke.`);

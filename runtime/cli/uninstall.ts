@@ -34,7 +34,7 @@ export async function uninstallCommand(options: UninstallOptions): Promise<void>
   const record = readRecord(machine);
   if (record === null)
     throw new CommandError(`Trivet is not installed on this machine: there is no ${installPaths.record}.`);
-  const status = (await askAgent(socket, 'status').catch(() => null)) as ClusterStatus | null;
+  const status = await askAgent(socket, 'status').catch(() => null);
   const deleteData = await decideData(options, existsSync(machine.at(installPaths.data)));
   const isMember = status?.self.state === 'member' && status.nodes.length > 1;
   const leaves = isMember && (await decideLeaving(options, status));

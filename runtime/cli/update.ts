@@ -180,9 +180,7 @@ async function showStatus({ agent, json }: UpdateOptions): Promise<void> {
 
 /** Returns null if the agent does not answer, or if its version does not support cluster-wide updates. */
 async function askRollout(agent: AgentAddress): Promise<RolloutAnswer | null> {
-  return (await askAgentOnce(agent, 'update.rollout', { action: 'status' }).catch(
-    () => null,
-  )) as RolloutAnswer | null;
+  return await askAgentOnce(agent, 'update.rollout', { action: 'status' }).catch(() => null);
 }
 
 /**
@@ -196,7 +194,7 @@ async function askSystem(agent: AgentAddress): Promise<SystemStatus | null> {
     return readSystemStatus();
   }
   try {
-    return (await client.request('update.status')) as SystemStatus | null;
+    return await client.request('update.status');
   } finally {
     client.close();
   }

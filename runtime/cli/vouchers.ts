@@ -2,8 +2,10 @@
  * `trivet vouchers`: lists vouchers, refuses or allows one, and claims a factory's batch. It works on any
  * member.
  */
+
 import { readFileSync, statSync } from 'node:fs';
 import { type AgentAddress, connectAdmin } from '../admin/client.ts';
+import type { AdminParams } from '../admin/methods.ts';
 import type { VouchersAnswer } from '../admin/protocol.ts';
 import { voucherIdPattern } from '../cluster/vouchers/format/voucher-id.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -37,20 +39,20 @@ export async function vouchersCommand(
   const limit = action === 'claim' ? { timeoutMilliseconds: claimMilliseconds } : {};
   const client = await connectAdmin(agent);
   try {
-    const answer = (await client.request('vouchers', params, limit)) as VouchersAnswer;
+    const answer = await client.request('vouchers', params, limit);
     process.stdout.write(`${json ? JSON.stringify(answer, null, 2) : formatVouchers(answer)}\n`);
   } finally {
     client.close();
   }
 }
 
-function readParams(action: string, word: string | undefined): Record<string, unknown> {
+function readParams(action: string, word: string | undefined): AdminParams<'vouchers'> {
   if (!isAction(action))
     throw usageError(
       `vouchers ${action}: there is no such action; use one of ${Object.keys(usages).join(', ')}.`,
     );
   if ((action === 'list') !== (word === undefined)) throw usageError(`Usage: ${usages[action]}`);
-  if (action === 'list' || word === undefined) return { action };
+  if (action === 'list' || word === undefined) return { action: 'list' };
   if (action === 'claim') return { action, claim: readText(word) };
   const id = word.toLowerCase();
   if (!voucherIdPattern.test(id))

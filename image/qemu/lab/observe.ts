@@ -1,5 +1,5 @@
 /** Sends requests to the agents in the machines. */
-import type { ClusterStatus, KeyValue, NodeInfo, NodeStatus } from '../../../runtime/admin/protocol.ts';
+import type { ClusterStatus, NodeInfo, NodeStatus } from '../../../runtime/admin/protocol.ts';
 import type { Machine } from '../machine/machine.ts';
 import { waitUntil } from './wait.ts';
 
@@ -13,7 +13,7 @@ const statusLimitMilliseconds = 60_000;
 export async function askStatus(machine: Machine): Promise<ClusterStatus | null> {
   if (!machine.isRunning) return null;
   try {
-    return (await machine.request('status', {}, statusLimitMilliseconds)) as ClusterStatus;
+    return await machine.request('status', {}, statusLimitMilliseconds);
   } catch {
     return null;
   }
@@ -30,16 +30,16 @@ export function readStatus(machine: Machine, limitSeconds = 120): Promise<Cluste
 }
 
 export async function askInfo(machine: Machine): Promise<NodeInfo> {
-  return (await machine.request('node.info')) as NodeInfo;
+  return await machine.request('node.info');
 }
 
 /** @returns the revision of the write. */
 export async function putKey(machine: Machine, key: string, value: string): Promise<number> {
-  return ((await machine.request('kv.put', { key, value }, 30_000)) as { revision: number }).revision;
+  return (await machine.request('kv.put', { key, value }, 30_000)).revision;
 }
 
 export async function getKey(machine: Machine, key: string): Promise<string | null> {
-  const { items } = (await machine.request('kv.get', { key }, 30_000)) as { items: KeyValue[] };
+  const { items } = await machine.request('kv.get', { key }, 30_000);
   return items[0]?.value ?? null;
 }
 

@@ -35,7 +35,9 @@ t.test('AdminRelay serves several clients over one console', async (t) => {
   const relay = await makeRelay(t);
   relay.attach(fakeAgent());
   const clients = await Promise.all([1, 2, 3].map(() => connectAdmin(relay.socketPath)));
-  const answers = await Promise.all(clients.map((client, index) => client.request(`method ${index}`)));
+  const answers = await Promise.all(
+    clients.map((client, index) => client.requestUnchecked(`method ${index}`)),
+  );
   t.strictSame(answers, ['method 0', 'method 1', 'method 2']);
   for (const client of clients) client.close();
 });
@@ -44,16 +46,16 @@ t.test('AdminRelay reports that the machine is off, and works again after it was
   const relay = await makeRelay(t);
   const client = await connectAdmin(relay.socketPath);
   t.teardown(() => client.close());
-  await t.rejects(client.request('status'), { code: 'refused', message: /switched off/ });
+  await t.rejects(client.requestUnchecked('status'), { code: 'refused', message: /switched off/ });
   const console = fakeAgent();
   relay.attach(console);
-  t.equal(await client.request('one'), 'one');
+  t.equal(await client.requestUnchecked('one'), 'one');
   const closed = new Promise((resolve) => console.once('close', resolve));
   console.destroy();
   await closed;
-  await t.rejects(client.request('two'), { code: 'refused', message: /switched off/ });
+  await t.rejects(client.requestUnchecked('two'), { code: 'refused', message: /switched off/ });
   relay.attach(fakeAgent());
-  t.equal(await client.request('three'), 'three');
+  t.equal(await client.requestUnchecked('three'), 'three');
 });
 
 t.test('AdminRelay sends no answer when the console is silent', async (t) => {
@@ -61,7 +63,7 @@ t.test('AdminRelay sends no answer when the console is silent', async (t) => {
   relay.attach(new PassThrough({ allowHalfOpen: true }));
   const client = await connectAdmin(relay.socketPath);
   t.teardown(() => client.close());
-  await t.rejects(client.request('status', {}, { timeoutMilliseconds: 50 }), { code: 'timeout' });
+  await t.rejects(client.requestUnchecked('status', {}, { timeoutMilliseconds: 50 }), { code: 'timeout' });
 });
 
 t.test('AdminRelay refuses a path that is too long for a socket', async (t) => {

@@ -2,12 +2,14 @@
  * A virtual machine with a power button. It consists of a QEMU process, a disk that persists from one
  * power-on to the next, a log of its console, and a connection to the agent inside.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants, copyFileSync, existsSync, writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import path from 'node:path';
 import type { Duplex, Readable } from 'node:stream';
 import { connectAdmin } from '../../../runtime/admin/client.ts';
+import type { AdminArguments, AdminMethod, AdminResult } from '../../../runtime/admin/methods.ts';
 import { openCache } from '../../cache/cache.ts';
 import { provideEmulatedUBoot } from '../../tools/emulated-board.ts';
 import { acceleratorFor, detectAccelerator } from './accelerator.ts';
@@ -332,14 +334,13 @@ export class Machine {
   /**
    * Sends a request to the agent. Rejects with `AdminError`, for example if the agent has not started yet.
    */
-  async request(
-    method: string,
-    params: Record<string, unknown> = {},
-    timeoutMilliseconds = requestLimitMilliseconds,
-  ): Promise<unknown> {
+  async request<Method extends AdminMethod>(
+    method: Method,
+    ...[params, timeoutMilliseconds = requestLimitMilliseconds]: AdminArguments<Method, number>
+  ): Promise<AdminResult<Method>> {
     const client = await connectAdmin(this.adminSocket);
     try {
-      return await client.request(method, params, { timeoutMilliseconds });
+      return (await client.requestUnchecked(method, params, { timeoutMilliseconds })) as AdminResult<Method>;
     } finally {
       client.close();
     }

@@ -47,10 +47,17 @@ export async function waitForShell(machine: Machine): Promise<void> {
   const what = 'the stock system has finished its start';
   await waitUntil({ what, limitSeconds: bootLimitSeconds, report: () => machine.report() }, async () => {
     const command = 'systemctl is-system-running';
-    const { output } = (await machine.request('run', { command }, 20_000)) as Result;
+    const { output } = await machine.request('run', { command }, 20_000);
     return /^(running|degraded)/.test(output) ? true : null;
   });
   await runIn(machine, 'mkdir -p /root/files && tar -xf /dev/vdb -C /root/files');
+}
+
+declare module '../../../runtime/admin/methods.ts' {
+  interface AdminMethods {
+    /** Only the foreign machine of the tests serves this. */
+    run: { params: { command: string }; result: Result };
+  }
 }
 
 interface Result {
@@ -60,7 +67,7 @@ interface Result {
 
 /** Runs a command as root, and returns its output. Rejects if it fails. */
 export async function runIn(machine: Machine, command: string): Promise<string> {
-  const { status, output } = (await machine.request('run', { command }, commandLimitMilliseconds)) as Result;
+  const { status, output } = await machine.request('run', { command }, commandLimitMilliseconds);
   if (status === 0) return output;
   throw new Error(`"${command}" ended with ${status} in the stock system: ${output}`);
 }

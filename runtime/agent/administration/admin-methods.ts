@@ -2,9 +2,12 @@
  * The requests of the administration protocol about a node and its cluster, and the checks of their
  * parameters.
  */
+
 import * as z from 'zod';
-import type { ClusterStatus, KeyValue } from '../../admin/protocol.ts';
-import { AdminRefusal } from '../../admin/server.ts';
+import { checkParams } from '../../admin/check-params.ts';
+import type { AdminParams, AdminResult } from '../../admin/methods.ts';
+import type { ClusterStatus, Formation, KeyEvent, KeyValue } from '../../admin/protocol.ts';
+import { type AdminHandlers, AdminRefusal, dispatch } from '../../admin/server.ts';
 import { authorityParams } from '../../cluster/certificates/authority-rotation.ts';
 import { certificateParams } from '../../cluster/certificates/requests.ts';
 import { enrolmentActionParams } from '../../cluster/enrolment/handler.ts';
@@ -21,7 +24,7 @@ import {
   type KeyValue as StoredKeyValue,
 } from '../../datastore/state-machine/model.ts';
 import type { Store } from '../../datastore/store.ts';
-import type { ClusterRequest } from '../member/member-requests.ts';
+import type { ClusterRequest, Forwarded } from '../member/member-requests.ts';
 import type { Upkeep } from '../member/upkeep.ts';
 import { describeNode } from './node-info.ts';
 
@@ -33,20 +36,11 @@ export interface AdminTarget {
   readonly upkeep: Upkeep;
   formation(): Formation;
   /** Throws `RpcError`, or `AdminRefusal` if the node is not a member. */
-  removeNode(params: RemoveParams): Promise<unknown>;
+  removeNode(params: RemoveParams): Promise<AdminResult<'node.remove'>>;
   /** Throws the same errors as `removeNode`. */
   askCluster(method: ClusterRequest, params: Readonly<Record<string, unknown>>): Promise<unknown>;
   /** Why this machine is not a member, and so has no datastore. */
   reason(): string;
-}
-
-/** The machine's progress in joining or forming a cluster (`node.formation`). */
-export interface Formation {
-  readonly isMember: boolean;
-  /** Why the machine is not a member yet; empty for a member. */
-  readonly reason: string;
-  /** True if a cluster has refused the machine. `reason` is then the cluster's answer. */
-  readonly isRefused: boolean;
 }
 
 export type Emit = (event: unknown) => void;
@@ -72,45 +66,36 @@ export async function answerAdmin(
   emit: Emit,
   signal: AbortSignal,
 ): Promise<unknown> {
-  switch (method) {
-    case 'ping':
-      return {};
-    case 'status':
-      return target.status();
-    case 'node.info':
-      return describeNode(target.identity);
-    case 'node.formation':
-      return target.formation();
-    case 'node.remove':
-      return target.removeNode(check(removeParams, params));
-    case 'nodes.enrolment':
-      return target.askCluster('cluster.enrolment', check(enrolmentActionParams, params));
-    case 'ca':
-      return target.askCluster('cluster.authority', check(authorityParams, params));
-    case 'api-keys':
-      return target.askCluster('cluster.apiKeyRotation', check(apiKeysParams, params));
-    case 'certificate':
-      return target.askCluster('cluster.certificate', check(certificateParams, params));
-    case 'token':
-      return target.askCluster('cluster.tokens', check(tokenParams, params));
-    case 'settings':
-      return target.askCluster('cluster.settings', check(settingsParams, params));
-    case 'vouchers':
-      return target.askCluster('cluster.vouchers', check(voucherParams, params));
-    case 'kv.get':
-      return get(requireStore(target), check(rangeSchema, params));
-    case 'kv.put':
-      return put(requireStore(target), check(putSchema, params));
-    case 'kv.del':
-      return remove(requireStore(target), check(rangeSchema, params));
-    case 'kv.watch':
-      return watch(requireStore(target), check(watchSchema, params), emit, signal);
-    default: {
-      const answer = target.upkeep.serve(method, params);
-      if (answer !== null) return answer;
-      throw new AdminRefusal('unknownMethod', `This version does not support the request "${method}".`);
-    }
-  }
+  const call = { method, params, emit, signal, operator: null };
+  const answer = dispatch(handlersOf(target), call) ?? dispatch(target.upkeep.handlers, call);
+  if (answer !== null) return answer;
+  throw new AdminRefusal('unknownMethod', `This version does not support the request "${method}".`);
+}
+
+function handlersOf(target: AdminTarget): AdminHandlers {
+  const askLeader = <Request extends ClusterRequest>(
+    request: Request,
+    params: AdminParams<Forwarded[Request]>,
+  ) => target.askCluster(request, params) as Promise<AdminResult<Forwarded[Request]>>;
+  return {
+    ping: () => ({}),
+    status: () => target.status(),
+    'node.info': () => describeNode(target.identity),
+    'node.formation': () => target.formation(),
+    'node.remove': (params) => target.removeNode(checkParams(removeParams, params)),
+    'nodes.enrolment': (params) => askLeader('cluster.enrolment', checkParams(enrolmentActionParams, params)),
+    ca: (params) => askLeader('cluster.authority', checkParams(authorityParams, params)),
+    'api-keys': (params) => askLeader('cluster.apiKeyRotation', checkParams(apiKeysParams, params)),
+    certificate: (params) => askLeader('cluster.certificate', checkParams(certificateParams, params)),
+    token: (params) => askLeader('cluster.tokens', checkParams(tokenParams, params)),
+    settings: (params) => askLeader('cluster.settings', checkParams(settingsParams, params)),
+    vouchers: (params) => askLeader('cluster.vouchers', checkParams(voucherParams, params)),
+    'kv.get': (params) => get(requireStore(target), checkParams(rangeSchema, params)),
+    'kv.put': (params) => put(requireStore(target), checkParams(putSchema, params)),
+    'kv.del': (params) => remove(requireStore(target), checkParams(rangeSchema, params)),
+    'kv.watch': (params, { emit, signal }) =>
+      watch(requireStore(target), checkParams(watchSchema, params), emit, signal),
+  };
 }
 
 function hasNoControlCharacter(text: string): boolean {
@@ -128,25 +113,24 @@ function requireStore(target: AdminTarget): Store {
   return store;
 }
 
-function check<Schema extends z.ZodType>(schema: Schema, params: unknown): z.infer<Schema> {
-  const checked = schema.safeParse(params);
-  if (checked.success) return checked.data;
-  const problems = checked.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`);
-  throw new AdminRefusal('invalid', problems.join('; '));
-}
-
-async function get(store: Store, { key, prefix }: z.infer<typeof rangeSchema>): Promise<unknown> {
+async function get(
+  store: Store,
+  { key, prefix }: z.infer<typeof rangeSchema>,
+): Promise<AdminResult<'kv.get'>> {
   const read = await store.range(toRange(key, prefix));
   return { revision: read.revision, items: read.items.map(toKeyValue) };
 }
 
-async function put(store: Store, { key, value }: z.infer<typeof putSchema>): Promise<unknown> {
+async function put(store: Store, { key, value }: z.infer<typeof putSchema>): Promise<AdminResult<'kv.put'>> {
   const operation = { operation: 'put' as const, key: encoder.encode(key), value: encoder.encode(value) };
   const { revision } = await store.transact({ success: [operation] });
   return { revision };
 }
 
-async function remove(store: Store, { key, prefix }: z.infer<typeof rangeSchema>): Promise<unknown> {
+async function remove(
+  store: Store,
+  { key, prefix }: z.infer<typeof rangeSchema>,
+): Promise<AdminResult<'kv.del'>> {
   const { revision, results } = await store.transact({
     success: [{ operation: 'delete', ...toRange(key, prefix) }],
   });
@@ -159,7 +143,7 @@ async function watch(
   { key, prefix, revision }: z.infer<typeof watchSchema>,
   emit: Emit,
   signal: AbortSignal,
-): Promise<unknown> {
+): Promise<AdminResult<'kv.watch'>> {
   const range = toRange(key, prefix);
   await store.watch(
     { ...range, startRevision: revision ?? 0 },
@@ -175,7 +159,7 @@ async function watch(
 }
 
 function toRange(key: string, prefix: boolean): { key: Uint8Array; end?: Uint8Array } {
-  if (!prefix) return { key: encoder.encode(check(oneKeySchema, key)) };
+  if (!prefix) return { key: encoder.encode(checkParams(oneKeySchema, key)) };
   const bytes = encoder.encode(key);
   return key === '' ? userKeys : { key: bytes, end: prefixEnd(bytes) };
 }
@@ -191,7 +175,7 @@ function toKeyValue(item: StoredKeyValue): KeyValue {
   };
 }
 
-function toEvent(change: Change): unknown {
+function toEvent(change: Change): KeyEvent {
   return {
     type: change.type,
     key: decoder.decode(change.key),

@@ -2,6 +2,7 @@
  * Reports the configuration that the agent is using, and whether the sources of that configuration have
  * changed since the agent read them.
  */
+
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -10,6 +11,12 @@ import { type ConfigReport, configWarnings, explainConfig } from '../../config/e
 import { type OpenConfig, withSettings } from '../../config/layers.ts';
 import { type ConfigPaths, type LoadedConfig, loadConfig } from '../../config/load.ts';
 import { joinFile, memberFile, settingsFile } from '../../config/member-file.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'config.show': { params: Empty; result: ConfigReport };
+  }
+}
 
 /**
  * Whether two configurations are the same. If one of them has neither a secret nor a token, these two fields

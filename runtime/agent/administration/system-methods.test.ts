@@ -1,6 +1,7 @@
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import t from 'tap';
 import type { ClusterStatus } from '../../admin/protocol.ts';
+import { dispatch, localCall } from '../../admin/server.ts';
 import { type ConfigReport, configWarnings } from '../../config/explain.ts';
 import { makeDevice } from '../../machine/updates/testing/update.ts';
 import { SystemMethods } from './system-methods.ts';
@@ -42,29 +43,48 @@ function stage(problem: string | null = null) {
 
 t.test('SystemMethods answers requests about the machine, and adds its state to the status', async (t) => {
   const { methods } = stage('trivet.yaml, line 3: …');
-  const answer = (await methods.serve('status', {})) as ClusterStatus;
+  const answer = (await dispatch(methods.handlers, localCall('status', {}))) as ClusterStatus;
   t.has(answer.system, { version: '1.0', slot: 'a', state: 'good', other: { slot: 'b', state: 'empty' } });
   t.match(answer.warnings, ['one', /development keys/, /boot partition cannot be used.*line 3/]);
-  t.same(await methods.serve('update.status', {}), answer.system);
-  t.match(await methods.serve('config.show', {}), { state: 'waiting', sources: [{ problem: /line 3/ }] });
-  t.equal(methods.serve('kv.get', {}), null, 'serve returns null for a method that is served elsewhere');
+  t.same(await dispatch(methods.handlers, localCall('update.status', {})), answer.system);
+  t.match(await dispatch(methods.handlers, localCall('config.show', {})), {
+    state: 'waiting',
+    sources: [{ problem: /line 3/ }],
+  });
+  t.equal(
+    dispatch(methods.handlers, localCall('kv.get', {})),
+    null,
+    'dispatch returns null for a method that is served elsewhere',
+  );
 });
 
 t.test('SystemMethods reports an unreadable boot partition and an unknown slot', async (t) => {
   const { device, methods } = stage();
   rmSync(device.paths.bootPartition, { recursive: true });
-  t.match(await methods.serve('update.status', {}), { state: 'unknown', problem: /cannot be read/ });
+  t.match(await dispatch(methods.handlers, localCall('update.status', {})), {
+    state: 'unknown',
+    problem: /cannot be read/,
+  });
   writeFileSync(device.paths.slot, '');
-  t.match(await methods.serve('update.status', {}), { slot: null, problem: /does not say which slot/ });
+  t.match(await dispatch(methods.handlers, localCall('update.status', {})), {
+    slot: null,
+    problem: /does not say which slot/,
+  });
 });
 
 t.test('SystemMethods requests a factory reset only if the name is right', async (t) => {
   const { device, methods } = stage();
   const isMarked = (): boolean => existsSync(device.paths.factoryReset);
-  t.match(await methods.serve('system.reset', {}), { done: false, plan: { name: 'node-a' } });
-  await t.rejects(methods.serve('system.reset', { confirm: 'node-b' })!, /not the name of this machine/);
+  t.match(await dispatch(methods.handlers, localCall('system.reset', {})), {
+    done: false,
+    plan: { name: 'node-a' },
+  });
+  await t.rejects(
+    dispatch(methods.handlers, localCall('system.reset', { confirm: 'node-b' }))!,
+    /not the name of this machine/,
+  );
   t.equal(isMarked(), false);
-  t.match(await methods.serve('system.reset', { confirm: 'node-a' }), { done: true });
+  t.match(await dispatch(methods.handlers, localCall('system.reset', { confirm: 'node-a' })), { done: true });
   t.equal(isMarked(), true);
 });
 
@@ -83,7 +103,7 @@ t.test('SystemMethods refuses a restart without --force if the cluster would los
   const methods = (isThirdOnline: boolean) =>
     new SystemMethods(async () => member(isThirdOnline), config, device.paths);
   const ask = async (isThirdOnline: boolean, params: Record<string, unknown>): Promise<unknown> =>
-    methods(isThirdOnline).serve('system.power', params);
+    dispatch(methods(isThirdOnline).handlers, localCall('system.power', params));
   await t.rejects(ask(false, { action: 'reboot' }), {
     code: 'quorum',
     message: /1 of 3 voters remain, but 2 are needed.*--force/,

@@ -3,10 +3,12 @@
  * configuration, a factory reset, and the part of `status` about the machine. They are served on the main
  * thread, because they read files.
  */
+
 import { writeFileSync } from 'node:fs';
 import * as z from 'zod';
+import type { AdminResult } from '../../admin/methods.ts';
 import type { ClusterStatus, ResetAnswer } from '../../admin/protocol.ts';
-import { AdminRefusal } from '../../admin/server.ts';
+import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
 import { type DevicePaths, devicePaths } from '../../machine/updates/device.ts';
 import { readSystemStatus } from '../../machine/updates/status.ts';
@@ -40,25 +42,14 @@ export class SystemMethods {
     this.#paths = paths;
   }
 
-  /** Returns null if the method is served elsewhere. */
-  serve(method: string, params: Readonly<Record<string, unknown>>): Promise<unknown> | null {
-    switch (method) {
-      case 'status':
-        return this.status();
-      case 'config.show':
-        return Promise.resolve(this.#config.report());
-      case 'update.status':
-        return Promise.resolve(readSystemStatus(this.#paths));
-      case 'system.reset':
-        return this.#reset(resetParams.safeParse(params).data?.confirm ?? null);
-      case 'system.power':
-        return this.#changePower(powerParams.safeParse(params).data ?? null);
-      case 'system.services':
-        return listServices();
-      default:
-        return null;
-    }
-  }
+  readonly handlers: AdminHandlers = {
+    status: () => this.status(),
+    'config.show': () => this.#config.report(),
+    'update.status': () => readSystemStatus(this.#paths),
+    'system.reset': (params) => this.#reset(resetParams.safeParse(params).data?.confirm ?? null),
+    'system.power': (params) => this.#changePower(powerParams.safeParse(params).data ?? null),
+    'system.services': () => listServices(),
+  };
 
   /** Returns full sentences, for the log at the start and for `status`. */
   warnings(): readonly string[] {
@@ -73,7 +64,7 @@ export class SystemMethods {
     return { ...status, warnings: [...status.warnings, ...this.warnings()], system };
   }
 
-  async #changePower(order: z.infer<typeof powerParams> | null): Promise<unknown> {
+  async #changePower(order: z.infer<typeof powerParams> | null): Promise<AdminResult<'system.power'>> {
     if (order === null) throw new AdminRefusal('invalid', 'action: must be reboot or shutdown');
     this.#requireImage(`The command "trivet ${order.action}"`);
     const status = await this.#askStatus();

@@ -4,7 +4,8 @@
  * a restart.
  */
 
-import type { ClusterStatus, OperatorHello } from '../../admin/protocol.ts';
+import type { AdminResult } from '../../admin/methods.ts';
+import type { ClusterStatus, Formation, OperatorHello } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { makeDirectoryDurably } from '../../base/files/durable.ts';
 import type { Log } from '../../base/logging/log.ts';
@@ -37,7 +38,7 @@ import { RpcError, serveRpc } from '../../peers/rpc.ts';
 import { deriveSecretKeys, type SecretKeys } from '../../peers/secret.ts';
 import { parseToken, tokenIdOf } from '../../peers/token.ts';
 import { type Credentials, fingerprintOf } from '../../peers/trust.ts';
-import type { AdminTarget, Formation } from '../administration/admin-methods.ts';
+import type { AdminTarget } from '../administration/admin-methods.ts';
 import { openOperatorListener } from '../administration/operator-listener.ts';
 import { followSuccessor, startAgainBlank } from '../damaged-data.ts';
 import { MemberNode } from '../member/member-node.ts';
@@ -193,7 +194,7 @@ export class Core implements AdminTarget {
     return { isMember, reason: isMember ? '' : this.reason(), isRefused: this.#forming.isRefused };
   }
 
-  async removeNode(params: RemoveParams): Promise<unknown> {
+  async removeNode(params: RemoveParams): Promise<AdminResult<'node.remove'>> {
     return this.#requireMember().requests.remove(params);
   }
 

@@ -48,14 +48,18 @@ import { askLeader } from './ask-leader.ts';
 type Params = Readonly<Record<string, unknown>>;
 
 /** Requests of the administration protocol that `ask` forwards to the leader. */
-export type ClusterRequest =
-  | 'cluster.enrolment'
-  | 'cluster.tokens'
-  | 'cluster.authority'
-  | 'cluster.apiKeyRotation'
-  | 'cluster.certificate'
-  | 'cluster.vouchers'
-  | 'cluster.settings';
+export type ClusterRequest = keyof Forwarded;
+
+/** For each request to the leader, the method whose parameters and result it has. */
+export interface Forwarded {
+  'cluster.enrolment': 'nodes.enrolment';
+  'cluster.tokens': 'token';
+  'cluster.authority': 'ca';
+  'cluster.apiKeyRotation': 'api-keys';
+  'cluster.certificate': 'certificate';
+  'cluster.vouchers': 'vouchers';
+  'cluster.settings': 'settings';
+}
 
 export interface MemberRequestsOptions {
   readonly context: MemberContext;

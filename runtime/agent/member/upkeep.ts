@@ -2,10 +2,13 @@
  * Serves the administration requests for backups, restores, and recovery after a lost quorum. Changes of the
  * node's membership are only prepared here. The agent then stops, and its next start carries them out.
  */
+
 import { createHash, type Hash } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import * as z from 'zod';
-import { AdminRefusal } from '../../admin/server.ts';
+import { checkParams } from '../../admin/check-params.ts';
+import type { AdminResult } from '../../admin/methods.ts';
+import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
@@ -79,29 +82,21 @@ export class Upkeep {
     this.#parts = parts;
   }
 
-  /** Returns null if the method is served elsewhere. */
-  serve(method: string, params: Readonly<Record<string, unknown>>): Promise<unknown> | null {
-    switch (method) {
-      case 'backup.open':
-        return this.#openBackup();
-      case 'backup.piece':
-        return this.#backupPiece(check(pieceParams, params));
-      case 'backup.close':
-        return this.#requireMember().storeCore.closeSnapshot(check(closeParams, params).id);
-      case 'restore.begin':
-        return this.#beginRestore(check(restoreParams, params));
-      case 'restore.piece':
-        return this.#takePiece(Buffer.from(check(writeParams, params).data, 'base64'));
-      case 'restore.finish':
-        return this.#finishRestore();
-      case 'recover':
-        return this.#recover(check(recoverParams, params).confirm ?? null);
-      default:
-        return null;
-    }
-  }
+  readonly handlers: AdminHandlers = {
+    'backup.open': () => this.#openBackup(),
+    'backup.piece': (params) => this.#backupPiece(checkParams(pieceParams, params)),
+    'backup.close': (params) =>
+      this.#requireMember()
+        .storeCore.closeSnapshot(checkParams(closeParams, params).id)
+        .then(() => null),
+    'restore.begin': (params) => this.#beginRestore(checkParams(restoreParams, params)),
+    'restore.piece': (params) =>
+      this.#takePiece(Buffer.from(checkParams(writeParams, params).data, 'base64')),
+    'restore.finish': () => this.#finishRestore(),
+    recover: (params) => this.#recover(checkParams(recoverParams, params).confirm ?? null),
+  };
 
-  async #openBackup(): Promise<unknown> {
+  async #openBackup(): Promise<AdminResult<'backup.open'>> {
     const member = this.#requireMember();
     const quorum = await hasQuorum(member);
     const status = await member.storeCore.status();
@@ -122,12 +117,12 @@ export class Upkeep {
     };
   }
 
-  async #backupPiece({ id, offset }: z.infer<typeof pieceParams>): Promise<unknown> {
+  async #backupPiece({ id, offset }: z.infer<typeof pieceParams>): Promise<AdminResult<'backup.piece'>> {
     const piece = await this.#requireMember().storeCore.snapshotPiece(id, offset);
     return { data: Buffer.from(piece).toString('base64') };
   }
 
-  async #beginRestore(params: z.infer<typeof restoreParams>): Promise<unknown> {
+  async #beginRestore(params: z.infer<typeof restoreParams>): Promise<AdminResult<'restore.begin'>> {
     const { sizeBytes, digest, confirm, withoutSecrets } = params;
     const { clusterName, dataDirectory } = this.#parts;
     const member = this.#parts.member();
@@ -152,7 +147,7 @@ export class Upkeep {
     return apiKeys === null || secret === null ? null : openFromBackup(apiKeys, secret);
   }
 
-  async #takePiece(data: Buffer): Promise<unknown> {
+  async #takePiece(data: Buffer): Promise<AdminResult<'restore.piece'>> {
     const upload = this.#requireUpload();
     if (upload.written + data.length > upload.sizeBytes)
       throw new AdminRefusal('invalid', 'The upload has more bytes than were announced for the backup.');
@@ -162,7 +157,7 @@ export class Upkeep {
     return { written: upload.written };
   }
 
-  async #finishRestore(): Promise<unknown> {
+  async #finishRestore(): Promise<AdminResult<'restore.finish'>> {
     const { hash, digest, sizeBytes, written, handle, apiKeys, hasKeys, withoutSecrets } =
       this.#requireUpload();
     const { dataDirectory, clusterName, self, restart, member } = this.#parts;
@@ -179,7 +174,7 @@ export class Upkeep {
   }
 
   /** Without `confirm`, only returns the plan of the recovery. */
-  async #recover(confirm: string | null): Promise<unknown> {
+  async #recover(confirm: string | null): Promise<AdminResult<'recover'>> {
     const { clusterName, dataDirectory, self, closeMember, restart } = this.#parts;
     const member = this.#requireMember();
     const plan = await member.recoveryPlan();
@@ -220,15 +215,6 @@ export class Upkeep {
     if (this.#upload !== null) closeSync(this.#upload.handle);
     this.#upload = null;
   }
-}
-
-function check<Schema extends z.ZodType>(schema: Schema, params: unknown): z.infer<Schema> {
-  const checked = schema.safeParse(params);
-  if (checked.success) return checked.data;
-  throw new AdminRefusal(
-    'invalid',
-    checked.error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`).join('; '),
-  );
 }
 
 function sealedKeysOf({ apiKeys, enrolmentKeys }: MemberNode): string | null {

@@ -3,11 +3,18 @@
  * followed by the header's digest. Then comes the datastore's state. The header has the size and the digest
  * of this state. `head -2 FILE` shows a person what the file contains.
  */
+
 import { createHash } from 'node:crypto';
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../../base/message-of.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'backup.open': { params: Empty; result: { id: number; header: BackupHeader } };
+  }
+}
 
 const magic = 'trivet backup ';
 const format = 1;

@@ -4,8 +4,10 @@
  * certificate's user. Each certificate has a unique user name, so granting the same colleague access again
  * does not reactivate an old certificate.
  */
+
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
 import * as z from 'zod';
+import type { AdminParams } from '../../admin/methods.ts';
 import { AccessError, type ApiAccess, ask, requireSuccess } from './api-request.ts';
 
 /** Valid names for colleagues. Such a name becomes part of object names and user names. */
@@ -23,7 +25,7 @@ const signedSchema = z.object({ certificate: z.string().includes('BEGIN CERTIFIC
 export async function grantAccess(
   api: ApiAccess,
   { user, role }: { readonly user: string; readonly role: string },
-  sign: (params: Record<string, unknown>) => Promise<unknown>,
+  sign: (params: AdminParams<'certificate'>) => Promise<unknown>,
 ): Promise<ApiAccess & { readonly operator: string }> {
   const found = await ask(api, 'GET', `${rolesPath}/${encodeURIComponent(role)}`);
   if (found.status === 404)

@@ -2,10 +2,16 @@
  * Asks the agent once, through its socket, for the facts that decide whether this version of the system is
  * healthy.
  */
+
 import { askAgent as askOnce, connectAdmin } from '../../admin/client.ts';
-import type { ClusterStatus, NodeInfo } from '../../admin/protocol.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ContainerCheck, HealthLook } from './health.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'containers.check': { params: Empty; result: ContainerCheck };
+  }
+}
 
 /** The time limit is long, so that a good version does not fail its trial on a slow machine. */
 const patience = { timeoutMilliseconds: 30_000 };
@@ -15,8 +21,8 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
   const client = await connectAdmin(socket).catch(() => null);
   if (client === null) return null;
   try {
-    const info = (await client.request('node.info', {}, patience)) as NodeInfo;
-    const { self, leader, nodes } = (await client.request('status', {}, patience)) as ClusterStatus;
+    const info = await client.request('node.info', {}, patience);
+    const { self, leader, nodes } = await client.request('status', {}, patience);
     const voters = nodes.filter((node) => node.role === 'voter');
     return {
       uptimeSeconds: info.uptimeSeconds,
@@ -35,12 +41,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
 /** Lets the agent start a container. Never rejects. */
 export async function askContainers(socket: string): Promise<ContainerCheck> {
   try {
-    return (await askOnce(
-      socket,
-      'containers.check',
-      {},
-      { timeoutMilliseconds: 120_000 },
-    )) as ContainerCheck;
+    return await askOnce(socket, 'containers.check', {}, { timeoutMilliseconds: 120_000 });
   } catch (error) {
     return { kind: 'failed', problem: messageOf(error) };
   }

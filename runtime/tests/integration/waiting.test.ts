@@ -57,7 +57,7 @@ function stage(t: Test): Stage {
   const ask = async (method: string): Promise<unknown> => {
     const client = await connectAdmin(socket);
     try {
-      return await client.request(method);
+      return await client.requestUnchecked(method);
     } finally {
       client.close();
     }

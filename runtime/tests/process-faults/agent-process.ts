@@ -125,7 +125,7 @@ export class AgentProcess {
   async request(method: string, params: Record<string, unknown> = {}): Promise<unknown> {
     const client = await connectAdmin(this.socket);
     try {
-      return await client.request(method, params, { timeoutMilliseconds: answerMilliseconds });
+      return await client.requestUnchecked(method, params, { timeoutMilliseconds: answerMilliseconds });
     } finally {
       client.close();
     }

@@ -1,6 +1,7 @@
 /**
  * Starts, stops and kills real agent processes on loopback for tests, and sends requests to their sockets.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';
@@ -9,6 +10,7 @@ import path from 'node:path';
 import type { Test } from 'tap';
 import { unitEnvironment } from '../../../../image/up/agent-environment.ts';
 import { askAgent } from '../../../admin/client.ts';
+import type { AdminMethod, AdminParams } from '../../../admin/methods.ts';
 import type { ClusterStatus, NodeInfo } from '../../../admin/protocol.ts';
 import { mainFile } from '../../../testing/program.ts';
 import { until } from '../../../testing/until.ts';
@@ -155,7 +157,9 @@ export class TestNode {
   }
 
   async request(method: string, params: Record<string, unknown> = {}): Promise<unknown> {
-    return askAgent(this.socket, method, params, { timeoutMilliseconds: 20_000 });
+    return askAgent(this.socket, method as AdminMethod, params as AdminParams<AdminMethod>, {
+      timeoutMilliseconds: 20_000,
+    });
   }
 
   async status(): Promise<ClusterStatus> {
