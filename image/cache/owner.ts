@@ -2,10 +2,12 @@
  * Names for work in progress, which say which process owns the work. A process id alone is not enough,
  * because containers and machines that share a cache use the same ids for different processes.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
-import { readFileSync, readlinkSync } from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { readBootId } from '../../runtime/base/boot-id.ts';
 
 /** `unknown`: the name has no owner, or the owner ran in another container, machine or boot. */
 export type OwnerState = 'running' | 'ended' | 'unknown';
@@ -31,7 +33,7 @@ export function ownerState(name: string): OwnerState {
 function processNamespace(): string {
   let identity: string;
   try {
-    identity = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8') + readlinkSync('/proc/self/ns/pid');
+    identity = `${readBootId() || os.hostname()}\n${readlinkSync('/proc/self/ns/pid')}`;
   } catch {
     identity = os.hostname();
   }

@@ -1,7 +1,9 @@
 /** Finds the local clusters of this user, and the process that supervises each of them. */
+
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { readBootId } from '../../runtime/base/boot-id.ts';
 import { BuildError } from '../build-error.ts';
 import type { UserKubeconfig } from './user-kubeconfig.ts';
 
@@ -68,9 +70,7 @@ function identityOf(pid: number): string | null {
     const [state, ...fields] = readFileSync(`/proc/${pid}/stat`, 'utf8')
       .replace(/^.*\) /s, '')
       .split(' ');
-    return state === 'Z'
-      ? null
-      : `${readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()} ${fields[18]}`;
+    return state === 'Z' ? null : `${readBootId()} ${fields[18]}`;
   } catch {
     return null;
   }

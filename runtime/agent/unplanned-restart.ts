@@ -2,10 +2,12 @@
  * Notices that the machine has started without a shutdown. The agent records the kernel's boot ID when it
  * starts, and marks the record when it is told to stop. An unmarked record of another boot means a crash.
  */
+
 import { readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import * as z from 'zod';
+import { readBootId } from '../base/boot-id.ts';
 import { writeFileDurably } from '../base/files/durable.ts';
 
 const recordSchema = z.object({
@@ -30,7 +32,7 @@ const shownMilliseconds = 7 * 24 * 3_600_000;
 export function readBoot(): Boot {
   const text = (file: string): string => attempt(() => readFileSync(file, 'utf8').trim()) ?? '';
   return {
-    id: text('/proc/sys/kernel/random/boot_id'),
+    id: readBootId(),
     byWatchdog: (Number(text('/sys/class/watchdog/watchdog0/bootstatus')) & watchdogReset) !== 0,
     uptimeMilliseconds: os.uptime() * 1000,
   };

@@ -1,12 +1,16 @@
 /** The clock of the controllers. Tests replace it with a clock that they advance themselves. */
 
-export interface Clock {
+/** Measures durations, but does not know the date. */
+export interface MonotonicClock {
   /** Monotonic milliseconds. */
   readonly now: () => number;
-  /** Milliseconds since 1970. Use it only for times in API objects, because the clocks of machines differ. */
-  readonly wallNow: () => number;
   /** Calls `run` one time, after this delay. The returned function cancels the call. */
   readonly after: (milliseconds: number, run: () => void) => () => void;
+}
+
+export interface Clock extends MonotonicClock {
+  /** Milliseconds since 1970. Use it only for times in API objects, because the clocks of machines differ. */
+  readonly wallNow: () => number;
 }
 
 /** The timers of Node.js fire at once if the delay is longer than this, so `after` never waits longer. */

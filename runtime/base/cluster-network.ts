@@ -3,7 +3,9 @@
  * machine. The configuration, the leader, the API and the network of pods use this file, so that each fact is
  * in one place. Pure.
  */
+
 import type { NetworkInterfaceInfo } from 'node:os';
+import { isLoopback, readRange } from './ip-address.ts';
 
 /** The interface that leads to the pods of other nodes. `files/tunnel-files.ts` chooses the name. */
 export const tunnelNames = { current: 'trivet0', legacy: 'wg0' } as const;
@@ -41,10 +43,6 @@ export function isClusterLink(name: string): boolean {
   return name === tunnelNames.current || podLinkPattern.test(name);
 }
 
-function isLoopback(address: string): boolean {
-  return address === '::1' || address.startsWith('127.');
-}
-
 /**
  * The default ranges. They are not used if the recipe sets other ranges, or if they overlap a machine's
  * network.
@@ -68,11 +66,12 @@ export interface AddressRange {
 
 /** Returns null if the text is not an IPv4 range. Host bits in the text are accepted and cleared. */
 export function readAddressRange(text: string): AddressRange | null {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})\/(\d{1,2})$/.exec(text);
-  const [a = 0, b = 0, c = 0, d = 0, length = 0] = match?.slice(1).map(Number) ?? [];
-  if (match === null || [a, b, c, d].some((byte) => byte > 255) || length > 32) return null;
+  // Kubernetes' rules also allow longer numbers, and IPv4 addresses in the form of IPv6.
+  const range = /^(\d{1,3}\.){3}\d{1,3}\/\d{1,2}$/.test(text) ? readRange(text) : null;
+  if (range === null) return null;
+  const { bits, length } = range;
   const size = 2 ** (32 - length);
-  const address = a * 2 ** 24 + b * 2 ** 16 + c * 2 ** 8 + d;
+  const address = Number(bits);
   const first = address - (address % size);
   return { first, size, text: `${addressText(first)}/${length}` };
 }

@@ -8,6 +8,7 @@ import { parse, stringify } from 'yaml';
 import { type AgentAddress, askAgent } from '../admin/client.ts';
 import type { AdminParams } from '../admin/methods.ts';
 import type { SettingsAnswer } from '../admin/protocol.ts';
+import { binaryUnits, decimalUnits } from '../base/quantity-units.ts';
 import { requireText } from '../config/checked-yaml.ts';
 import { explainUnknown, maxPartCharacters, settableFields, treeOf } from '../config/cluster-settings.ts';
 import { checkPartialConfig } from '../config/partial.ts';
@@ -93,21 +94,11 @@ function withCaText(registry: { readonly ca?: unknown } | null): unknown {
   );
 }
 
-const bytesOf: Readonly<Record<string, number>> = {
-  k: 1e3,
-  M: 1e6,
-  G: 1e9,
-  T: 1e12,
-  Ki: 2 ** 10,
-  Mi: 2 ** 20,
-  Gi: 2 ** 30,
-  Ti: 2 ** 40,
-};
-
 /** Accepts sizes as Kubernetes writes them, such as `1Gi`. */
 function readBytes(written: string): unknown {
   const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)([kMGT]|[KMGT]i)$/.exec(written.trim()) ?? [];
-  return digits === undefined ? parse(written, { logLevel: 'error' }) : Number(digits) * (bytesOf[unit] ?? 1);
+  if (digits === undefined) return parse(written, { logLevel: 'error' });
+  return Number(digits) * 2 ** (binaryUnits[unit] ?? 0) * 10 ** (decimalUnits[unit] ?? 0);
 }
 
 /** Says which value a setting has now, and when it takes effect. */

@@ -5,6 +5,7 @@
 
 import { isIP } from 'node:net';
 import * as z from 'zod';
+import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
 import { blockedSchema } from './blocked-destinations.ts';
@@ -253,7 +254,7 @@ export const nodeSchema = z.strictObject({
     .enum(['auto', 'off'])
     .default('auto')
     .describe(
-      'Whether this machine runs containers. `auto`: it does if it has at least 400 MB of memory and 1 GB of space for data. `off`: it is a member of the cluster, but runs no containers.',
+      `Whether this machine runs containers. \`auto\`: it does if it has at least ${minMemoryMegabytes} MB of memory and ${minDiskMegabytes / 1000} GB of space for data. \`off\`: it is a member of the cluster, but runs no containers.`,
     ),
   ...nodeSettingsSchema.shape,
 });

@@ -3,12 +3,12 @@
  * `election-timing.ts`).
  */
 import type { Message } from '../raft/types.ts';
-import type { Clock } from './clock.ts';
+import type { StoreClock } from './clock.ts';
 import { decideElectionTicks } from './election-timing.ts';
 import { TimingSamples } from './timing-samples.ts';
 
 export interface AdaptiveTimingOptions {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   readonly heartbeatMilliseconds: number;
   /** The configured election timeout, which is also the minimum. */
   readonly electionMilliseconds: number;

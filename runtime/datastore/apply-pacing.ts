@@ -4,7 +4,7 @@
  * first entry is applied at once.
  */
 import type { Entry } from '../raft/types.ts';
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 
 /** The time between two batches. The leader's watches lag by at most this time. */
 const batchMilliseconds = 5;
@@ -12,13 +12,13 @@ const batchMilliseconds = 5;
 const maxBatchEntries = 64;
 
 export class ApplyPacing {
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #onDue: () => void;
   #appliedAt = Number.NEGATIVE_INFINITY;
   #cancelWait: Cancel | null = null;
 
   /** @param onDue called when the entries that were held back must be applied */
-  constructor(clock: Clock, onDue: () => void) {
+  constructor(clock: StoreClock, onDue: () => void) {
     this.#clock = clock;
     this.#onDue = onDue;
   }

@@ -6,7 +6,7 @@
 import { decodeConfiguration } from '../raft/configuration.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../raft/types.ts';
 import { ApplyPacing } from './apply-pacing.ts';
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 import type { CommandResult } from './state-machine/commands.ts';
 import type { StateMachine } from './state-machine/state-machine.ts';
 import { StateError } from './state-machine/tables.ts';
@@ -14,7 +14,7 @@ import type { StateStorage } from './state-storage.ts';
 
 export interface ApplyQueueOptions {
   readonly state: StateStorage;
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /** The last log entry that is durable on this node's disk. */
   readonly durableIndex: () => LogIndex;
   /**

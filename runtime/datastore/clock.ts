@@ -2,30 +2,26 @@
  * The clock and the random numbers that the datastore uses. They are passed in, so that a simulation can
  * control both.
  */
+
 import { randomBytes } from 'node:crypto';
+import { realClock as baseClock, type MonotonicClock } from '../base/clock.ts';
 
 /** Cancels a timer. Does nothing if the timer has already fired or was cancelled. */
 export type Cancel = () => void;
 
-export interface Clock {
-  /** Monotonic milliseconds. Only differences are meaningful. */
-  now(): number;
-  after(milliseconds: number, callback: () => void): Cancel;
+export interface StoreClock extends MonotonicClock {
   every(milliseconds: number, callback: () => void): Cancel;
 }
 
 export interface StoreDependencies {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /** Returns a random number in [0, 1). */
   readonly random: () => number;
 }
 
-export const realClock: Clock = {
-  now: () => performance.now(),
-  after(milliseconds, callback) {
-    const timer = setTimeout(callback, milliseconds);
-    return () => clearTimeout(timer);
-  },
+export const realClock: StoreClock = {
+  now: baseClock.now,
+  after: baseClock.after,
   every(milliseconds, callback) {
     const timer = setInterval(callback, milliseconds);
     return () => clearInterval(timer);
@@ -39,6 +35,6 @@ export const realDependencies: StoreDependencies = {
 };
 
 /** Resolves after this many milliseconds of the given clock. */
-export function pause(clock: Clock, milliseconds: number): Promise<void> {
+export function pause(clock: StoreClock, milliseconds: number): Promise<void> {
   return new Promise((resolve) => clock.after(milliseconds, resolve));
 }

@@ -1,7 +1,7 @@
 import { MessageChannel } from 'node:worker_threads';
 import t from 'tap';
 import type { NodeId } from '../raft/types.ts';
-import { type Clock, realClock } from './clock.ts';
+import { realClock, type StoreClock } from './clock.ts';
 import { Commands, OutcomeUnknownError } from './commands-in-flight.ts';
 import { RemoteCore, serveCore } from './core-port.ts';
 import { EmbeddedStore } from './embedded-store.ts';
@@ -76,7 +76,7 @@ t.test('Commands starts a new session after the replicas have expired the curren
 
 const speed = 40;
 /** With this clock, a minute takes 1.5 seconds. */
-const quickClock: Clock = {
+const quickClock: StoreClock = {
   now: () => realClock.now() * speed,
   after: (milliseconds, run) => realClock.after(milliseconds / speed, run),
   every: (milliseconds, run) => realClock.every(milliseconds / speed, run),

@@ -3,7 +3,7 @@
  * followers that get them in batches. Such a follower "rests" between two batches (`raft/pacing.ts`).
  */
 import type { Raft } from '../raft/raft.ts';
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 
 /** Usually the next append request is sent within this time, and already contains the commit index. */
 const commitNewsMilliseconds = 5;
@@ -11,13 +11,13 @@ const commitNewsMilliseconds = 5;
 const restMilliseconds = 20;
 
 export class HeldMessages {
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #onReleased: () => void;
   #cancelNews: Cancel | null = null;
   #cancelRests: Cancel | null = null;
 
   /** @param onReleased called when the core has messages to send */
-  constructor(clock: Clock, onReleased: () => void) {
+  constructor(clock: StoreClock, onReleased: () => void) {
     this.#clock = clock;
     this.#onReleased = onReleased;
   }

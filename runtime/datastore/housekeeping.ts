@@ -2,14 +2,14 @@
  * Automatic maintenance of a replica. Every replica removes the history that compaction has made unreadable.
  * The leader also ends expired leases, compacts old history, and enforces the space limit.
  */
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 import type { Leases } from './leases.ts';
 import { planSpace, type RevisionMark, type SpaceAction, type SpaceLimits } from './plan-space.ts';
 import type { CommandBody } from './state-machine/commands.ts';
 import type { StateMachine } from './state-machine/state-machine.ts';
 
 export interface HousekeepingDependencies {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   readonly id: string;
   readonly leases: Leases;
   readonly limits: SpaceLimits;

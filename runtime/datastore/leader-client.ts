@@ -3,7 +3,7 @@
  * fails, the request is retried until its time limit expires.
  */
 import type { NodeId } from '../raft/types.ts';
-import { type Cancel, type Clock, pause } from './clock.ts';
+import { type Cancel, pause, type StoreClock } from './clock.ts';
 import { OutcomeUnknownError } from './commands-in-flight.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
 
@@ -23,7 +23,7 @@ export interface LeaderNetwork {
 export interface LeaderClientOptions {
   readonly id: NodeId;
   readonly network: LeaderNetwork;
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /** Returns a sentence that says why the store is unavailable and what to do. */
   readonly explainUnavailable: () => string;
   /** Why this node does not accept writes, in full sentences; null if it accepts them. */

@@ -3,11 +3,11 @@
  * only through a log entry that the leader proposes, so all replicas agree on when it ends. A new leader
  * restarts the TTL of every lease, so a lease may live longer than granted, but never shorter.
  */
-import type { Clock } from './clock.ts';
+import type { StoreClock } from './clock.ts';
 import type { StoredLease } from './state-machine/reading.ts';
 
 export interface LeaseDependencies {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /** The current term if this node is the leader, else null. */
   leadingTerm(): number | null;
   /** A counter that increases with every change of the stored leases. */

@@ -2,13 +2,13 @@
  * Passes the changes of the state to listeners as they are applied on this node. On a spare, which has no
  * state of its own, the changes come from the leader.
  */
-import { type Clock, pause } from './clock.ts';
+import { pause, type StoreClock } from './clock.ts';
 import type { Change } from './state-machine/model.ts';
 import type { ChangesPage, StateView } from './state-machine/reading.ts';
 import type { LiveChanges } from './store-core.ts';
 
 export interface LiveDependencies {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /** The local state, or null if it is not being replicated from the leader. */
   local(): StateView | null;
   /**

@@ -5,7 +5,7 @@
  * stops the node.
  */
 import type { Entry, HardState, LogIndex, Ready, SnapshotMeta } from '../raft/types.ts';
-import { type Clock, pause } from './clock.ts';
+import { pause, type StoreClock } from './clock.ts';
 import { type LogStorage, LogStorageError } from './log/log-storage.ts';
 
 export interface PersistHandlers {
@@ -22,7 +22,7 @@ const retryMilliseconds = 1_000;
 
 export class PersistQueue {
   readonly #log: LogStorage;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #handlers: PersistHandlers;
   #queue: Ready[] = [];
   #working: Promise<void> | null = null;
@@ -37,7 +37,7 @@ export class PersistQueue {
     log: LogStorage,
     hardState: HardState | null,
     durableIndex: LogIndex,
-    clock: Clock,
+    clock: StoreClock,
     handlers: PersistHandlers,
   ) {
     this.#log = log;

@@ -2,7 +2,7 @@
  * Copies of the state that clients read piece by piece, for backups. A copy takes up disk space, so it is
  * closed automatically if its reader stops reading.
  */
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 import type { CopyFacts, StateCopy } from './state-storage.ts';
 import { StoreError } from './store.ts';
 import type { OpenedSnapshot } from './store-core.ts';
@@ -25,12 +25,12 @@ interface Reading {
 
 export class SnapshotReaders {
   readonly #make: () => Promise<ReadableCopy>;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #copies = new Map<number, Reading>();
   #making = 0;
   #lastId = 0;
 
-  constructor(make: () => Promise<ReadableCopy>, clock: Clock) {
+  constructor(make: () => Promise<ReadableCopy>, clock: StoreClock) {
     this.#make = make;
     this.#clock = clock;
   }

@@ -6,7 +6,7 @@
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
 import type { Configuration, LogIndex, SnapshotMeta, Term } from '../raft/types.ts';
-import type { Cancel, Clock } from './clock.ts';
+import type { Cancel, StoreClock } from './clock.ts';
 import type { StateCopy, StateStorage } from './state-storage.ts';
 
 /** Size of a chunk. It is small, so that a chunk does not delay heartbeats on a slow link. */
@@ -39,11 +39,11 @@ interface KeptSnapshot {
  */
 export class OutgoingSnapshots {
   readonly #makeCopy: () => Promise<StateCopy>;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   #kept: KeptSnapshot | null = null;
   #closed = false;
 
-  constructor(makeCopy: () => Promise<StateCopy>, clock: Clock) {
+  constructor(makeCopy: () => Promise<StateCopy>, clock: StoreClock) {
     this.#makeCopy = makeCopy;
     this.#clock = clock;
   }

@@ -2,7 +2,7 @@
  * Calculates the checksum of all key versions up to a revision, in small steps so that it does not block
  * other work.
  */
-import { type Clock, pause } from './clock.ts';
+import { pause, type StoreClock } from './clock.ts';
 import type { StateMachine } from './state-machine/state-machine.ts';
 import { StoreError, type StoreHash } from './store.ts';
 
@@ -15,7 +15,7 @@ const rowsInAStep = 500;
 export async function hashInSteps(
   machine: () => StateMachine,
   revision: number,
-  clock: Clock,
+  clock: StoreClock,
 ): Promise<StoreHash> {
   for (;;) {
     const hashed = machine();

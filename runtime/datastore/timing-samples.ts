@@ -1,11 +1,11 @@
 /** A replica's most recent measurements of its machine and its network, for `election-timing.ts`. */
 import type { Message, NodeId } from '../raft/types.ts';
-import type { Clock } from './clock.ts';
+import type { StoreClock } from './clock.ts';
 
 const samplesKept = 64;
 
 export class TimingSamples {
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #tickMilliseconds: number;
   readonly #late: number[] = [];
   readonly #roundTrips: number[] = [];
@@ -13,7 +13,7 @@ export class TimingSamples {
   readonly #asked = new Map<NodeId, number>();
   #lastTick: number;
 
-  constructor(clock: Clock, tickMilliseconds: number) {
+  constructor(clock: StoreClock, tickMilliseconds: number) {
     this.#clock = clock;
     this.#tickMilliseconds = tickMilliseconds;
     this.#lastTick = clock.now();

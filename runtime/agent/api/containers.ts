@@ -1,8 +1,10 @@
 /** Decides whether this machine runs containers, and starts the node agent if it does. */
+
 import { existsSync, statfsSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { realClock } from '../../base/clock.ts';
+import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
@@ -21,9 +23,6 @@ import type { FollowedMembers } from './members.ts';
 import { observeMachine } from './node-observation.ts';
 
 const megabyte = 1_000_000;
-/** With less memory or disk, there would not be enough for the datastore, the API and the pods together. */
-const minMemoryMegabytes = 400;
-const minDiskMegabytes = 1_000;
 
 export interface ContainersOptions {
   readonly config: Pick<Config, 'node' | 'containers' | 'dataDirectory' | 'api' | 'peers'>;

@@ -5,6 +5,7 @@
 
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
+import { readBootId } from '../../base/boot-id.ts';
 import { sysctlWarnings } from '../../config/machine/sysctls.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
 import type {
@@ -55,7 +56,7 @@ export function observeMachine(
     osImage: /^PRETTY_NAME="?([^"\n]*)/m.exec(readOrEmpty('/etc/os-release'))?.[1] ?? 'Linux',
     kernelVersion: os.release(),
     machineId: readOrEmpty('/etc/machine-id').trim(),
-    bootId: readOrEmpty('/proc/sys/kernel/random/boot_id').trim(),
+    bootId: readBootId(),
     port,
     containerRuntime: engineVersion,
     failureDomain: member.failureDomain ?? '',

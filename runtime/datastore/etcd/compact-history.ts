@@ -4,7 +4,7 @@
  * other API servers.
  * (k8s.io/apiserver/pkg/storage/etcd3/compact.go)
  */
-import type { Clock } from '../clock.ts';
+import type { StoreClock } from '../clock.ts';
 import { type Store, StoreError } from '../store.ts';
 
 const usualMilliseconds = 5 * 60_000;
@@ -21,7 +21,11 @@ interface Round {
 }
 
 /** @returns a function that stops the compaction */
-export function compactHistory(store: Store, clock: Clock, milliseconds = usualMilliseconds): () => void {
+export function compactHistory(
+  store: Store,
+  clock: StoreClock,
+  milliseconds = usualMilliseconds,
+): () => void {
   let round: Round = { version: 0, revision: 0 };
   let isBusy = false;
   return clock.every(milliseconds, () => {

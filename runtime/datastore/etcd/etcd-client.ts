@@ -5,7 +5,7 @@
  */
 import { readFileSync } from 'node:fs';
 import * as grpc from '@grpc/grpc-js';
-import { type Clock, pause } from '../clock.ts';
+import { pause, type StoreClock } from '../clock.ts';
 import { OutcomeUnknownError } from '../commands-in-flight.ts';
 import { StoreError } from '../store.ts';
 import { type Codec, codec, type Draft, type Message, type MessageName } from './messages.ts';
@@ -21,7 +21,7 @@ export interface EtcdClientOptions {
   /** `http://HOST:PORT`; with `tls`: `https://HOST:PORT`. */
   readonly endpoints: readonly string[];
   readonly tls?: EtcdTlsFiles | undefined;
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /**
    * Time limit of a call. Default: 8 s for a read. For a write, 8 s to find an endpoint, then 60 s for its
    * response.

@@ -2,7 +2,7 @@
  * A watch on an external etcd that survives lost connections. After a reconnection, the watch resumes after
  * the last completely delivered revision, so that no change is missing or delivered twice.
  */
-import { type Clock, pause } from '../clock.ts';
+import { pause, type StoreClock } from '../clock.ts';
 import type { Change } from '../state-machine/model.ts';
 import { StoreError, type WatchHandlers, type WatchRequest } from '../store.ts';
 import { type EtcdClient, type EtcdStream, method } from './etcd-client.ts';
@@ -26,7 +26,7 @@ interface Position {
 /** Runs until `signal` aborts. Rejects if the watch cannot continue. */
 export async function watchEtcd(
   client: EtcdClient,
-  clock: Clock,
+  clock: StoreClock,
   request: WatchRequest,
   handlers: WatchHandlers,
   signal: AbortSignal,

@@ -2,7 +2,7 @@
  * The header of every response: the ids of the cluster and the member, the term, and the revision of the
  * response.
  */
-import type { Clock } from '../clock.ts';
+import type { StoreClock } from '../clock.ts';
 import type { Store, StoreStatus } from '../store.ts';
 import type { Draft } from './messages.ts';
 import { fromHexId, type Long } from './numbers.ts';
@@ -16,13 +16,13 @@ const unknown: Long = { low: 0, high: 0, unsigned: true };
 
 export class HeaderSource {
   readonly #store: Store;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   #clusterId = unknown;
   #memberId = unknown;
   #raftTerm = 0;
   #askedAt = Number.NEGATIVE_INFINITY;
 
-  constructor(store: Store, clock: Clock) {
+  constructor(store: Store, clock: StoreClock) {
     this.#store = store;
     this.#clock = clock;
   }

@@ -17,7 +17,7 @@ import {
   type Server as SocketServer,
 } from 'node:net';
 import path from 'node:path';
-import { type Cancel, type Clock, realClock } from '../clock.ts';
+import { type Cancel, realClock, type StoreClock } from '../clock.ts';
 import type { Store } from '../store.ts';
 import { type ClientUrls, clusterServices } from './cluster-services.ts';
 import type { EtcdTlsFiles } from './etcd-client.ts';
@@ -41,7 +41,7 @@ export interface EtcdServerOptions {
   readonly address?: string | undefined;
   /** Required with `port`: the CA for client certificates, and our own certificate and key. */
   readonly tls?: EtcdTlsFiles | undefined;
-  readonly clock?: Clock;
+  readonly clock?: StoreClock;
   /**
    * Tells whether there is a leader. Without one, calls that require a leader (`hasleader`) are ended.
    * Default: such calls are never ended.
@@ -133,7 +133,7 @@ function openLocal(options: EtcdServerOptions, methods: Methods): Listener {
   return new Listener({ outer, http2 }, methods, options);
 }
 
-function methodsOf(store: Store, clock: Clock, clientUrls: ClientUrls): Methods {
+function methodsOf(store: Store, clock: StoreClock, clientUrls: ClientUrls): Methods {
   const headers = new HeaderSource(store, clock);
   // Ask now, so that even the first responses contain the ids of the cluster and the member.
   headers.refresh().catch(() => {});
@@ -212,7 +212,7 @@ class Listener {
   readonly #sessions = new Set<ServerHttp2Session>();
   /** All connections, including those without an HTTP/2 session. */
   readonly #connections = new Set<Socket>();
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   #stopPings: Cancel = () => {};
 
   constructor(

@@ -6,7 +6,7 @@
  */
 
 import { messageOf } from '../../base/message-of.ts';
-import type { Cancel, Clock } from '../clock.ts';
+import type { Cancel, StoreClock } from '../clock.ts';
 import type { Store } from '../store.ts';
 
 export interface Serving {
@@ -20,7 +20,7 @@ export interface Serving {
 }
 
 export interface ServingConditionOptions {
-  readonly clock: Clock;
+  readonly clock: StoreClock;
   /**
    * Resolves if this node can serve, else rejects with the reason. If it does not settle in time, the node
    * counts as unable to serve. This function must check all conditions for serving.

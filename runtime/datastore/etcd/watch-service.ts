@@ -3,7 +3,7 @@
  * slowly delays only its own watches, because each watch waits for room in the client's stream before it
  * takes the next batch.
  */
-import type { Clock } from '../clock.ts';
+import type { StoreClock } from '../clock.ts';
 import type { Change } from '../state-machine/model.ts';
 import { type Store, StoreError, type WatchBatch } from '../store.ts';
 import type { HeaderSource } from './header.ts';
@@ -41,7 +41,7 @@ interface Watch {
 export function watchService(
   store: Store,
   headers: HeaderSource,
-  clock: Clock,
+  clock: StoreClock,
 ): readonly (readonly [string, StreamMethod])[] {
   const handle = (call: StreamCall): Promise<void> => new WatchStream(store, headers, clock, call).run();
   return [
@@ -52,7 +52,7 @@ export function watchService(
 class WatchStream {
   readonly #store: Store;
   readonly #headers: HeaderSource;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #call: StreamCall;
   readonly #watches = new Map<number, Watch>();
   /**
@@ -62,7 +62,7 @@ class WatchStream {
   readonly #broken = Promise.withResolvers<never>();
   #nextId = 0;
 
-  constructor(store: Store, headers: HeaderSource, clock: Clock, call: StreamCall) {
+  constructor(store: Store, headers: HeaderSource, clock: StoreClock, call: StreamCall) {
     this.#store = store;
     this.#headers = headers;
     this.#clock = clock;

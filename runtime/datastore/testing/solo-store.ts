@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { createLog } from '../../base/logging/log.ts';
 import type { NodeId } from '../../raft/types.ts';
 import { filesWithBallast } from '../ballast.ts';
-import { type Clock, realDependencies } from '../clock.ts';
+import { realDependencies, type StoreClock } from '../clock.ts';
 import { RemoteCore, serveCore } from '../core-port.ts';
 import type { DiskBudget } from '../disk-budget.ts';
 import { EmbeddedStore } from '../embedded-store.ts';
@@ -29,7 +29,7 @@ export interface SoloOptions {
   readonly historySeconds?: number;
   /** Default: the budget for the disk that holds the directory. */
   readonly budget?: DiskBudget;
-  readonly clock?: Clock;
+  readonly clock?: StoreClock;
   /** Number of entries that are kept before the applied index. Default: 100. */
   readonly keepEntries?: number;
   /** Use the store through a message port, as on the agent's main thread. */

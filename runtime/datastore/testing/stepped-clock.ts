@@ -2,9 +2,9 @@
  * A clock that a test advances in steps that are longer than most timers, so that a simulated year takes
  * minutes. A repeating timer fires at most once in a step, as on a busy machine.
  */
-import type { Cancel, Clock } from '../clock.ts';
+import type { Cancel, StoreClock } from '../clock.ts';
 
-export interface SteppedClock extends Clock {
+export interface SteppedClock extends StoreClock {
   advance(milliseconds: number): void;
 }
 

@@ -2,6 +2,7 @@
  * Computes with quantities such as `100m` and `1.5Gi`. `runtime/kubernetes/api/schemas/quantity.ts` has their
  * canonical form. (k8s.io/apimachinery/pkg/api/resource) Pure.
  */
+import { binaryUnits, decimalUnits } from '../../base/quantity-units.ts';
 import { canonicalQuantity } from './schemas/quantity.ts';
 
 export type Quantities = Readonly<Record<string, string>>;
@@ -16,26 +17,6 @@ const maxExponent = 40;
 
 const pattern =
   /^([+-]?)(\d{0,100})(?:\.(\d{0,100}))?(?:(Ki|Mi|Gi|Ti|Pi|Ei)|([numkMGTPE]?)|[eE]([+-]?\d{1,6}))$/;
-const decimalExponents: Readonly<Record<string, number>> = {
-  n: -9,
-  u: -6,
-  m: -3,
-  '': 0,
-  k: 3,
-  M: 6,
-  G: 9,
-  T: 12,
-  P: 15,
-  E: 18,
-};
-const binaryExponents: Readonly<Record<string, bigint>> = {
-  Ki: 10n,
-  Mi: 20n,
-  Gi: 30n,
-  Ti: 40n,
-  Pi: 50n,
-  Ei: 60n,
-};
 
 /** Returns the quantity in billionths, rounded away from zero; 0 if the text is not a quantity. */
 export function nanosOf(quantity: unknown): bigint {
@@ -46,11 +27,8 @@ export function nanosOf(quantity: unknown): bigint {
   const places = -fraction.length;
   const amount =
     binary === undefined
-      ? scaled(
-          digits,
-          places + (scientific === undefined ? decimalExponents[decimal]! : Number(scientific)) + 9,
-        )
-      : scaled(digits << binaryExponents[binary]!, places + 9);
+      ? scaled(digits, places + (scientific === undefined ? decimalUnits[decimal]! : Number(scientific)) + 9)
+      : scaled(digits << BigInt(binaryUnits[binary]!), places + 9);
   return sign === '-' ? -amount : amount;
 }
 

@@ -3,7 +3,7 @@
  * an nftables map. Pure.
  */
 import { isIPv4 } from 'node:net';
-import { readAddress, readRange } from '../apiserver/kinds/meta/addresses.ts';
+import { readAddress, readRange } from '../../base/ip-address.ts';
 
 /** The address families, by their names in `nft`. */
 export type Family = 'ip' | 'ip6';
@@ -20,10 +20,6 @@ export function normalAddress(text: string): Address | null {
   if (isIPv4(text)) return { family: 'ip', text };
   const address = readAddress(text);
   return address === null ? null : write(address);
-}
-
-export function isLoopback(address: string): boolean {
-  return address === '::1' || address.startsWith('127.');
 }
 
 export interface Range extends Address {

@@ -1,6 +1,7 @@
 /** Decides whether a machine can become a node, and whether it can run containers. Pure. */
 
 import { tunnelPort } from '../../base/cluster-network.ts';
+import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
 import type { Listener, MachineFacts, ProgramName } from './observe-machine.ts';
 
 export interface MachineVerdict {
@@ -25,9 +26,6 @@ export interface MachineOptions {
 const minSystemdVersion = 247;
 const architectures = ['x64', 'arm64'];
 const megabyte = 1_000_000;
-/** The same limits as in `runtime/agent/api/containers.ts`. */
-const minMemoryMegabytes = 400;
-const minDiskMegabytes = 1_000;
 
 export function validateMachine(facts: MachineFacts, options: MachineOptions): MachineVerdict {
   const refusals = refuse(facts, options.ports);

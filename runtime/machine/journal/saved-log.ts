@@ -5,8 +5,10 @@
  * Each save ends with the line `-- cursor: …` of `journalctl`. The next save continues after this cursor.
  * The cursor also contains the ID of the boot in which the messages were written.
  */
+
 import { closeSync, fdatasyncSync, mkdirSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs';
 import path from 'node:path';
+import { readBootId } from '../../base/boot-id.ts';
 import { cursorPattern, importantMessages, type ReadJournal } from './read-journal.ts';
 
 const fileBytes = 512 * 1024;
@@ -81,7 +83,7 @@ function bootOf(cursor: string): string {
 
 /** The ID of this boot, as the journal writes it. */
 export function presentBoot(): string {
-  return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim().replaceAll('-', '');
+  return readBootId().replaceAll('-', '');
 }
 
 function readIfPresent(file: string): string {

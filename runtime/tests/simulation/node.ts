@@ -4,7 +4,7 @@
  */
 
 import { createLog } from '../../base/logging/log.ts';
-import type { Cancel, Clock } from '../../datastore/clock.ts';
+import type { Cancel, StoreClock } from '../../datastore/clock.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
 import { MemoryFiles } from '../../datastore/log/testing/memory-files.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
@@ -224,7 +224,7 @@ export class VirtualNode implements Endpoint {
    * A clock for the node's process with the number `start`. Its timers do not fire after that process has
    * ended.
    */
-  clock(start = this.start): Clock {
+  clock(start = this.start): StoreClock {
     const { scheduler } = this.#world;
     const after = (milliseconds: number, callback: () => void): Cancel =>
       scheduler.after(milliseconds / this.#clock.rate, `${this.id} timer`, () => this.run(start, callback));

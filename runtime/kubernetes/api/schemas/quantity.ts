@@ -3,6 +3,7 @@
  * k8s.io/apimachinery/pkg/api/resource: the amount is rounded up to whole nanos, and written with the largest
  * unit that leaves no fraction. A quantity that is canonical already is not changed.
  */
+import { binaryUnits, decimalUnits } from '../../../base/quantity-units.ts';
 
 type Format = 'decimalSI' | 'decimalExponent' | 'binarySI';
 
@@ -11,20 +12,6 @@ interface Unit {
   readonly exponent: number;
   readonly format: Format;
 }
-
-const decimalUnits: Readonly<Record<string, number>> = {
-  n: -9,
-  u: -6,
-  m: -3,
-  '': 0,
-  k: 3,
-  M: 6,
-  G: 9,
-  T: 12,
-  P: 15,
-  E: 18,
-};
-const binaryUnits: Readonly<Record<string, number>> = { Ki: 10, Mi: 20, Gi: 30, Ti: 40, Pi: 50, Ei: 60 };
 
 const nano = -9;
 /** Numbers of up to this many digits always fit into 64 bits. */

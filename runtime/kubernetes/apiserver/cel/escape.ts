@@ -2,30 +2,7 @@
  * Escapes the names of properties, so that they are valid identifiers in CEL.
  * (k8s.io/apiserver/pkg/cel/escaping.go) Pure.
  */
-
-const keywords: ReadonlySet<string> = new Set([
-  'true',
-  'false',
-  'null',
-  'in',
-  'as',
-  'break',
-  'const',
-  'continue',
-  'else',
-  'for',
-  'function',
-  'if',
-  'import',
-  'let',
-  'loop',
-  'package',
-  'namespace',
-  'return',
-  'var',
-  'void',
-  'while',
-]);
+import { keywords } from './keywords.ts';
 
 const signs: Readonly<Record<string, string>> = {
   __: '__underscores__',

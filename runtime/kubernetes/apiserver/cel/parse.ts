@@ -2,6 +2,7 @@
  * Parses the text of an expression to a syntax tree. A macro, such as `all`, becomes a single node.
  * (cel-spec, doc/langdef.md) Pure.
  */
+import { reserved } from './keywords.ts';
 import { type FoldMacro, type Node, type OptionalNode, SyntaxFault } from './syntax.ts';
 import { minInt, type Token, tokenize } from './tokens.ts';
 
@@ -19,27 +20,6 @@ const precedence: readonly (readonly string[])[] = [
   ['+', '-'],
   ['*', '/', '%'],
 ];
-
-const reserved: ReadonlySet<string> = new Set([
-  'as',
-  'break',
-  'const',
-  'continue',
-  'else',
-  'for',
-  'function',
-  'if',
-  'import',
-  'let',
-  'loop',
-  'package',
-  'namespace',
-  'return',
-  'var',
-  'void',
-  'while',
-  'in',
-]);
 
 /** Throws `SyntaxFault`. */
 export function parse(text: string): Node {

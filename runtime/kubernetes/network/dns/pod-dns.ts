@@ -1,6 +1,7 @@
 /** Chooses the DNS settings of a pod, which become its /etc/resolv.conf. (pkg/kubelet/network/dns) Pure. */
+
+import { isLoopback } from '../../../base/ip-address.ts';
 import type { PodDNSConfigOption, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { isLoopback } from '../addresses.ts';
 import type { DnsSettings } from './machine-dns.ts';
 import { zone } from './zone.ts';
 

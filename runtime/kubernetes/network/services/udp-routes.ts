@@ -5,7 +5,8 @@
  */
 import type { NetworkInterfaceInfo } from 'node:os';
 import { isClusterLink } from '../../../base/cluster-network.ts';
-import { type Family, isLoopback, normalAddress } from '../addresses.ts';
+import { isLoopback } from '../../../base/ip-address.ts';
+import { type Family, normalAddress } from '../addresses.ts';
 import type { Elements } from './service-elements.ts';
 
 export interface UdpRoute {

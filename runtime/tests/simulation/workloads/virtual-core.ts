@@ -3,7 +3,7 @@
  * once. Time is virtual.
  */
 
-import type { Clock } from '../../../datastore/clock.ts';
+import type { StoreClock } from '../../../datastore/clock.ts';
 import { Commands } from '../../../datastore/commands-in-flight.ts';
 import { EmbeddedStore } from '../../../datastore/embedded-store.ts';
 import { Leases } from '../../../datastore/leases.ts';
@@ -29,13 +29,13 @@ const leaseMilliseconds = 1_000;
 
 export class VirtualCore implements StoreCore {
   readonly #machine: StateMachine;
-  readonly #clock: Clock;
+  readonly #clock: StoreClock;
   readonly #commands: Commands;
   readonly #live: LiveStream;
   readonly #leases: Leases;
 
   /** @param state the bytes of an earlier state, or null for an empty one */
-  constructor(state: Buffer | null, clock: Clock, random: () => number) {
+  constructor(state: Buffer | null, clock: StoreClock, random: () => number) {
     this.#machine = openStateMachine(state === null ? ':memory:' : Buffer.from(state));
     this.#clock = clock;
     this.#commands = new Commands(random);

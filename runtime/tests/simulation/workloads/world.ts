@@ -3,7 +3,7 @@
  */
 
 import { type Clock, timeOf } from '../../../base/clock.ts';
-import type { Clock as StoreClock } from '../../../datastore/clock.ts';
+import type { StoreClock } from '../../../datastore/clock.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { readGenerated, typesFile } from '../../../kubernetes/api/schemas/generated-files.ts';
 import { Registry } from '../../../kubernetes/api/schemas/registry.ts';

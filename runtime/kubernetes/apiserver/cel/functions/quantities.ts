@@ -1,4 +1,5 @@
 /** `quantity('1.5Gi')` and its methods. (k8s.io/apiserver/pkg/cel/library/quantity.go) Pure. */
+import { binaryUnits, decimalUnits } from '../../../../base/quantity-units.ts';
 import { canonicalQuantity } from '../../../api/schemas/quantity.ts';
 import { EvaluationError, spendFor } from '../budget.ts';
 import type { FunctionTable } from '../signature.ts';
@@ -11,19 +12,6 @@ interface Amount {
 }
 
 const parts = /^([+-]?)(\d*)(?:\.(\d*))?(?:(Ki|Mi|Gi|Ti|Pi|Ei)|([numkMGTPE]?)|[eE]([+-]?\d+))$/;
-const decimal: Readonly<Record<string, number>> = {
-  n: -9,
-  u: -6,
-  m: -3,
-  '': 0,
-  k: 3,
-  M: 6,
-  G: 9,
-  T: 12,
-  P: 15,
-  E: 18,
-};
-const binary: Readonly<Record<string, bigint>> = { Ki: 10n, Mi: 20n, Gi: 30n, Ti: 40n, Pi: 50n, Ei: 60n };
 /** Larger exponents are refused, because integers of that size are useless and expensive. */
 const maxExponent = 100;
 
@@ -31,8 +19,9 @@ function readAmount(text: string): Amount | null {
   const match = canonicalQuantity(text) === null ? null : parts.exec(text);
   if (match === null) return null;
   const [, sign, whole = '', fraction = '', power, unit = '', exponent] = match;
-  const size = BigInt(`0${whole}${fraction}`) << (power === undefined ? 0n : (binary[power] as bigint));
-  const scale = (exponent === undefined ? (decimal[unit] as number) : Number(exponent)) - fraction.length;
+  const size = BigInt(`0${whole}${fraction}`) << (power === undefined ? 0n : BigInt(binaryUnits[power]!));
+  const scale =
+    (exponent === undefined ? (decimalUnits[unit] as number) : Number(exponent)) - fraction.length;
   if (Math.abs(scale) > maxExponent + fraction.length) return null;
   const digits = sign === '-' ? -size : size;
   return scale > 0 ? { digits: digits * 10n ** BigInt(scale), places: 0 } : { digits, places: -scale };

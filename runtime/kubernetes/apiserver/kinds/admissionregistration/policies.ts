@@ -13,6 +13,7 @@ import type {
   Variable,
 } from '../../../api/schemas/generated/types/api-admissionregistration-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
+import { keywords } from '../../cel/keywords.ts';
 import { bool, dyn, string, type Type } from '../../cel/types.ts';
 import { invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
@@ -36,29 +37,6 @@ const maxAuditAnnotations = 20;
 const maxValueExpressionBytes = 5 * 1024;
 const reasons = ['Forbidden', 'Invalid', 'RequestEntityTooLarge', 'Unauthorized'];
 const identifier = /^[_a-zA-Z][_a-zA-Z0-9]*$/;
-const reserved = [
-  'true',
-  'false',
-  'null',
-  'in',
-  'as',
-  'break',
-  'const',
-  'continue',
-  'else',
-  'for',
-  'function',
-  'if',
-  'import',
-  'let',
-  'loop',
-  'package',
-  'namespace',
-  'return',
-  'var',
-  'void',
-  'while',
-];
 
 export const validatingAdmissionPolicies = kindStrategy<ValidatingAdmissionPolicy>({
   name: dnsSubdomain,
@@ -138,7 +116,7 @@ function checkVariable(
   field: string,
   scope: ExpressionScope & { readonly variables: Map<string, Type> },
 ): FieldError[] {
-  const isName = identifier.test(name) && !reserved.includes(name);
+  const isName = identifier.test(name) && !keywords.has(name);
   const faults = checkExpression(expression, `${field}.expression`, scope, [dyn]);
   scope.variables.set(name, typeOfExpression(expression, scope));
   return [

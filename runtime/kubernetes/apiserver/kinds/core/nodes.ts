@@ -3,6 +3,7 @@
  * (pkg/registry/core/node, pkg/apis/core/validation) Pure.
  */
 
+import { readRange } from '../../../../base/ip-address.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { type Quantities, roundUpToMilli } from '../../../api/quantities.ts';
@@ -10,7 +11,7 @@ import type { Node, NodeSpec } from '../../../api/schemas/generated/types/api-co
 import type { FieldError } from '../../../api/status.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { duplicate, forbiddenField, invalidShown } from '../field-errors.ts';
-import { checkRangeOfAddresses, isDualStack, readRange } from '../meta/addresses.ts';
+import { checkRangeOfAddresses, isDualStack } from '../meta/addresses.ts';
 import { checkUnique, inList, when } from '../meta/field-checks.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkNodeAnnotations } from './node-annotations.ts';

@@ -1,5 +1,6 @@
 /** Endpoint slices. (pkg/apis/discovery, pkg/registry/discovery/endpointslice) Pure. */
 
+import { readAddress } from '../../../../base/ip-address.ts';
 import { dnsLabel, dnsSubdomain, labelKey, labelValueOf } from '../../../api/objects/name-rules.ts';
 import type {
   Endpoint,
@@ -11,7 +12,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkOrdinaryAddress, readAddress } from '../meta/addresses.ts';
+import { checkOrdinaryAddress } from '../meta/addresses.ts';
 import { checkQualifiedDomain } from '../meta/domain-names.ts';
 import {
   checkName,

@@ -1,15 +1,9 @@
 import { isIP } from 'node:net';
 import t from 'tap';
+import { readAddress, readRange } from '../../../../base/ip-address.ts';
 import { fc } from '../../../../testing/fast-check.ts';
 import { describeErrors } from '../testing/strategy-steps.ts';
-import {
-  checkAddress,
-  checkOrdinaryAddress,
-  checkRangeOfAddresses,
-  readAddress,
-  readRange,
-  warnOfAddress,
-} from './addresses.ts';
+import { checkAddress, checkOrdinaryAddress, checkRangeOfAddresses, warnOfAddress } from './addresses.ts';
 
 t.test('readAddress accepts the same addresses as Kubernetes', async (t) => {
   for (const [text, family] of [

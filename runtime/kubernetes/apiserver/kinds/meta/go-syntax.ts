@@ -4,6 +4,7 @@
  * Pure.
  */
 
+import { decimalUnits } from '../../../../base/quantity-units.ts';
 import type { LabelSelector } from '../../../api/schemas/generated/types/meta-v1.ts';
 import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -60,19 +61,6 @@ export function goPointer(type: string, value: unknown): string {
   return `(*${type})(${value === undefined || value === null ? 'nil' : '0xc000000000'})`;
 }
 
-const scales: Readonly<Record<string, number>> = {
-  n: -9,
-  u: -6,
-  m: -3,
-  '': 0,
-  k: 3,
-  M: 6,
-  G: 9,
-  T: 12,
-  P: 15,
-  E: 18,
-};
-
 /**
  * Writes a quantity as Go prints a `resource.Quantity`. This works only for whole numbers of at most 18
  * digits that have a decimal unit or no unit. Other quantities are written as the client sent them, in
@@ -82,7 +70,7 @@ export function goQuantity(quantity: string): string {
   const [, digits = '', unit = ''] = /^(-?\d{1,18})([numkMGTPE]?)$/.exec(quantity) ?? [];
   if (digits === '') return JSON.stringify(quantity);
   const isZero = Number(digits) === 0;
-  const amount = `resource.int64Amount{value:${Number(digits)}, scale:${isZero ? 0 : scales[unit]}}`;
+  const amount = `resource.int64Amount{value:${Number(digits)}, scale:${isZero ? 0 : decimalUnits[unit]}}`;
   const rest = `d:resource.infDecAmount{Dec:(*inf.Dec)(nil)}, s:${JSON.stringify(quantity)}, Format:"DecimalSI"`;
   return `resource.Quantity{i:${amount}, ${rest}}`;
 }

@@ -1,4 +1,6 @@
 /** Ingresses. (pkg/apis/networking, pkg/registry/networking/ingress) Pure. */
+
+import { readAddress } from '../../../../base/ip-address.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   Ingress,
@@ -10,7 +12,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkAddress, readAddress } from '../meta/addresses.ts';
+import { checkAddress } from '../meta/addresses.ts';
 import { wildcardSubdomain } from '../meta/domain-names.ts';
 import { checkName, checkOptionalName, inList, when } from '../meta/field-checks.ts';
 import { checkBackend, checkPath } from './ingress-backends.ts';

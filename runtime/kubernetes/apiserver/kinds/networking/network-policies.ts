@@ -1,4 +1,6 @@
 /** Network policies. (pkg/apis/networking, pkg/registry/networking/networkpolicy) Pure. */
+
+import { readRange } from '../../../../base/ip-address.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
   IPBlock,
@@ -11,7 +13,7 @@ import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkRangeOfAddresses, readRange } from '../meta/addresses.ts';
+import { checkRangeOfAddresses } from '../meta/addresses.ts';
 import { checkFilled, checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
 import { each, withChanged } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';

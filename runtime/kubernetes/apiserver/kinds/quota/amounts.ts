@@ -3,11 +3,12 @@
  * `Mi`. (k8s.io/apiserver/pkg/quota/v1) Pure.
  */
 
+import { binaryUnits } from '../../../../base/quantity-units.ts';
 import { nanosOf, type Quantities } from '../../../api/quantities.ts';
 import { canonicalQuantity } from '../../../api/schemas/quantity.ts';
 
 const nanosOfOne = 10n ** 9n;
-const binaryUnits = ['Ei', 'Pi', 'Ti', 'Gi', 'Mi', 'Ki'];
+const descendingUnits = Object.keys(binaryUnits).toReversed();
 
 export function addQuantities(a: Quantities, b: Quantities): Quantities {
   return combine(a, b, (first, second) => format(nanosOf(first) + nanosOf(second), unitOf(first, second)));
@@ -58,7 +59,7 @@ function unitOf(first: string, second: string): 'binary' | 'decimal' {
 function format(nanos: bigint, unit: 'binary' | 'decimal'): string {
   const whole = nanos / nanosOfOne;
   if (unit === 'decimal' || nanos % nanosOfOne !== 0n) return canonicalQuantity(`${nanos}n`) ?? '0';
-  const index = binaryUnits.findIndex((_, at) => whole % 1024n ** BigInt(6 - at) === 0n);
+  const index = descendingUnits.findIndex((_, at) => whole % 1024n ** BigInt(6 - at) === 0n);
   if (whole === 0n || index < 0) return String(whole);
-  return `${whole / 1024n ** BigInt(6 - index)}${binaryUnits[index]}`;
+  return `${whole / 1024n ** BigInt(6 - index)}${descendingUnits[index]}`;
 }

@@ -2,6 +2,8 @@
  * Checks the status of a pod, which the kubelet and the scheduler write. (pkg/apis/core/validation,
  * ValidatePodStatusUpdate) Pure.
  */
+
+import { readAddress } from '../../../../../base/ip-address.ts';
 import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type {
   ContainerStatus,
@@ -11,7 +13,7 @@ import type {
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, invalidValue } from '../../field-errors.ts';
-import { checkAddress, isDualStack, readAddress } from '../../meta/addresses.ts';
+import { checkAddress, isDualStack } from '../../meta/addresses.ts';
 import { checkName, inList, when } from '../../meta/field-checks.ts';
 
 const ownConditions = ['PodScheduled', 'Ready', 'Initialized'];

@@ -6,6 +6,7 @@
  */
 
 import { type AddressRange, addressText } from '../../../../../base/cluster-network.ts';
+import { readAddress } from '../../../../../base/ip-address.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
   Service,
@@ -14,7 +15,6 @@ import type {
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { invalidShown, invalidValue } from '../../field-errors.ts';
-import { readAddress } from '../../meta/addresses.ts';
 import { inList, when } from '../../meta/field-checks.ts';
 import { goStrings } from '../../meta/go-syntax.ts';
 import { isHeadless } from './cluster-addresses.ts';

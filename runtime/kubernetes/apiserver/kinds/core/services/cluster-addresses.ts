@@ -2,10 +2,12 @@
  * Checks the cluster IPs of a service and their address families, for new services and for updates.
  * (pkg/apis/core/validation: ValidateServiceClusterIPsRelatedFields and its neighbours) Pure.
  */
+
+import { readAddress } from '../../../../../base/ip-address.ts';
 import type { ServiceSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, invalidShown, invalidValue, notSupported, required } from '../../field-errors.ts';
-import { checkAddress, isDualStack, readAddress } from '../../meta/addresses.ts';
+import { checkAddress, isDualStack } from '../../meta/addresses.ts';
 import { checkOptionalOneOf, inList, when } from '../../meta/field-checks.ts';
 import { goStrings } from '../../meta/go-syntax.ts';
 

@@ -4,13 +4,14 @@
  */
 
 import { type AddressRange, readAddressRange, usualRanges } from '../../../../../base/cluster-network.ts';
+import { readAddress } from '../../../../../base/ip-address.ts';
 import { dns1035Label, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { LoadBalancerIngress, Service } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkAddress, readAddress, warnOfAddress } from '../../meta/addresses.ts';
+import { checkAddress, warnOfAddress } from '../../meta/addresses.ts';
 import { checkOneOf, checkOptionalName, inList, when } from '../../meta/field-checks.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
 import { checkService } from './check-service.ts';
