@@ -23,11 +23,11 @@ export interface PublishCommandOptions {
 export async function publishCommand(options: PublishCommandOptions): Promise<void> {
   const { directory, images, withdraw, prune } = options;
   const channel = readChannel(options.channel);
-  const wishes = { share: readShare(options.share), paused: readPaused(options), withdraw, prune };
+  const indexOptions = { share: readShare(options.share), paused: readPaused(options), withdraw, prune };
   // Standard output is reserved for the result.
   const say = (text: string): void => void process.stderr.write(`${text}\n`);
   const keys = await chooseKeys(options.keys, say);
-  const publication = await publishUpdates({ directory, images, channel, keys, wishes, say });
+  const publication = await publishUpdates({ directory, images, channel, keys, indexOptions, say });
   process.stdout.write(options.json ? formatJson(publication) : formatPublication(publication, withdraw));
 }
 

@@ -89,19 +89,22 @@ async function make(
   };
 }
 
-const placeOf = (name: string): string => path.join('usr/lib/trivet/images', name);
+const imagePathOf = (name: string): string => path.join('usr/lib/trivet/images', name);
 
 /** Adds the images' descriptions to the tree of the root file system. */
 export async function placeDescriptions(tree: string, images: readonly MadeImage[]): Promise<void> {
   for (const { name, directory } of images) {
     for (const file of [imageFiles.description, imageFiles.config, imageFiles.manifest])
-      await placeCopy(tree, path.join(placeOf(name), file), path.join(directory, file));
+      await placeCopy(tree, path.join(imagePathOf(name), file), path.join(directory, file));
   }
 }
 
 /** The images' files, for `makeRootFileSystem`. */
 export function archivesOf(images: readonly MadeImage[]): readonly AddedArchive[] {
   return images.map(({ name, directory }) => {
-    return { directory: path.join(placeOf(name), 'rootfs'), archive: path.join(directory, imageFiles.layer) };
+    return {
+      directory: path.join(imagePathOf(name), 'rootfs'),
+      archive: path.join(directory, imageFiles.layer),
+    };
   });
 }

@@ -100,7 +100,7 @@ async function checkBundle(directory: string, device: BatchDevice, manifest: Man
   const name = path.join(names.bundles, device.id, names.config);
   const text = await readOrNull(path.join(directory, name));
   if (text === null) return [`${name} is missing`];
-  const problem = judgeBundle(text, device, manifest);
+  const problem = validateBundle(text, device, manifest);
   return [
     ...(problem === null ? [] : [`${name}: ${problem}`]),
     ...(await checkSecrecy(directory, name)),
@@ -134,7 +134,7 @@ interface Bundle {
   readonly node?: { readonly name?: unknown };
 }
 
-function judgeBundle(text: string, device: BatchDevice, manifest: Manifest): string | null {
+function validateBundle(text: string, device: BatchDevice, manifest: Manifest): string | null {
   const bundle = readBundle(text);
   const voucher = parseVoucher(String(bundle?.cluster?.voucher));
   if (voucher === null) return 'it has no valid voucher';

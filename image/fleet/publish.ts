@@ -41,7 +41,7 @@ export interface PublishOptions {
   readonly images: readonly string[];
   readonly channel: string;
   readonly keys: SourceKeys;
-  readonly wishes: IndexOptions;
+  readonly indexOptions: IndexOptions;
   /** Prints a sentence for the user. */
   readonly say: (text: string) => void;
 }
@@ -80,7 +80,7 @@ async function publishLocked(
   options: PublishOptions,
   updates: readonly CheckedUpdate[],
 ): Promise<Publication> {
-  const { directory, keys, wishes } = options;
+  const { directory, keys, indexOptions } = options;
   requireSameRoots(directory, keys.roots);
   const published = readIndexes(directory, keys.roots);
   checkChanges(options, updates, published);
@@ -91,7 +91,7 @@ async function publishLocked(
   writeRoots(directory, keys.roots);
   for (const [channel, document] of changed) writeIndex(directory, channel, document);
   const named = [...others.changed, ...others.unchanged, index].flatMap(filesOf);
-  const deletedFiles = wishes.prune ? deleteOtherFiles(directory, new Set(named)) : [];
+  const deletedFiles = indexOptions.prune ? deleteOtherFiles(directory, new Set(named)) : [];
   return { index, versions, deletedFiles };
 }
 
@@ -115,7 +115,7 @@ async function readImages({
 }
 
 function checkChanges(
-  { directory, channel, wishes }: PublishOptions,
+  { directory, channel, indexOptions }: PublishOptions,
   updates: readonly CheckedUpdate[],
   published: PublishedIndexes,
 ): void {
@@ -128,7 +128,7 @@ function checkChanges(
   }
   const indexes = [...published.values()].map(({ index }) => index);
   checkUpdates(updates, indexes, own.withdrawn);
-  checkWithdrawn(own, wishes.withdraw);
+  checkWithdrawn(own, indexOptions.withdraw);
 }
 
 /**
@@ -153,13 +153,13 @@ async function renewOthers(
 }
 
 async function makeIndex(
-  { directory, channel, keys, wishes, say }: PublishOptions,
+  { directory, channel, keys, indexOptions, say }: PublishOptions,
   updates: readonly CheckedUpdate[],
   published: PublishedIndexes,
 ): Promise<Pick<Publication, 'index' | 'versions'>> {
   const old = published.get(channel)?.index ?? emptyIndex(channel);
   const kept = await removeReplaced(directory, old, keys, say);
-  const { share } = wishes;
+  const { share } = indexOptions;
   const imageKeys = newestRoot(keys.roots).content.images.keys;
   const named: VersionEntry[] = [];
   for (const update of updates) {
@@ -173,7 +173,7 @@ async function makeIndex(
   }
   const versions =
     updates.length > 0 || share === null ? named : newestVersions(kept).map((one) => ({ ...one, share }));
-  return { index: changeIndex(kept, versions, wishes, new Date()), versions };
+  return { index: changeIndex(kept, versions, indexOptions, new Date()), versions };
 }
 
 function filesOf({ versions }: ChannelIndex): readonly string[] {

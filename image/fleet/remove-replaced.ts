@@ -20,7 +20,7 @@ export async function removeReplaced(
   const imageKeys = newestRoot(roots).content.images.keys;
   const states: FileState[] = [];
   for (const { file } of index.versions)
-    states.push(await judgeFile(path.join(directory, file.path), imageKeys));
+    states.push(await classifyFile(path.join(directory, file.path), imageKeys));
   const are = (state: FileState): readonly VersionEntry[] =>
     index.versions.filter((_, i) => states[i] === state);
   const [refused, unreadable] = [are('refused'), are('unreadable')];
@@ -38,7 +38,7 @@ export async function removeReplaced(
 
 type FileState = 'accepted' | 'refused' | 'unreadable';
 
-async function judgeFile(file: string, imageKeys: readonly string[]): Promise<FileState> {
+async function classifyFile(file: string, imageKeys: readonly string[]): Promise<FileState> {
   try {
     const update = await openUpdate(file, imageKeys);
     await update?.close();

@@ -39,7 +39,7 @@ import { type Logging, pause, startNode, startWaiting, type Work } from './work.
  * configured also exits as soon as a configuration source provides one. The service manager then restarts the
  * agent. After `trivet join`, the machine becomes a node without a restart of the agent.
  */
-export async function runAgent(places: ConfigPaths): Promise<void> {
+export async function runAgent(paths: ConfigPaths): Promise<void> {
   let saving: Saving | null = null;
   const writeLine = (line: string): void => {
     process.stdout.write(line);
@@ -51,7 +51,7 @@ export async function runAgent(places: ConfigPaths): Promise<void> {
   const ended = Promise.withResolvers<void>();
   // The promise may reject during the start. It is awaited below, so ignore the rejection here.
   ended.promise.catch(() => {});
-  const running = await Running.start(places, systemd, { log, writeLine }, ended);
+  const running = await Running.start(paths, systemd, { log, writeLine }, ended);
   saving = keepDeviceLog(running.logOptions, log);
   const servers = await openAdministration(running, log).catch((error: unknown) => {
     ended.reject(error);
@@ -82,7 +82,7 @@ export async function runAgent(places: ConfigPaths): Promise<void> {
  * cluster. `trivet join` replaces both.
  */
 class Running {
-  readonly #places: ConfigPaths;
+  readonly #paths: ConfigPaths;
   readonly #systemd: ServiceManager;
   readonly #logging: Logging;
   readonly #ended: PromiseWithResolvers<void>;
@@ -93,30 +93,30 @@ class Running {
   #work: Work;
 
   static async start(
-    places: ConfigPaths,
+    paths: ConfigPaths,
     systemd: ServiceManager,
     logging: Logging,
     ended: PromiseWithResolvers<void>,
   ): Promise<Running> {
-    const running = new Running(places, systemd, logging, ended);
+    const running = new Running(paths, systemd, logging, ended);
     recordStart(running.#loaded.config.dataDirectory);
     await running.#begin();
     return running;
   }
 
   private constructor(
-    places: ConfigPaths,
+    paths: ConfigPaths,
     systemd: ServiceManager,
     logging: Logging,
     ended: PromiseWithResolvers<void>,
   ) {
-    this.#places = places;
+    this.#paths = paths;
     this.#systemd = systemd;
     this.#logging = logging;
     this.#ended = ended;
-    this.#loaded = loadConfig(places);
+    this.#loaded = loadConfig(paths);
     this.#work = pause(this.#loaded);
-    const config = new ConfigReporter(() => this.#loaded, places);
+    const config = new ConfigReporter(() => this.#loaded, paths);
     this.#system = new SystemMethods(async () => await this.#ask('status'), {
       report: () => config.report(),
       warnings: () => [...config.warnings(), ...explainRestart(this.#loaded.config.dataDirectory)],
@@ -173,13 +173,13 @@ class Running {
       ? await startNode({ ...config, base, settings: loaded.settings }, this.#systemd, this.#logging, {
           askStatus: () => this.answer(localCall('status')),
           fail: this.#ended.reject,
-          onEnrolled: () => forgetSecrets(loaded, this.#places.bootPartition, log),
+          onEnrolled: () => forgetSecrets(loaded, this.#paths.bootPartition, log),
         })
       : startWaiting(loaded, this.#systemd, log, () => this.#lookAgain());
   }
 
   #lookAgain(): void {
-    if (loadConfig(this.#places).state !== 'complete') return;
+    if (loadConfig(this.#paths).state !== 'complete') return;
     this.#logging.log.info(
       'A source of configuration names the cluster now: the agent ends, and starts again as a node.',
     );
@@ -197,7 +197,7 @@ class Running {
     await before.close();
     try {
       change();
-      this.#loaded = loadConfig(this.#places);
+      this.#loaded = loadConfig(this.#paths);
     } finally {
       // Begin again even after an error, because otherwise the agent would neither run a node nor wait for a
       // cluster.

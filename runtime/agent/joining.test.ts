@@ -22,8 +22,8 @@ function handler(t: Test, steps: readonly Formation[], meanwhile: (home: string)
   const home = t.testdir({});
   const image = path.join(home, 'config.yaml');
   writeFileSync(image, JSON.stringify({ dataDirectory: home, discovery: { addresses: ['192.0.2.9'] } }));
-  const places: ConfigPaths = { image, bootPartition: bootFile(home), collected: null, credentials: null };
-  let loaded = loadConfig(places);
+  const paths: ConfigPaths = { image, bootPartition: bootFile(home), collected: null, credentials: null };
+  let loaded = loadConfig(paths);
   let [step, restarts] = [0, 0];
   const joining = new Joining({
     log: createLog(() => {}),
@@ -33,7 +33,7 @@ function handler(t: Test, steps: readonly Formation[], meanwhile: (home: string)
     restart: async (change) => {
       meanwhile(home);
       change();
-      loaded = loadConfig(places);
+      loaded = loadConfig(paths);
       restarts += 1;
     },
     find: async () => found,

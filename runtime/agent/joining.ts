@@ -40,7 +40,7 @@ export interface JoiningOptions {
   /** Stops the current work, calls `change`, and begins again with the changed configuration. */
   readonly restart: (change: () => void) => Promise<void>;
   /** Looks for the cluster at these addresses. */
-  readonly find: (places: readonly Endpoint[], token: Token, self: NodeId) => Promise<Finding>;
+  readonly find: (endpoints: readonly Endpoint[], token: Token, self: NodeId) => Promise<Finding>;
 }
 
 type Tell = (text: string) => void;
@@ -78,7 +78,7 @@ export class Joining {
   async #join(params: JoinParams, tell: Tell, signal: AbortSignal): Promise<JoinAnswer> {
     const deadline = performance.now() + params.timeoutSeconds * 1000;
     const token = parseToken(params.token)!;
-    const member = this.#judgeOwnState(await this.#options.status(), token);
+    const member = this.#checkOwnState(await this.#options.status(), token);
     if (member !== null) return member;
     const found = await this.#find(params, token, deadline, tell, signal);
     const { clusterName, clusterId } = found.introduction;
@@ -91,7 +91,7 @@ export class Joining {
    * Returns an answer if the machine is a member of the token's cluster already, and null if it can join.
    * Throws `AdminRefusal` if it cannot.
    */
-  #judgeOwnState(status: ClusterStatus, token: Token): JoinAnswer | null {
+  #checkOwnState(status: ClusterStatus, token: Token): JoinAnswer | null {
     const { config, layers } = this.#options.loaded();
     const { clusterName, clusterId, self, reason } = status;
     switch (self.state) {
@@ -131,9 +131,9 @@ export class Joining {
   ): Promise<Found> {
     const { dataDirectory, node } = this.#options.loaded().config;
     const { id } = loadIdentity(dataDirectory, node.name);
-    const places = addresses.flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []);
+    const endpoints = addresses.flatMap((address) => parseEndpoint(address, defaultPeerPort) ?? []);
     for (let told = ''; ; ) {
-      const finding = await this.#options.find(places, token, id);
+      const finding = await this.#options.find(endpoints, token, id);
       if (finding.kind === 'found') return finding;
       if (finding.kind === 'refused') throw new AdminRefusal('refused', `${finding.message} ${nothingDone}`);
       if (performance.now() + againMilliseconds > deadline || signal.aborted)

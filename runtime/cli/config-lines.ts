@@ -43,17 +43,17 @@ export function formatExplained(report: ConfigReport): string {
 }
 
 function rowsOf({ path, value, origin, overridden }: ExplainedValue): [setting: string, origin: string][] {
-  const where = origin === null ? 'default' : placeOf(origin);
+  const where = origin === null ? 'default' : formatOrigin(origin);
   return [
     [`${path.join('.')}: ${JSON.stringify(value)}`, where],
     ...overridden.map((below): [string, string] => [
       `  instead of ${JSON.stringify(below.value)}`,
-      placeOf(below),
+      formatOrigin(below),
     ]),
   ];
 }
 
-function placeOf({ place, line }: Origin): string {
+function formatOrigin({ place, line }: Origin): string {
   return line === 0 ? place : `${place}, line ${line}`;
 }
 

@@ -32,9 +32,9 @@ export async function nodesCommand(
   const takesNode = action === 'approve' || action === 'refuse';
   if (takesNode !== (node !== undefined)) throw usageError(`Usage: ${actions[action]}`);
   const params = takesNode ? { action, node: node ?? '' } : { action };
-  const desk = await askAgent(agent, 'nodes.enrolment', params);
+  const enrolment = await askAgent(agent, 'nodes.enrolment', params);
   const { nodes } = await askAgent(agent, 'status');
-  const text = json ? JSON.stringify({ nodes, enrolment: desk }, null, 2) : formatNodes(nodes, desk);
+  const text = json ? JSON.stringify({ nodes, enrolment }, null, 2) : formatNodes(nodes, enrolment);
   process.stdout.write(`${text}\n`);
 }
 
@@ -43,7 +43,7 @@ function isAction(action: string): action is Action {
 }
 
 /** One line for each member, one for each waiting machine, and one for the enrolment window. */
-export function formatNodes(nodes: ClusterStatus['nodes'], desk: EnrolmentAnswer): string {
+export function formatNodes(nodes: ClusterStatus['nodes'], enrolment: EnrolmentAnswer): string {
   const rows = [
     ...nodes.map(({ id, name, address, role, online }) => [
       name,
@@ -52,7 +52,7 @@ export function formatNodes(nodes: ClusterStatus['nodes'], desk: EnrolmentAnswer
       role,
       online ? 'online' : 'offline',
     ]),
-    ...desk.applicants.map(({ id, name, address, serial, approved }) => [
+    ...enrolment.applicants.map(({ id, name, address, serial, approved }) => [
       name,
       id,
       address,
@@ -68,8 +68,8 @@ export function formatNodes(nodes: ClusterStatus['nodes'], desk: EnrolmentAnswer
       .trimEnd(),
   );
   const window =
-    desk.closed === null
-      ? `enrolment: open${desk.vouchers ? ' to machines with a voucher (trivet vouchers)' : ''}, ${desk.admitted} admitted (trivet nodes close)`
-      : `enrolment: closed, because ${desk.closed} (to open it: trivet nodes open)`;
+    enrolment.closed === null
+      ? `enrolment: open${enrolment.vouchers ? ' to machines with a voucher (trivet vouchers)' : ''}, ${enrolment.admitted} admitted (trivet nodes close)`
+      : `enrolment: closed, because ${enrolment.closed} (to open it: trivet nodes open)`;
   return [...lines, window].join('\n');
 }

@@ -166,7 +166,7 @@ function issueFaults(issue: z.core.$ZodIssue, source: Source, above: FieldPath):
 function unknownField(path: FieldPath, key: string, source: Source): Fault {
   const known = knownFields(source.schema, path);
   const nearest = nearestWord(key, known);
-  const elsewhere = otherPlaces[key];
+  const elsewhere = otherLocations[key];
   const isElsewhere = elsewhere !== undefined && path.length === 0 && known.includes(elsewhere[0]);
   const isOfMachine = machineSections.includes(key) && path.length === 0 && known.includes('discovery');
   const others = isOfMachine
@@ -184,7 +184,7 @@ function unknownField(path: FieldPath, key: string, source: Source): Fault {
 const machineSections: readonly string[] = ['network', 'time', 'proxy'];
 
 /** Fields that people often write at the top level of a configuration, and where each one belongs. */
-const otherPlaces: Readonly<Partial<Record<string, readonly [section: string, field: string]>>> = {
+const otherLocations: Readonly<Partial<Record<string, readonly [section: string, field: string]>>> = {
   hostname: ['node', 'name'],
   secret: ['cluster', 'secret'],
   token: ['cluster', 'token'],

@@ -40,7 +40,7 @@ export class Workshop {
 
   async publish(
     images: readonly string[],
-    wishes: Partial<IndexOptions> = {},
+    indexOptions: Partial<IndexOptions> = {},
     { channel = 'stable', directory = this.source, keys = this.keys } = {},
   ): Promise<Publication> {
     return publishUpdates({
@@ -48,7 +48,7 @@ export class Workshop {
       images,
       channel,
       keys: await readSourceKeys(keys, () => {}),
-      wishes: { ...noIndexOptions, ...wishes },
+      indexOptions: { ...noIndexOptions, ...indexOptions },
       say: (text) => void this.said.push(text),
     });
   }

@@ -58,9 +58,9 @@ function settingsInForce(now: LoadedConfig, inForce: LoadedConfig): Settings | n
  * Reports the configuration in force. Reads the sources again, so that a cloud is no longer reported as
  * unreachable if it has answered meanwhile.
  */
-export function reportConfig(inForce: LoadedConfig, places: ConfigPaths): ConfigReport {
+export function reportConfig(inForce: LoadedConfig, paths: ConfigPaths): ConfigReport {
   try {
-    const now = loadConfig(places);
+    const now = loadConfig(paths);
     const present = withSettings(inForce, settingsInForce(now, inForce));
     if (isSame(now.base, inForce.base) && isSame(now.config, present.config)) return explainConfig(now);
     return { ...explainConfig(present), changed: true };
@@ -84,16 +84,16 @@ const lookMilliseconds = 30_000;
 /** Reports the configuration of a running agent. */
 export class ConfigReporter {
   readonly #inForce: () => LoadedConfig;
-  readonly #places: ConfigPaths;
+  readonly #paths: ConfigPaths;
   #seen: Seen | null = null;
 
-  constructor(inForce: () => LoadedConfig, places: ConfigPaths) {
+  constructor(inForce: () => LoadedConfig, paths: ConfigPaths) {
     this.#inForce = inForce;
-    this.#places = places;
+    this.#paths = paths;
   }
 
   report(): ConfigReport {
-    return reportConfig(this.#inForce(), this.#places);
+    return reportConfig(this.#inForce(), this.#paths);
   }
 
   /**
@@ -103,7 +103,7 @@ export class ConfigReporter {
    */
   warnings(): readonly string[] {
     const inForce = this.#inForce();
-    const stamp = stampOf(this.#places, inForce.home);
+    const stamp = stampOf(this.#paths, inForce.home);
     const atMilliseconds = performance.now();
     const seen = this.#seen;
     const isRecent = seen !== null && atMilliseconds - seen.atMilliseconds < lookMilliseconds;

@@ -58,7 +58,7 @@ export async function collectConfig(paths: CollectPaths, limitMilliseconds: numb
     } catch (error) {
       if (!isTemporary(error) || performance.now() + wait > deadline) {
         return {
-          place: placeOf(nameOf(platform), null),
+          place: describeSource(nameOf(platform), null),
           sight: { kind: 'unreadable', problem: (error as Error).message },
           tags: null,
         };
@@ -116,7 +116,7 @@ async function ask(platform: Platform, paths: CollectPaths, signal: AbortSignal)
 
 /** Converts the answer to the form that the agent reads. */
 function describeData(name: string, data: PlatformData): Collected {
-  const place = placeOf(name, data);
+  const place = describeSource(name, data);
   const tags = data.tags && readTags(data.tags, `tags of ${machineOf(name, data)}`);
   return { place, sight: sightOf(place, data), tags };
 }
@@ -137,7 +137,7 @@ function sightOf(place: string, data: PlatformData): Sight {
   }
 }
 
-function placeOf(name: string, data: PlatformData | null): string {
+function describeSource(name: string, data: PlatformData | null): string {
   return `user data of ${machineOf(name, data)}`;
 }
 

@@ -13,8 +13,8 @@ export type Write =
       /** Default: none, so the object itself is updated. */
       readonly subresource?: string;
     }
-  | { readonly kind: 'patch'; readonly place: ObjectRef; readonly patch: Patch }
-  | { readonly kind: 'remove'; readonly place: ObjectRef; readonly options?: RemoveOptions };
+  | { readonly kind: 'patch'; readonly ref: ObjectRef; readonly patch: Patch }
+  | { readonly kind: 'remove'; readonly ref: ObjectRef; readonly options?: RemoveOptions };
 
 /**
  * Sends a write. Ignores AlreadyExists for a creation, and NotFound for a patch or deletion. All other errors
@@ -30,10 +30,10 @@ export async function perform(client: ApiClient, write: Write): Promise<void> {
       await client.update(write.of, write.object, write.subresource);
       return;
     case 'patch':
-      await client.patch(write.place, write.patch).catch(unless('NotFound'));
+      await client.patch(write.ref, write.patch).catch(unless('NotFound'));
       return;
     case 'remove':
-      await client.remove(write.place, write.options).catch(unless('NotFound'));
+      await client.remove(write.ref, write.options).catch(unless('NotFound'));
       return;
   }
 }
@@ -41,7 +41,7 @@ export async function perform(client: ApiClient, write: Write): Promise<void> {
 /** Returns a write that deletes only the object that was seen, not a newer one of the same name. */
 export function removalOf(of: ResourceName, { metadata }: ApiObject): Write {
   const { uid } = metadata;
-  return { kind: 'remove', place: refIn(of, metadata), options: uid === undefined ? {} : { uid } };
+  return { kind: 'remove', ref: refIn(of, metadata), options: uid === undefined ? {} : { uid } };
 }
 
 function unless(reason: ApiError['reason']) {

@@ -39,9 +39,9 @@ export function waitingReports(client: ApiClient, tell: RecordEvent, clock: Cloc
       }
       const condition = waitingCondition(pod, message, timeOf(clock.wallNow()));
       if (condition === null) return;
-      const place = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
+      const ref = { ...refIn(resources.pods, pod.metadata), subresource: 'status' };
       const body = { metadata: { uid }, status: { conditions: [condition] } };
-      await perform(client, { kind: 'patch', place, patch: { kind: 'strategic', body } });
+      await perform(client, { kind: 'patch', ref, patch: { kind: 'strategic', body } });
     },
     forget: (uid) => void told.delete(uid),
   };

@@ -60,7 +60,7 @@ interface Scenario {
  * Runs confirmUpdate on a simulated machine. `looks` lists the machine's health for each second. The last
  * entry is repeated.
  */
-async function confirmStory(
+async function confirmScenario(
   t: Test,
   { looks, containers, bootChain = 'systemd-boot', entry = 'trivet-b+2-1.efi' }: Scenario,
 ) {
@@ -99,73 +99,78 @@ function writeSlots(device: Device, values: Record<string, string>): void {
 }
 
 t.test('confirmUpdate finishes a confirmation that a power cut interrupted', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf({})] });
-  const linux = path.join(story.device.paths.bootPartition, 'EFI/Linux');
+  const scenario = await confirmScenario(t, { looks: [lookOf({})] });
+  const linux = path.join(scenario.device.paths.bootPartition, 'EFI/Linux');
   const counted = readFileSync(path.join(linux, 'trivet-b+2-1.efi'));
   // A copy without its first sector is not a kernel image yet, so the version is still on trial.
   writeFileSync(path.join(linux, 'trivet-b.efi'), Buffer.from(counted).fill(0, 0, 512));
-  t.equal(readBootState(story.device).running.state, 'trial');
-  t.equal(await story.run, true);
-  t.same(story.names(), ['trivet-b.efi']);
+  t.equal(readBootState(scenario.device).running.state, 'trial');
+  t.equal(await scenario.run, true);
+  t.same(scenario.names(), ['trivet-b.efi']);
   t.ok(readFileSync(path.join(linux, 'trivet-b.efi')).equals(counted), 'the copy has the whole kernel image');
-  t.equal(readBootState(story.device).running.state, 'good');
+  t.equal(readBootState(scenario.device).running.state, 'good');
 });
 
 t.test('confirmUpdate removes leftover files of a version that is good', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf({})] });
-  const linux = path.join(story.device.paths.bootPartition, 'EFI/Linux');
-  await story.run;
+  const scenario = await confirmScenario(t, { looks: [lookOf({})] });
+  const linux = path.join(scenario.device.paths.bootPartition, 'EFI/Linux');
+  await scenario.run;
   writeFileSync(path.join(linux, 'trivet-b+2-1.efi'), readFileSync(path.join(linux, 'trivet-b.efi')));
-  t.equal(await story.again(), false, 'confirmUpdate returns false for a version that is already good');
-  t.same(story.names(), ['trivet-b.efi']);
+  t.equal(await scenario.again(), false, 'confirmUpdate returns false for a version that is already good');
+  t.same(scenario.names(), ['trivet-b.efi']);
 });
 
 t.test('confirmUpdate marks a version good as soon as it is healthy', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf(null), lookOf({ uptimeSeconds: 3 }), lookOf({})] });
-  t.equal(await story.run, true);
-  t.same(story.names(), ['trivet-b.efi']);
-  t.equal(story.seconds(), 2);
-  t.same(story.remounts, ['rw', 'ro']);
-  t.match(story.said.at(-1), /Version 2\.0 is good/);
+  const scenario = await confirmScenario(t, {
+    looks: [lookOf(null), lookOf({ uptimeSeconds: 3 }), lookOf({})],
+  });
+  t.equal(await scenario.run, true);
+  t.same(scenario.names(), ['trivet-b.efi']);
+  t.equal(scenario.seconds(), 2);
+  t.same(scenario.remounts, ['rw', 'ro']);
+  t.match(scenario.said.at(-1), /Version 2\.0 is good/);
 });
 
 t.test('confirmUpdate marks a version good in its last try', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf({})], entry: 'trivet-b+0-3.efi' });
-  t.equal(await story.run, true);
-  t.same(story.names(), ['trivet-b.efi']);
+  const scenario = await confirmScenario(t, { looks: [lookOf({})], entry: 'trivet-b+0-3.efi' });
+  t.equal(await scenario.run, true);
+  t.same(scenario.names(), ['trivet-b.efi']);
 });
 
 t.test('confirmUpdate records the good slot for u-boot', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf({})], bootChain: 'u-boot' });
-  t.equal(await story.run, true);
-  const file = path.join(story.device.paths.bootPartition, 'trivet/slots.env');
+  const scenario = await confirmScenario(t, { looks: [lookOf({})], bootChain: 'u-boot' });
+  t.equal(await scenario.run, true);
+  const file = path.join(scenario.device.paths.bootPartition, 'trivet/slots.env');
   t.same(decodeEnvironment(readFileSync(file)), { good: 'b', trial: '', id: '' });
 });
 
 t.test('confirmUpdate fails after the time limit, and says why', async (t) => {
   // The agent runs for ten seconds and is then killed, again and again.
   const looks = Array.from({ length: 200 }, (_, second) => lookOf({ uptimeSeconds: second % 10 }));
-  const story = await confirmStory(t, { looks });
-  await t.rejects(story.run, { code: 'unhealthy', message: /within 60 s: the agent has not run for 15 s/ });
-  t.equal(story.seconds(), 60);
-  t.same(story.names(), ['trivet-b+2-1.efi'], 'the trial is not confirmed');
-  t.same(story.remounts, []);
+  const scenario = await confirmScenario(t, { looks });
+  await t.rejects(scenario.run, {
+    code: 'unhealthy',
+    message: /within 60 s: the agent has not run for 15 s/,
+  });
+  t.equal(scenario.seconds(), 60);
+  t.same(scenario.names(), ['trivet-b+2-1.efi'], 'the trial is not confirmed');
+  t.same(scenario.remounts, []);
 });
 
 t.test(
   'confirmUpdate waits for the network, and does not blame the version if the network is missing',
   async (t) => {
-    const story = await confirmStory(t, { looks: [lookOf({ seesLeader: false, votersOnline: 1 })] });
-    t.equal(await story.run, true);
-    t.equal(story.seconds(), 60);
-    t.match(story.said.at(-1), /the network or the other machines are down/);
+    const scenario = await confirmScenario(t, { looks: [lookOf({ seesLeader: false, votersOnline: 1 })] });
+    t.equal(await scenario.run, true);
+    t.equal(scenario.seconds(), 60);
+    t.match(scenario.said.at(-1), /the network or the other machines are down/);
   },
 );
 
 t.test('confirmUpdate does nothing for a version that is not on trial', async (t) => {
-  const story = await confirmStory(t, { looks: [lookOf(null)], entry: 'trivet-b.efi' });
-  t.equal(await story.run, false);
-  t.same(story.said, []);
+  const scenario = await confirmScenario(t, { looks: [lookOf(null)], entry: 'trivet-b.efi' });
+  t.equal(await scenario.run, false);
+  t.same(scenario.said, []);
 });
 
 t.test('if the boot partition is missing, confirmUpdate fails only during a trial', async (t) => {
@@ -189,7 +194,7 @@ t.test('if the boot partition is missing, confirmUpdate fails only during a tria
 
 t.test('a machine that ran containers passes its trial only if it starts one', async (t) => {
   const confirmWith = async (containers: (seconds: number) => ContainerCheck) =>
-    (await confirmStory(t, { looks: [lookOf({})], containers })).run;
+    (await confirmScenario(t, { looks: [lookOf({})], containers })).run;
   await t.rejects(
     confirmWith(() => noEngine),
     /cannot start a container.*crun is missing/,

@@ -28,8 +28,8 @@ function readAsset(name: string): Buffer | null {
 
 /** In a checkout the files have their own directory; with pkg they are beside the bundles. */
 function readBeside(name: string): Buffer {
-  const places = [path.join(import.meta.dirname, 'generated', name), path.join(import.meta.dirname, name)];
-  const file = places.find((place) => existsSync(place));
+  const paths = [path.join(import.meta.dirname, 'generated', name), path.join(import.meta.dirname, name)];
+  const file = paths.find((place) => existsSync(place));
   if (file !== undefined) return readFileSync(file);
-  throw new Error(`${places[0]} is missing: run "npm run generate" in the checkout.`);
+  throw new Error(`${paths[0]} is missing: run "npm run generate" in the checkout.`);
 }

@@ -23,8 +23,8 @@ async function read(
   const resource = kinds.resource({ group: '', version: 'v1', resource: name });
   // The names come from tokens. Refuse a name with a slash, because it could lead to the key of another
   // object. Refuse an empty name, because no object has one.
-  const isPlace = objectName !== '' && ![namespace, objectName].some((part) => part.includes('/'));
-  if (resource === null || !isPlace) return null;
+  const isValidKey = objectName !== '' && ![namespace, objectName].some((part) => part.includes('/'));
+  if (resource === null || !isValidKey) return null;
   const kind = kinds.served(resource);
   const stored = await kind.objects.get(storageKeyOf(kind, namespace, objectName));
   return stored === null ? null : decodeFromStore(stored.bytes, stored.revision);

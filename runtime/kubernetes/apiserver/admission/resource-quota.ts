@@ -23,7 +23,7 @@ export interface QuotaStore {
 }
 
 export function resourceQuota(reads: Reads, quotas: QuotaStore): Plugin {
-  const inTurn = turns();
+  const inTurn = keyedMutex();
   return {
     validate: async (asked) => {
       if (asked.namespace === '' || asked.object === null) return;
@@ -68,7 +68,7 @@ function charged(asked: Asked, charge: Charge, quota: ApiObject): ApiObject {
  * Handles the requests of each namespace one by one. Otherwise this node's writes to a quota would conflict
  * with each other.
  */
-function turns() {
+function keyedMutex() {
   const last = new Map<string, Promise<void>>();
   return async (namespace: string, run: () => Promise<void>): Promise<void> => {
     const turn = (last.get(namespace) ?? Promise.resolve()).then(run);

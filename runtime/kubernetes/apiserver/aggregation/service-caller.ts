@@ -76,7 +76,7 @@ export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): 
     agents.set(key, { of, agent });
     return agent;
   };
-  const placeOf = async (service: RemoteService): Promise<Destination> => {
+  const destinationOf = async (service: RemoteService): Promise<Destination> => {
     const { namespace, name, port } = service;
     const place = await resolve(namespace, name, port);
     const own = identity();
@@ -92,12 +92,12 @@ export function openServiceCaller({ resolve, identity }: ServiceCallerOptions): 
   };
   return {
     call: async (service, request) => {
-      const to = { ...(await placeOf(service)), agent: agentOf(service) };
+      const to = { ...(await destinationOf(service)), agent: agentOf(service) };
       return await sendRequest(toOutgoing(request, to), to);
     },
     // An upgraded connection cannot be reused, so it does not come from the pool.
     upgrade: async (service, request) => {
-      const to = { ...(await placeOf(service)), agent: false };
+      const to = { ...(await destinationOf(service)), agent: false };
       return await sendUpgrade(toOutgoing(request, to), to);
     },
     close: () => {

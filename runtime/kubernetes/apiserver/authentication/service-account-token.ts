@@ -49,7 +49,7 @@ export function serviceAccountTokens(options: ServiceAccountTokenOptions): Token
     const goodFor = (named.length === 0 ? ownAudiences : named).filter((one) => audiences.includes(one));
     if (goodFor.length === 0) return refusedToken(audienceRefusal(named, audiences));
     return isOld
-      ? await judgeOld(objects, claims, text, goodFor, nowMilliseconds)
+      ? await validateLegacyToken(objects, claims, text, goodFor, nowMilliseconds)
       : await decide(objects, claims, goodFor, nowMilliseconds);
   };
 }
@@ -68,7 +68,7 @@ async function decide(
   return { kind: 'user', user: accountUser(account, claims.jti), audiences };
 }
 
-async function judgeOld(
+async function validateLegacyToken(
   objects: BoundObjects,
   claims: Claims,
   text: string,

@@ -18,7 +18,7 @@ export function nodeAuthorizer(isRelated: IsRelated, rules: readonly PolicyRule[
     if (!isNode(user)) return noOpinion;
     const node = user.name.slice(prefix.length);
     if (node === '') return because(`unknown node for user ${JSON.stringify(user.name)}`);
-    const decide = attributes.kind === 'resource' ? special[placeOf(attributes)] : undefined;
+    const decide = attributes.kind === 'resource' ? special[groupResourceOf(attributes)] : undefined;
     if (decide !== undefined) return decide({ node, isRelated, asked: attributes as ResourceAttributes });
     return rules.some((rule) => allows(rule, attributes)) ? allowed : noOpinion;
   };
@@ -44,49 +44,51 @@ const allowed: Decision = { isAllowed: true, reason: '' };
 const noOpinion: Decision = { isAllowed: false, reason: '' };
 
 const special: Readonly<Record<string, Decide>> = {
-  '/secrets': (question) => judgeRead(question, 'secret'),
-  '/configmaps': (question) => judgeRead(question, 'configMap'),
+  '/secrets': (question) => authorizeRead(question, 'secret'),
+  '/configmaps': (question) => authorizeRead(question, 'configMap'),
   '/persistentvolumeclaims': (question) =>
-    question.asked.subresource === 'status' ? judgeClaimStatus(question) : judgeGet(question, 'claim'),
-  '/persistentvolumes': (question) => judgeGet(question, 'persistentVolume'),
-  'storage.k8s.io/volumeattachments': (question) => judgeGet(question, 'volumeAttachment'),
-  '/serviceaccounts': judgeToken,
-  'coordination.k8s.io/leases': judgeLease,
-  'storage.k8s.io/csinodes': judgeCsiNode,
-  '/nodes': judgeNode,
-  '/pods': judgePod,
+    question.asked.subresource === 'status'
+      ? authorizeClaimStatus(question)
+      : authorizeGet(question, 'claim'),
+  '/persistentvolumes': (question) => authorizeGet(question, 'persistentVolume'),
+  'storage.k8s.io/volumeattachments': (question) => authorizeGet(question, 'volumeAttachment'),
+  '/serviceaccounts': authorizeToken,
+  'coordination.k8s.io/leases': authorizeLease,
+  'storage.k8s.io/csinodes': authorizeCsiNode,
+  '/nodes': authorizeNode,
+  '/pods': authorizePod,
 };
 
-function judgeRead(question: Question, kind: RelatedKind): Decision {
+function authorizeRead(question: Question, kind: RelatedKind): Decision {
   const { verb, subresource, namespace } = question.asked;
   if (!['get', 'list', 'watch'].includes(verb)) return because('can only read resources of this type');
   if (subresource !== '') return because('cannot read subresource');
   if (namespace === '') return because('can only read namespaced object of this type');
-  return judgeRelated(question, kind);
+  return authorizeRelated(question, kind);
 }
 
-function judgeGet(question: Question, kind: RelatedKind): Decision {
+function authorizeGet(question: Question, kind: RelatedKind): Decision {
   const { verb, subresource } = question.asked;
   if (verb !== 'get') return because('can only get individual resources of this type');
   if (subresource !== '') return because('cannot get subresource');
-  return judgeRelated(question, kind);
+  return authorizeRelated(question, kind);
 }
 
-function judgeClaimStatus(question: Question): Decision {
+function authorizeClaimStatus(question: Question): Decision {
   const { verb } = question.asked;
   if (verb !== 'update' && verb !== 'patch') return because('can only get/update/patch this type');
-  return judgeRelated(question, 'claim');
+  return authorizeRelated(question, 'claim');
 }
 
-function judgeToken(question: Question): Decision {
+function authorizeToken(question: Question): Decision {
   const { verb, subresource, name } = question.asked;
   if (verb !== 'create' || name === '')
     return because('can only create tokens for individual service accounts');
   if (subresource !== 'token') return because('can only create token subresource of serviceaccount');
-  return judgeRelated(question, 'serviceAccount');
+  return authorizeRelated(question, 'serviceAccount');
 }
 
-function judgeRelated({ node, isRelated, asked }: Question, kind: RelatedKind): Decision {
+function authorizeRelated({ node, isRelated, asked }: Question, kind: RelatedKind): Decision {
   if (asked.name === '') return because('No Object name found');
   if (isRelated(node, kind, asked.namespace, asked.name)) return allowed;
   return because(`no relationship found between node '${node}' and this object`);
@@ -94,7 +96,7 @@ function judgeRelated({ node, isRelated, asked }: Question, kind: RelatedKind): 
 
 const ownVerbs = ['get', 'create', 'update', 'patch', 'delete'];
 
-function judgeLease({ node, asked }: Question): Decision {
+function authorizeLease({ node, asked }: Question): Decision {
   const { verb, namespace, name } = asked;
   if (!ownVerbs.includes(verb)) return because('can only get, create, update, patch, or delete a node lease');
   if (namespace !== 'kube-node-lease') {
@@ -105,7 +107,7 @@ function judgeLease({ node, asked }: Question): Decision {
   return because('can only access node lease with the same name as the requesting node');
 }
 
-function judgeCsiNode({ node, asked }: Question): Decision {
+function authorizeCsiNode({ node, asked }: Question): Decision {
   const { verb, subresource, name } = asked;
   if (!ownVerbs.includes(verb)) return because('can only get, create, update, patch, or delete a CSINode');
   if (subresource !== '') return because('cannot authorize CSINode subresources');
@@ -117,7 +119,7 @@ function judgeCsiNode({ node, asked }: Question): Decision {
  * Compares the name instead of calling `isRelated`, so that a node can ask for its Node object before that
  * object exists.
  */
-function judgeNode({ node, asked }: Question): Decision {
+function authorizeNode({ node, asked }: Question): Decision {
   const { verb, subresource, name } = asked;
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
   if (subresource !== '') return noOpinion;
@@ -128,24 +130,24 @@ function judgeNode({ node, asked }: Question): Decision {
   return because(`node '${node}' cannot read '${name}', only its own Node object`);
 }
 
-function judgePod(question: Question): Decision {
+function authorizePod(question: Question): Decision {
   const { asked } = question;
   const { verb, subresource } = asked;
   if (subresource === 'status') return verb === 'update' || verb === 'patch' ? allowed : noOpinion;
   if (subresource === 'eviction') return verb === 'create' ? allowed : noOpinion;
   if (subresource !== '') return noOpinion;
   if (verb === 'create' || verb === 'delete') return allowed;
-  if (verb === 'get') return judgeGet(question, 'pod');
-  return verb === 'list' || verb === 'watch' ? judgePodList(question) : noOpinion;
+  if (verb === 'get') return authorizeGet(question, 'pod');
+  return verb === 'list' || verb === 'watch' ? authorizePodList(question) : noOpinion;
 }
 
-function judgePodList(question: Question): Decision {
+function authorizePodList(question: Question): Decision {
   const { node, asked } = question;
   const isOwn = asked.fields.some(
     ({ field, equal, value }) => field === 'spec.nodeName' && equal && value === node,
   );
   if (isOwn) return allowed;
-  if (asked.name !== '') return judgeRelated(question, 'pod');
+  if (asked.name !== '') return authorizeRelated(question, 'pod');
   return because('can only list/watch pods with spec.nodeName field selector');
 }
 
@@ -153,6 +155,6 @@ function because(reason: string): Decision {
   return { isAllowed: false, reason };
 }
 
-function placeOf({ group, resource }: ResourceAttributes): string {
+function groupResourceOf({ group, resource }: ResourceAttributes): string {
   return `${group}/${resource}`;
 }

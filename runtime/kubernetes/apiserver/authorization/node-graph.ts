@@ -70,7 +70,7 @@ export function createNodeGraph(): NodeGraph {
   };
 
   const putPod = (pod: ApiObject): void => {
-    const place = placeOf(pod);
+    const place = indexKeyOf(pod);
     removePod(place);
     const needs = podNeeds(pod);
     // A pod without a node gives no access.
@@ -141,10 +141,10 @@ function podNeeds(pod: ApiObject): PodNeeds | null {
 function volumeNeeds(volume: ApiObject): VolumeNeeds | null {
   if (!isSet(volume, 'spec', 'claimRef')) return null;
   const [namespace, name] = ['namespace', 'name'].map((field) => stringAt(volume, 'spec', 'claimRef', field));
-  const places = volumeSecretRefs(volume);
+  const refs = volumeSecretRefs(volume);
   return {
     claim: keyOf('claim', namespace ?? '', name ?? ''),
-    secrets: places.map((place) => keyOf('secret', place.namespace, place.name)),
+    secrets: refs.map((place) => keyOf('secret', place.namespace, place.name)),
   };
 }
 
@@ -175,6 +175,6 @@ function keyOf(kind: RelatedKind, namespace: string, name: string): string {
   return `${kind}/${namespace}/${name}`;
 }
 
-function placeOf({ metadata }: ApiObject): string {
+function indexKeyOf({ metadata }: ApiObject): string {
   return `${metadata.namespace ?? ''}/${metadata.name ?? ''}`;
 }

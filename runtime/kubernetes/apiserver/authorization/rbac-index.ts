@@ -78,7 +78,7 @@ export function createRbacIndex(): RbacIndex {
     }
   };
   return {
-    rules: (namespace, name) => roles.get(placeOf(namespace, name)) ?? null,
+    rules: (namespace, name) => roles.get(indexKeyOf(namespace, name)) ?? null,
     bindings: (namespace, user) => {
       const found = new Map<string, Binding>();
       for (const key of userKeys(namespace, user)) {
@@ -91,14 +91,14 @@ export function createRbacIndex(): RbacIndex {
     },
     put: (object) => {
       const { name = '', namespace = '' } = object.metadata;
-      const place = placeOf(namespace, name);
+      const place = indexKeyOf(namespace, name);
       if (object.kind === 'Role' || object.kind === 'ClusterRole') roles.set(place, rulesOf(object));
       else if (object.kind === 'RoleBinding' || object.kind === 'ClusterRoleBinding') {
         putBinding(place, readBinding(object));
       }
     },
     remove: (kind, namespace, name) => {
-      const place = placeOf(namespace, name);
+      const place = indexKeyOf(namespace, name);
       if (kind === 'Role' || kind === 'ClusterRole') roles.delete(place);
       else removeBinding(place);
     },
@@ -120,7 +120,7 @@ export function readBinding(object: ApiObject): Binding {
 }
 
 /** The separator is a slash, because names of roles and bindings can contain colons, but no slashes. */
-function placeOf(namespace: string, name: string): string {
+function indexKeyOf(namespace: string, name: string): string {
   return `${namespace}/${name}`;
 }
 

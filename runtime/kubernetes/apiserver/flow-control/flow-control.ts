@@ -173,7 +173,7 @@ async function waitForTurn(options: FlowControlOptions, turn: Turn): Promise<Out
   }
   const queues = level.queues;
   return await new Promise((resolve) => {
-    let place: QueueEntry | null = null;
+    let entry: QueueEntry | null = null;
     let stop = (): void => {};
     const settle = (outcome: Outcome): void => {
       stop();
@@ -181,7 +181,7 @@ async function waitForTurn(options: FlowControlOptions, turn: Turn): Promise<Out
       resolve(outcome);
     };
     const giveUp = (): void => {
-      place?.leave();
+      entry?.leave();
       settle(signal.aborted ? 'cancelled' : 'time-out');
     };
     const start = (finish: (milliseconds: number) => void): void => {
@@ -192,8 +192,8 @@ async function waitForTurn(options: FlowControlOptions, turn: Turn): Promise<Out
       });
     };
     const hash = hashFlow(flow?.schema.metadata?.name ?? '', flow?.distinguisher ?? '');
-    place = signal.aborted ? null : queues.add(hash, { seats: width, start });
-    if (place === null) return settle(signal.aborted ? 'cancelled' : 'queue-full');
+    entry = signal.aborted ? null : queues.add(hash, { seats: width, start });
+    if (entry === null) return settle(signal.aborted ? 'cancelled' : 'queue-full');
     stop = options.after(options.maxWaitMilliseconds, giveUp);
     signal.addEventListener('abort', giveUp);
     startNext(levels, level);

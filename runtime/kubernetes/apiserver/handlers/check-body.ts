@@ -33,7 +33,7 @@ export function checkBody({ resource, apiVersion }: ServedKind, body: ApiObject,
       `${resource.kind} in version ${JSON.stringify(resource.version)} cannot be handled as a ${resource.kind}: the body has ${given}, not ${describeKind(apiVersion, resource.kind)}`,
     );
   }
-  checkPlace(body, target, resource.namespaced);
+  checkNameAndNamespace(body, target, resource.namespaced);
 }
 
 /**
@@ -41,13 +41,13 @@ export function checkBody({ resource, apiVersion }: ServedKind, body: ApiObject,
  * @throws ApiError (400) if the body has another name or namespace than the request
  */
 export function placed(body: ApiObject, target: Target): ApiObject {
-  checkPlace(body, target, target.namespace !== '');
+  checkNameAndNamespace(body, target, target.namespace !== '');
   const { namespace: _, ...metadata } = body.metadata;
   const within = target.namespace === '' ? {} : { namespace: target.namespace };
   return { ...body, metadata: { ...metadata, ...within } };
 }
 
-function checkPlace(body: ApiObject, target: Target, isNamespaced: boolean): void {
+function checkNameAndNamespace(body: ApiObject, target: Target, isNamespaced: boolean): void {
   const { name = '', namespace = '' } = body.metadata as { name?: string; namespace?: string };
   if (target.name !== null && name !== '' && name !== target.name) {
     throw new ApiError(

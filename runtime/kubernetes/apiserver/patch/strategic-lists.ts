@@ -28,11 +28,11 @@ export function mergeList(before: List, patch: List, merge: ListMerge): JsonValu
   const { kept, rest } = applyDirectives(before, patch, key);
   const merged: JsonValue[] = [...kept];
   // With a map, merging is fast even for the hundred thousand items that a body of 3 MiB can have.
-  const places = placesByKey(merged, key);
+  const positions = positionsByKey(merged, key);
   for (const item of rest) {
-    const at = places.get(keyOf(item, key));
+    const at = positions.get(keyOf(item, key));
     if (at !== undefined) merged[at] = merge.mergeItems(merged[at] as JsonObject, item);
-    else places.set(keyOf(item, key), merged.push(merge.clean(item)) - 1);
+    else positions.set(keyOf(item, key), merged.push(merge.clean(item)) - 1);
   }
   return inOrder(merged, rest, kept, key);
 }
@@ -60,7 +60,7 @@ export function orderList(
  */
 function serverOrder(before: List, merged: List, key: string | null): List {
   if (key === null) return before;
-  const [old, now] = [placesByKey(before, key), placesByKey(merged, key)];
+  const [old, now] = [positionsByKey(before, key), positionsByKey(merged, key)];
   const kept = before.filter((item) => now.has(keyOf(item, key)));
   const added = merged.filter((item) => !old.has(keyOf(item, key)));
   return [...kept, ...added.slice(0, before.length - kept.length)];
@@ -118,23 +118,23 @@ function keyOf(item: JsonValue, key: string): JsonValue {
 }
 
 /** The index of the first occurrence of each item, by key, or by value if `key` is null. */
-function placesByKey(list: List, key: string | null): Map<JsonValue, number> {
-  const places = new Map<JsonValue, number>();
+function positionsByKey(list: List, key: string | null): Map<JsonValue, number> {
+  const positions = new Map<JsonValue, number>();
   for (const [index, item] of list.entries()) {
-    const place = key === null ? item : keyOf(item, key);
-    if (!places.has(place)) places.set(place, index);
+    const position = key === null ? item : keyOf(item, key);
+    if (!positions.has(position)) positions.set(position, index);
   }
-  return places;
+  return positions;
 }
 
 /** Throws unless the items of the patch are in the order of `$setElementOrder`. */
 function checkOrder(patch: List, order: List, key: string | null): void {
-  const place = (item: JsonValue): JsonValue => (key === null ? item : keyOf(item, key));
-  const wanted = order.map((item) => place(item as JsonValue));
+  const position = (item: JsonValue): JsonValue => (key === null ? item : keyOf(item, key));
+  const wanted = order.map((item) => position(item as JsonValue));
   let from = 0;
   for (const item of patch) {
     if (isObject(item) && Object.hasOwn(item, '$patch')) continue;
-    const at = order.length === 0 ? from : wanted.indexOf(place(item), from);
+    const at = order.length === 0 ? from : wanted.indexOf(position(item), from);
     if (at < 0) {
       const [list, given] = [formatAsGo(patch), formatAsGo(order)];
       throw inapplicable(
@@ -151,19 +151,19 @@ function checkOrder(patch: List, order: List, key: string | null): void {
  * (preserve-order-in-strategic-merge-patch.md)
  */
 function inOrder(items: List, order: List, before: List, key: string | null): JsonValue[] {
-  const place = (item: JsonValue): JsonValue => (key === null ? item : keyOf(item, key));
-  const wanted = placesByKey(order, key);
-  const old = placesByKey(before, key);
-  const by = (places: ReadonlyMap<JsonValue, number>) => (a: JsonValue, b: JsonValue) =>
-    (places.get(place(a)) ?? places.size) - (places.get(place(b)) ?? places.size);
-  const named = items.filter((item) => wanted.has(place(item))).sort(by(wanted));
-  const others = items.filter((item) => !wanted.has(place(item))).sort(by(old));
+  const position = (item: JsonValue): JsonValue => (key === null ? item : keyOf(item, key));
+  const wanted = positionsByKey(order, key);
+  const old = positionsByKey(before, key);
+  const by = (positions: ReadonlyMap<JsonValue, number>) => (a: JsonValue, b: JsonValue) =>
+    (positions.get(position(a)) ?? positions.size) - (positions.get(position(b)) ?? positions.size);
+  const named = items.filter((item) => wanted.has(position(item))).sort(by(wanted));
+  const others = items.filter((item) => !wanted.has(position(item))).sort(by(old));
   const result: JsonValue[] = [];
   let next = 0;
   for (const item of named) {
-    const own = old.get(place(item));
+    const own = old.get(position(item));
     while (own !== undefined && next < others.length) {
-      const other = old.get(place(others[next] as JsonValue));
+      const other = old.get(position(others[next] as JsonValue));
       if (other === undefined || other > own) break;
       result.push(others[next++] as JsonValue);
     }

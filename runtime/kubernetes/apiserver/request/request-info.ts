@@ -76,14 +76,14 @@ export function readRequest(method: string, path: string, query: URLSearchParams
   // The old path of a watch, `/api/v1/watch/…`, which some clients still use.
   const [head = '', ...tail] = rest;
   const isOldWatch = head === 'watch' && tail.length > 0;
-  const place = readPlace(isOldWatch ? tail : rest);
+  const ref = readResourceRef(isOldWatch ? tail : rest);
   const forced = isOldWatch ? 'watch' : null;
   return {
     kind: 'resource',
     path,
     group,
     version,
-    ...refine(place, forced ?? verb, query),
+    ...refine(ref, forced ?? verb, query),
   };
 }
 
@@ -108,7 +108,7 @@ function splitGroup(
   return null;
 }
 
-function readPlace(parts: readonly string[]): ResourceRef {
+function readResourceRef(parts: readonly string[]): ResourceRef {
   const [first, second = '', third = ''] = parts;
   const isWithin = first === 'namespaces' && parts.length > 2 && !namespaceSubresources.has(third);
   const namespace = first === 'namespaces' ? second : '';
@@ -121,13 +121,13 @@ function readPlace(parts: readonly string[]): ResourceRef {
  * `watch=true`, and otherwise a list. If the field selector of a list or watch names a single object, `name`
  * is the name of this object.
  */
-function refine(place: ResourceRef, verb: Verb, query: URLSearchParams): ResourceRef & { verb: Verb } {
-  if (place.name !== '') return { ...place, verb };
-  if (verb === 'delete') return { ...place, verb: 'deletecollection' };
-  if (verb !== 'get' && verb !== 'watch') return { ...place, verb };
+function refine(ref: ResourceRef, verb: Verb, query: URLSearchParams): ResourceRef & { verb: Verb } {
+  if (ref.name !== '') return { ...ref, verb };
+  if (verb === 'delete') return { ...ref, verb: 'deletecollection' };
+  if (verb !== 'get' && verb !== 'watch') return { ...ref, verb };
   const watches = verb === 'watch' || readFlag(query, 'watch');
   const name = nameOfSelector(query.get('fieldSelector') ?? '');
-  return { ...place, verb: watches ? 'watch' : 'list', name };
+  return { ...ref, verb: watches ? 'watch' : 'list', name };
 }
 
 /** True for any value except `0` and `false`, as in kube-apiserver. */

@@ -54,7 +54,7 @@ export async function requestToken(
   name: string,
   request: ApiObject,
 ): Promise<IssuedToken> {
-  checkPlace(request, namespace, name);
+  checkNameAndNamespace(request, namespace, name);
   const account = await issuer.objects.serviceAccount(namespace, name);
   if (account === null) throw notFound({ group: '', resource: 'serviceaccounts' }, name);
   const asked = askedSeconds(request);
@@ -90,7 +90,7 @@ export async function requestToken(
   return { object: { ...request, metadata, spec, status }, warnings: isCut ? [warning] : [] };
 }
 
-function checkPlace({ metadata }: ApiObject, namespace: string, name: string): void {
+function checkNameAndNamespace({ metadata }: ApiObject, namespace: string, name: string): void {
   const { name: ownName = '', namespace: ownNamespace = '' } = metadata;
   if (ownName !== '' && ownName !== name) {
     const why = 'must match the service account name if specified';

@@ -65,7 +65,7 @@ async function followOnce(following: Following, onReady: () => void, signal: Abo
   const onEvents: Parameters<typeof watchObjects>[1]['onEvents'] = (events) => {
     for (const { type, bytes, revision: own } of events) {
       const object = decodeFromStore(bytes, own);
-      const place = placeOf(object);
+      const place = indexKeyOf(object);
       if (type === 'DELETED') remove(following, place);
       else put(following, place, object);
     }
@@ -85,7 +85,7 @@ function remove({ known, handlers }: Following, place: string): void {
   if (last !== undefined) handlers.onRemove(last);
 }
 
-function placeOf({ metadata: { namespace = '', name = '' } }: ApiObject): string {
+function indexKeyOf({ metadata: { namespace = '', name = '' } }: ApiObject): string {
   return namespace === '' ? name : `${namespace}/${name}`;
 }
 

@@ -38,7 +38,7 @@ function candidate(
   };
   const own: ApiClient = {
     ...client,
-    find: (place) => reached().then(() => noted(client.find(place))),
+    find: (ref) => reached().then(() => noted(client.find(ref))),
     create: (of, object) => reached().then(() => noted(client.create(of, object))),
     update: (of, object, part) => {
       writes += 1;

@@ -164,7 +164,7 @@ interface Leadership {
 }
 
 function leadershipOf({ client, lease, claim, identity, clock, log, signal }: LeaderOptions): Leadership {
-  const object = openLeaseObject({ client, place: lease, identity, clock });
+  const object = openLeaseObject({ client, ref: lease, identity, clock });
   const take = async (): Promise<Outcome> => {
     const own = claim?.() ?? null;
     if (own === null) return object.hold();

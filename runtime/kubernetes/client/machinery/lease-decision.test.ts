@@ -1,19 +1,19 @@
 import t from 'tap';
 import { decideLease, releasedLease } from './lease-decision.ts';
 
-const place = { namespace: 'kube-system', name: 'l' };
+const ref = { namespace: 'kube-system', name: 'l' };
 const holding = { identity: 'me', leaseSeconds: 8, now: '2026-01-01T00:00:00.000000Z' };
 const lease = (holderIdentity: string, more: object = {}) => ({
   kind: 'Lease',
   apiVersion: 'coordination.k8s.io/v1',
-  metadata: place,
+  metadata: ref,
   spec: { holderIdentity, leaseDurationSeconds: 8, leaseTransitions: 3, acquireTime: 'then', ...more },
 });
 
 t.test('decideLease takes or renews the lease, unless another candidate holds a valid one', async (t) => {
-  t.match(decideLease(place, null, 0, holding), {
+  t.match(decideLease(ref, null, 0, holding), {
     kind: 'create',
-    object: { metadata: place, spec: { holderIdentity: 'me', leaseDurationSeconds: 8, leaseTransitions: 0 } },
+    object: { metadata: ref, spec: { holderIdentity: 'me', leaseDurationSeconds: 8, leaseTransitions: 0 } },
   });
   for (const [name, holder, unchangedMilliseconds, expected] of [
     ['the lease is seen for the first time', 'other', 0, { kind: 'wait' }],
@@ -37,17 +37,17 @@ t.test('decideLease takes or renews the lease, unless another candidate holds a 
       { kind: 'update', object: { spec: { leaseTransitions: 3, acquireTime: 'then' } } },
     ],
   ] as const) {
-    t.match(decideLease(place, lease(holder), unchangedMilliseconds, holding), expected, name);
+    t.match(decideLease(ref, lease(holder), unchangedMilliseconds, holding), expected, name);
   }
 });
 
 t.test('decideLease judges expiry by the duration in the lease, not by its own duration', async (t) => {
   const long = lease('other', { leaseDurationSeconds: 15 });
-  t.match(decideLease(place, long, 9000, holding), { kind: 'wait' });
+  t.match(decideLease(ref, long, 9000, holding), { kind: 'wait' });
 });
 
 t.test('releasedLease returns a lease without a holder, which can be taken at once', async (t) => {
   const released = releasedLease(lease('me'), holding.now);
   t.match(released, { spec: { holderIdentity: '', leaseTransitions: 3 } });
-  t.match(decideLease(place, released, 0, holding), { kind: 'update' });
+  t.match(decideLease(ref, released, 0, holding), { kind: 'update' });
 });

@@ -25,13 +25,13 @@ export type LeaseDecision =
  * @param unchangedMilliseconds how long this candidate has seen the lease unchanged; 0 the first time
  */
 export function decideLease(
-  place: { readonly namespace: string; readonly name: string },
+  ref: { readonly namespace: string; readonly name: string },
   lease: ApiObject | null,
   unchangedMilliseconds: number,
   holding: LeaseHolding,
 ): LeaseDecision {
   if (lease === null) {
-    const { namespace, name } = place;
+    const { namespace, name } = ref;
     const spec = specOf(holding, holding.now, 0);
     const head = { kind: 'Lease', apiVersion: 'coordination.k8s.io/v1', metadata: { name, namespace } };
     return { kind: 'create', object: marked({ ...head, spec }, holding) };

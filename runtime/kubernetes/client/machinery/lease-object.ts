@@ -16,7 +16,7 @@ export type Outcome = 'held' | 'taken' | 'failed';
 
 export interface LeaseObjectOptions {
   readonly client: ApiClient;
-  readonly place: { readonly namespace: string; readonly name: string };
+  readonly ref: { readonly namespace: string; readonly name: string };
   readonly identity: string;
   readonly clock: Clock;
 }
@@ -39,12 +39,12 @@ const leaseSeconds = 8;
 const announcedLeaseSeconds = 180;
 const announceIntervalMilliseconds = 60_000;
 
-export function openLeaseObject({ client, place, identity, clock }: LeaseObjectOptions): LeaseObject {
+export function openLeaseObject({ client, ref, identity, clock }: LeaseObjectOptions): LeaseObject {
   let seen: { readonly version: string; readonly atMilliseconds: number } | null = null;
   let held: ApiObject | null = null;
   let announcedMilliseconds: number | null = null;
   const read = async (): Promise<ApiObject | null> => {
-    const lease = await client.find({ ...resources.leases, ...place });
+    const lease = await client.find({ ...resources.leases, ...ref });
     const version = lease?.metadata.resourceVersion ?? '';
     if (seen?.version !== version) seen = { version, atMilliseconds: clock.now() };
     return lease;
@@ -53,7 +53,7 @@ export function openLeaseObject({ client, place, identity, clock }: LeaseObjectO
     const lease = await read();
     const unchangedMilliseconds = clock.now() - (seen?.atMilliseconds ?? clock.now());
     const now = microTimeOf(clock.wallNow());
-    const decision = decideLease(place, lease, unchangedMilliseconds, { ...holding, identity, now });
+    const decision = decideLease(ref, lease, unchangedMilliseconds, { ...holding, identity, now });
     if (decision.kind === 'wait') {
       held = null;
       return 'taken';

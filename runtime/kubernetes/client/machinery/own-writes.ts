@@ -50,10 +50,10 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): O
   return {
     send: async (key, write) => {
       if (write.kind === 'remove') {
-        const { place, options = {} } = write;
-        const informer = informers.of(place);
-        await client.remove(place, options).catch(nullIfMissing);
-        add(key, () => isRemoved(informer.lister.get(place.namespace, place.name), options.uid));
+        const { ref, options = {} } = write;
+        const informer = informers.of(ref);
+        await client.remove(ref, options).catch(nullIfMissing);
+        add(key, () => isRemoved(informer.lister.get(ref.namespace, ref.name), options.uid));
         return null;
       }
       const written = await sendObject(client, write).catch((error: unknown) => {
@@ -62,7 +62,7 @@ export function openOwnWrites({ client, informers, clock }: OwnWritesOptions): O
         throw error;
       });
       if (written === null) return null;
-      const informer = informers.of(write.kind === 'patch' ? write.place : write.of);
+      const informer = informers.of(write.kind === 'patch' ? write.ref : write.of);
       const { resourceVersion = '' } = written.metadata;
       add(key, () => informer.hasReached(resourceVersion));
       return written;
@@ -87,7 +87,7 @@ function sendObject(client: ApiClient, write: Exclude<Write, { kind: 'remove' }>
     case 'update':
       return client.update(write.of, write.object, write.subresource);
     case 'patch':
-      return client.patch(write.place, write.patch).catch(nullIfMissing);
+      return client.patch(write.ref, write.patch).catch(nullIfMissing);
   }
 }
 

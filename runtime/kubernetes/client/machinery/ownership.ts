@@ -93,11 +93,11 @@ export function matcherOf(selector: LabelSelector | undefined): (object: ApiObje
  */
 function adoption(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {
   const body = { metadata: { uid: metadata.uid, ownerReferences: [referenceTo(owner)] } };
-  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', ref: refIn(of, metadata), patch: { kind: 'strategic', body } };
 }
 
 function release(of: ResourceName, { metadata }: ApiObject, owner: ApiObject): Write {
   const removed = { $patch: 'delete', uid: owner.metadata.uid };
   const body = { metadata: { uid: metadata.uid, ownerReferences: [removed] } };
-  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', ref: refIn(of, metadata), patch: { kind: 'strategic', body } };
 }

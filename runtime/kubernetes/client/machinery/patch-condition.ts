@@ -10,10 +10,10 @@ import type { Write } from '../writes.ts';
  */
 export function conditionPatch({ metadata }: ApiObject, condition: PodCondition, now: string): Write {
   const conditions = [{ ...condition, lastTransitionTime: now }];
-  const place = { ...refIn(resources.pods, metadata), subresource: 'status' };
+  const ref = { ...refIn(resources.pods, metadata), subresource: 'status' };
   return {
     kind: 'patch',
-    place,
+    ref,
     patch: { kind: 'strategic', body: { metadata: { uid: metadata.uid }, status: { conditions } } },
   };
 }

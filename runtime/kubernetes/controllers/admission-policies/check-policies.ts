@@ -33,8 +33,8 @@ export function planPolicyStatus({ policy, warnings }: ObservedPolicy): readonly
       typeChecking: warnings.length === 0 ? {} : { expressionWarnings: warnings },
     },
   };
-  const place = { ...refIn(resources.admissionPolicies, { name }), subresource: 'status' };
-  return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
+  const ref = { ...refIn(resources.admissionPolicies, { name }), subresource: 'status' };
+  return [{ kind: 'patch', ref, patch: { kind: 'apply', force: true, body } }];
 }
 
 export function runPolicyChecks(context: ControllerContext, check: CheckPolicy): void {

@@ -84,8 +84,8 @@ export function runAvailability(context: ControllerContext, client: ApiClient, c
       .all()
       .filter((one) => one.metadata.namespace === namespace && serviceNameOf(one) === name);
     const service = services.lister.get(namespace, name);
-    const judged = decideAvailability({ apiService, service, slices: ofName });
-    const verdict = judged ?? verdictOf(await check(apiService));
+    const availability = decideAvailability({ apiService, service, slices: ofName });
+    const verdict = availability ?? verdictOf(await check(apiService));
     return { apiService, verdict, now };
   };
   runController(

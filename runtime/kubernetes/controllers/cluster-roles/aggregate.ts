@@ -24,8 +24,8 @@ export function planAggregation({ role, all }: ObservedRole): readonly Write[] {
   if (isDeepStrictEqual(rules, listAt(role, 'rules'))) return [];
   const { name = '' } = role.metadata;
   const body = { kind: 'ClusterRole', apiVersion: 'rbac.authorization.k8s.io/v1', metadata: { name }, rules };
-  const place = refIn(resources.clusterRoles, { name });
-  return [{ kind: 'patch', place, patch: { kind: 'apply', force: true, body } }];
+  const ref = refIn(resources.clusterRoles, { name });
+  return [{ kind: 'patch', ref, patch: { kind: 'apply', force: true, body } }];
 }
 
 /**

@@ -32,7 +32,7 @@ function job(name: string, condition: string | null, startTime = '2026-01-10T11:
 function changes(object: ApiObject, jobs: readonly ApiObject[] = []): readonly string[] {
   return planCronJob({ cronJob: object, jobs, nowMilliseconds }).flatMap(({ write, event }) => [
     ...(write?.kind === 'create' ? [`create ${write.object.metadata.name}`] : []),
-    ...(write?.kind === 'remove' ? [`${write.options?.propagation} ${write.place.name}`] : []),
+    ...(write?.kind === 'remove' ? [`${write.options?.propagation} ${write.ref.name}`] : []),
     ...(event === undefined ? [] : [event.reason]),
   ]);
 }

@@ -255,7 +255,7 @@ function removalWithPods({ metadata }: ApiObject): Write {
   const { uid = '' } = metadata;
   return {
     kind: 'remove',
-    place: refIn(resources.jobs, metadata),
+    ref: refIn(resources.jobs, metadata),
     options: { uid, propagation: 'Background' },
   };
 }

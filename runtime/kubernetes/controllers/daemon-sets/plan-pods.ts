@@ -35,7 +35,7 @@ export interface PodChanges {
  */
 export function planDaemonPods(facts: DaemonFacts): PodChanges {
   const { spec } = facts;
-  const placed = planPlaces(facts);
+  const placed = planPlacement(facts);
   if (placed.create.length + placed.remove.length > 0) return placed;
   if (spec.updateStrategy?.type === 'OnDelete') return placed;
   const limits = limitsOf(facts);
@@ -56,7 +56,7 @@ export function isUpdated({ metadata }: ApiObject, hash: string): boolean {
   return metadata.labels?.[revisionLabel] === hash;
 }
 
-function planPlaces(facts: DaemonFacts): PodChanges {
+function planPlacement(facts: DaemonFacts): PodChanges {
   const { fits, pods, waitUntilMilliseconds, nowMilliseconds } = facts;
   const byNode = podsByNode(pods);
   const create = [...fits].filter(([name, fit]) => fit === 'run' && !byNode.has(name)).map(([name]) => name);

@@ -67,8 +67,8 @@ export function isComplete({ spec }: Deployment, status: DeploymentStatus): bool
 export function lateInMilliseconds(deployment: Deployment, nowMilliseconds: number): number | null {
   const progressing = conditionOf(deployment, 'Progressing');
   const deadline = deadlineSecondsOf(deployment);
-  const isJudged = progressing?.status === 'True' || progressing?.reason === 'DeploymentResumed';
-  if (deadline === null || !isJudged || progressing.reason === reasons.available) return null;
+  const isDecided = progressing?.status === 'True' || progressing?.reason === 'DeploymentResumed';
+  if (deadline === null || !isDecided || progressing.reason === reasons.available) return null;
   return Math.max(0, Date.parse(progressing.lastUpdateTime ?? '') + deadline * 1000 - nowMilliseconds);
 }
 

@@ -73,7 +73,7 @@ function plan(found: ApiObject, sets: readonly ApiObject[], more: Partial<Observ
 /** Describes each change of a ReplicaSet by its name and new size, such as `web-1 2`. */
 function sizes(actions: readonly DeploymentAction[]): readonly string[] {
   return actions.flatMap(({ write }) => {
-    if (write.kind === 'remove') return [`${write.place.name} removed`];
+    if (write.kind === 'remove') return [`${write.ref.name} removed`];
     if (write.kind === 'patch' || write.object.kind !== 'ReplicaSet') return [];
     const { replicas } = write.object.spec as { readonly replicas: number };
     return [`${write.kind === 'create' ? 'new' : write.object.metadata.name} ${replicas}`];

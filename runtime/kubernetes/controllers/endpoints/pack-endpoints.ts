@@ -21,10 +21,10 @@ export function packEndpoints(before: readonly Endpoints[], wanted: Endpoints): 
       return endpoint === undefined ? [] : [endpoint];
     });
   const packed = before.map((endpoints) => take(endpoints.map(idOf)));
-  const places = packed
+  const positions = packed
     .map((kept, index) => ({ index, size: kept.length, isChanged: !isSame(kept, before[index]) }))
     .sort((a, b) => Number(b.isChanged) - Number(a.isChanged) || b.size - a.size);
-  for (const { index, size, isChanged } of places) {
+  for (const { index, size, isChanged } of positions) {
     const room = maxEndpoints - size;
     // Add endpoints to an unchanged slice only if this avoids a new slice.
     if (left.size === 0 || (!isChanged && left.size > room)) continue;

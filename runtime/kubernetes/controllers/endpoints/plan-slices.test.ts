@@ -49,7 +49,7 @@ function plan(
 function apply(writes: readonly Write[], slices: readonly ApiObject[] = []): readonly ApiObject[] {
   const next = new Map(slices.map((slice) => [slice.metadata.name, slice]));
   for (const write of writes) {
-    if (write.kind === 'remove') next.delete(write.place.name);
+    if (write.kind === 'remove') next.delete(write.ref.name);
     if (write.kind === 'update') next.set(write.object.metadata.name, write.object);
     if (write.kind !== 'create') continue;
     const name = `new${next.size}`;

@@ -13,15 +13,15 @@ async function open(t: Test) {
   const { warnings } = runControllers(t, cluster);
   await client.create(resources.namespaces, namespaceOf('d'));
   await client.create(resources.namespaces, namespaceOf('e'));
-  const place = (name: string, namespace = 'd') => ({ ...resources.configMaps, namespace, name });
+  const ref = (name: string, namespace = 'd') => ({ ...resources.configMaps, namespace, name });
   const make = (name: string, ownerReferences: readonly Owner[] = [], namespace = 'd'): Promise<ApiObject> =>
     client.create<unknown>(resources.configMaps, {
       kind: 'ConfigMap',
       apiVersion: 'v1',
       metadata: { name, namespace, ownerReferences },
     });
-  const isGone = async (name: string) => (await client.find(place(name))) === null;
-  return { ...cluster, warnings, place, make, isGone };
+  const isGone = async (name: string) => (await client.find(ref(name))) === null;
+  return { ...cluster, warnings, ref, make, isGone };
 }
 
 function ownedBy({ metadata: { name, uid } }: ApiObject, more: object = {}): Owner {
@@ -29,17 +29,17 @@ function ownedBy({ metadata: { name, uid } }: ApiObject, more: object = {}): Own
 }
 
 t.test('runGarbageCollection deletes an object without remaining owners, and its dependents', async (t) => {
-  const { client, make, place, isGone, warnings, faults } = await open(t);
+  const { client, make, ref, isGone, warnings, faults } = await open(t);
   const [one, two] = [await make('one'), await make('two')];
   const child = await make('child', [ownedBy(one), ownedBy(two)]);
   await make('grandchild', [ownedBy(child)]);
-  await client.remove(place('one'));
+  await client.remove(ref('one'));
   await until('the child has only one owner reference left', async () => {
-    const owners = listAt((await client.get(place('child'))).metadata, 'ownerReferences');
+    const owners = listAt((await client.get(ref('child'))).metadata, 'ownerReferences');
     return owners.length === 1;
   });
   t.notOk(await isGone('grandchild'));
-  await client.remove(place('two'));
+  await client.remove(ref('two'));
   await until(
     'the child and the grandchild are deleted',
     async () => (await isGone('child')) && (await isGone('grandchild')),
@@ -71,22 +71,22 @@ t.test('runGarbageCollection deletes objects whose owner never existed', async (
 });
 
 t.test('a foreground deletion is completed when all blocking dependents are deleted', async (t) => {
-  const { client, make, place, isGone } = await open(t);
+  const { client, make, ref, isGone } = await open(t);
   const owner = await make('owner');
   const child = await make('child', [ownedBy(owner, { blockOwnerDeletion: true })]);
   await make('grandchild', [ownedBy(child, { blockOwnerDeletion: true })]);
   const held = { metadata: { finalizers: ['example.com/f'] } };
-  await client.patch(place('grandchild'), { kind: 'merge', body: held });
+  await client.patch(ref('grandchild'), { kind: 'merge', body: held });
   await make('bystander', [ownedBy(owner)]);
-  await client.remove(place('owner'), { propagation: 'Foreground' });
+  await client.remove(ref('owner'), { propagation: 'Foreground' });
   await until('the dependent that does not block is deleted', () => isGone('bystander'));
   await until('the grandchild is being deleted', async () => {
-    const { metadata } = await client.get(place('grandchild'));
+    const { metadata } = await client.get(ref('grandchild'));
     return metadata.deletionTimestamp !== undefined;
   });
   t.notOk(await isGone('owner'));
   t.notOk(await isGone('child'));
-  await client.patch(place('grandchild'), { kind: 'merge', body: { metadata: { finalizers: null } } });
+  await client.patch(ref('grandchild'), { kind: 'merge', body: { metadata: { finalizers: null } } });
   await until(
     'the owner and the child are deleted',
     async () => (await isGone('owner')) && (await isGone('child')),
@@ -94,21 +94,21 @@ t.test('a foreground deletion is completed when all blocking dependents are dele
 });
 
 t.test('runGarbageCollection keeps orphaned dependents and removes their owner reference', async (t) => {
-  const { client, make, place, isGone } = await open(t);
+  const { client, make, ref, isGone } = await open(t);
   const owner = await make('owner');
   await make('child', [ownedBy(owner)]);
-  await client.remove(place('owner'), { propagation: 'Orphan' });
+  await client.remove(ref('owner'), { propagation: 'Orphan' });
   await until('the owner is deleted', () => isGone('owner'));
-  const child = await client.get(place('child'));
+  const child = await client.get(ref('child'));
   t.same(listAt(child.metadata, 'ownerReferences'), []);
 });
 
 t.test('runGarbageCollection completes a foreground deletion if two objects own each other', async (t) => {
-  const { client, make, place, isGone } = await open(t);
+  const { client, make, ref, isGone } = await open(t);
   const a = await make('a');
   const b = await make('b', [ownedBy(a, { blockOwnerDeletion: true })]);
   const ownerReferences = [ownedBy(b, { blockOwnerDeletion: true })];
-  await client.patch(place('a'), { kind: 'merge', body: { metadata: { ownerReferences } } });
-  await client.remove(place('a'), { propagation: 'Foreground' });
+  await client.patch(ref('a'), { kind: 'merge', body: { metadata: { ownerReferences } } });
+  await client.remove(ref('a'), { propagation: 'Foreground' });
   await until('both objects are deleted', async () => (await isGone('a')) && (await isGone('b')));
 });

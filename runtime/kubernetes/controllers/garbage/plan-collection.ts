@@ -99,7 +99,7 @@ function removeInForeground(
   const options = { uid, propagation: 'Foreground' } as const;
   return [
     ...(mayBeCircle ? [ownerPatch(of, live, unblocked)] : []),
-    { kind: 'remove', place: refIn(of, live.metadata), options },
+    { kind: 'remove', ref: refIn(of, live.metadata), options },
   ];
 }
 
@@ -117,7 +117,7 @@ function removeNow(of: ResourceName, live: ApiObject): Write {
       : 'Background';
   return {
     kind: 'remove',
-    place: refIn(of, live.metadata),
+    ref: refIn(of, live.metadata),
     options: { uid, resourceVersion, propagation },
   };
 }
@@ -140,5 +140,5 @@ function withoutFinalizer(of: ResourceName, object: ApiObject, name: string): Wr
 function metadataPatch(of: ResourceName, { metadata }: ApiObject, change: object): Write {
   const { uid, resourceVersion } = metadata;
   const body = { metadata: { uid, resourceVersion, ...change } };
-  return { kind: 'patch', place: refIn(of, metadata), patch: { kind: 'merge', body } };
+  return { kind: 'patch', ref: refIn(of, metadata), patch: { kind: 'merge', body } };
 }

@@ -35,7 +35,7 @@ export function planJobRemoval(job: ApiObject | null, nowMilliseconds: number): 
   if (job === null || removalDueIn(job, nowMilliseconds) !== 0) return [];
   const { uid = '', resourceVersion = '' } = job.metadata;
   const options = { uid, resourceVersion, propagation: 'Foreground' } as const;
-  return [{ kind: 'remove', place: refIn(resources.jobs, job.metadata), options }];
+  return [{ kind: 'remove', ref: refIn(resources.jobs, job.metadata), options }];
 }
 
 export function runFinishedJobs(context: ControllerContext): void {

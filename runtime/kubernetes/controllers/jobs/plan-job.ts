@@ -165,7 +165,7 @@ function statusOf(job: ApiObject, status: JobStatus): Write {
 export function releaseOf({ metadata }: ApiObject): Write {
   const finalizers = { '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] };
   const body = { metadata: { uid: metadata.uid, ...finalizers } };
-  return { kind: 'patch', place: refIn(resources.pods, metadata), patch: { kind: 'strategic', body } };
+  return { kind: 'patch', ref: refIn(resources.pods, metadata), patch: { kind: 'strategic', body } };
 }
 
 function eventsOf(before: JobStatus, next: JobStatus): readonly EventText[] {

@@ -56,9 +56,9 @@ async function observe(
     const of: ResourceName = { group, version, resource: plural };
     const content = await contentOf(client, of, name);
     const isDone = content === null || (content.failure === '' && content.items.every(isBeingDeleted));
-    if (isDone) failures.delete(placeOf(of, name));
+    if (isDone) failures.delete(indexKeyOf(of, name));
     if (content === null) continue;
-    contents.push({ ...content, failure: content.failure || (failures.get(placeOf(of, name)) ?? '') });
+    contents.push({ ...content, failure: content.failure || (failures.get(indexKeyOf(of, name)) ?? '') });
   }
   return { namespace, contents, stale: found.stale, now };
 }
@@ -89,7 +89,7 @@ async function act(client: ApiClient, action: NamespaceAction, failures: Map<str
     return;
   }
   const { of, namespace } = action;
-  const ref = placeOf(of, namespace);
+  const ref = indexKeyOf(of, namespace);
   failures.delete(ref);
   try {
     await client.removeAll({ ...of, namespace });
@@ -100,6 +100,6 @@ async function act(client: ApiClient, action: NamespaceAction, failures: Map<str
   }
 }
 
-function placeOf({ group, resource }: ResourceName, namespace: string): string {
+function indexKeyOf({ group, resource }: ResourceName, namespace: string): string {
   return `${namespace}/${group}/${resource}`;
 }

@@ -62,7 +62,7 @@ t.test('planOwnNode writes changes at once, and an unchanged status every five m
   const plan = (of: NodeObservation, at: number) =>
     planOwnNode({ observation: of, node, nowMilliseconds: at, now: 'later' });
   t.same(plan(observation, nowMilliseconds + 299_000), []);
-  t.match(plan(observation, nowMilliseconds + 301_000), [{ place: { subresource: 'status' } }]);
+  t.match(plan(observation, nowMilliseconds + 301_000), [{ ref: { subresource: 'status' } }]);
   const [changed, ...others] = plan(unready, nowMilliseconds + 10_000);
   t.same(others, []);
   const conditions = listAt(changed, 'patch', 'body', 'status', 'conditions');
@@ -81,7 +81,7 @@ t.test(
     const node = newNode(observation, now);
     const unknown = [
       {
-        place: { subresource: 'status' },
+        ref: { subresource: 'status' },
         patch: { body: { status: { conditions: [{ status: 'Unknown' }] } } },
       },
     ];
@@ -164,10 +164,10 @@ t.test(
       log: createLog(() => {}),
       observe: () => observation,
     });
-    const place = { ...resources.nodes, namespace: '', name: 'pi-1' };
-    const node = await until('the Node exists', () => client.find(place));
-    const leasePlace = { ...resources.leases, namespace: 'kube-node-lease', name: 'pi-1' };
-    const lease = await until('the Node has a lease', () => client.find(leasePlace));
+    const ref = { ...resources.nodes, namespace: '', name: 'pi-1' };
+    const node = await until('the Node exists', () => client.find(ref));
+    const leaseRef = { ...resources.leases, namespace: 'kube-node-lease', name: 'pi-1' };
+    const lease = await until('the Node has a lease', () => client.find(leaseRef));
     t.match(lease, {
       metadata: { ownerReferences: [{ uid: node.metadata.uid }] },
       spec: { holderIdentity: 'pi-1', leaseDurationSeconds: 720 },
@@ -175,7 +175,7 @@ t.test(
     await agent.stop();
     isOnline = false;
     const taints = async (): Promise<string> =>
-      JSON.stringify(listAt(await client.get(place), 'spec', 'taints'));
+      JSON.stringify(listAt(await client.get(ref), 'spec', 'taints'));
     await until('the Node of the offline member has the taint "unreachable"', async () =>
       (await taints()).includes('unreachable'),
     );
@@ -188,8 +188,8 @@ t.test(
     await until('the Node has no taints', async () => (await taints()) === '[]');
     await again.stop();
     hasLeft = true;
-    await until('the node is deleted', async () => (await client.find(place)) === null);
-    await until('the lease of the Node is deleted', async () => (await client.find(leasePlace)) === null);
+    await until('the node is deleted', async () => (await client.find(ref)) === null);
+    await until('the lease of the Node is deleted', async () => (await client.find(leaseRef)) === null);
     t.same(warnings, []);
   },
 );
@@ -206,13 +206,13 @@ t.test(
     let now: NodeObservation | null = null;
     const agent = startNodeAgentApi({ server: cluster.server, log: createLog(() => {}), observe: () => now });
     t.teardown(() => agent.stop());
-    const place = { ...resources.nodes, namespace: '', name: 'pi-1' };
-    t.equal(await cluster.client.find(place), null);
+    const ref = { ...resources.nodes, namespace: '', name: 'pi-1' };
+    t.equal(await cluster.client.find(ref), null);
     now = of(false);
-    await until('the Node exists', () => cluster.client.find(place), 5);
+    await until('the Node exists', () => cluster.client.find(ref), 5);
     now = of(true);
     const isReady = async () =>
-      JSON.stringify((await cluster.client.get(place)).status).includes('"status":"True"');
+      JSON.stringify((await cluster.client.get(ref)).status).includes('"status":"True"');
     await until('the Node is ready', isReady, 5);
   },
 );
@@ -220,7 +220,7 @@ t.test(
 t.test('a node applies changes of its settings and devices, and keeps the changes of others', async (t) => {
   const { server, client } = await openCluster(t);
   await client.create(resources.namespaces, namespaceOf('kube-node-lease'));
-  const place = { ...resources.nodes, namespace: '', name: 'pi-1' };
+  const ref = { ...resources.nodes, namespace: '', name: 'pi-1' };
   const report = async (more: Partial<NodeObservation>): Promise<ApiObject> => {
     // `stop` waits for the first report.
     await startNodeAgentApi({
@@ -228,16 +228,16 @@ t.test('a node applies changes of its settings and devices, and keeps the change
       log: createLog(() => {}),
       observe: () => ({ ...observation, ...more }),
     }).stop();
-    return await client.get(place);
+    return await client.get(ref);
   };
   const taint = (key: string) => ({ key, effect: 'NoSchedule' });
   const first = await report({
     marks: { labels: { room: 'a', old: 'x' }, taints: ['start', 'old'].map(taint) },
   });
   t.match(first, { metadata: { labels: { room: /^a$/ } }, spec: { taints: ['start', 'old'].map(taint) } });
-  await client.patch(place, { kind: 'merge', body: { spec: { taints: ['old', 'admin'].map(taint) } } });
+  await client.patch(ref, { kind: 'merge', body: { spec: { taints: ['old', 'admin'].map(taint) } } });
   const status = { capacity: { 'example.com/dongle': '4', 'hugepages-2Mi': '2Mi' } };
-  await client.patch({ ...place, subresource: 'status' }, { kind: 'merge', body: { status } });
+  await client.patch({ ...ref, subresource: 'status' }, { kind: 'merge', body: { status } });
   const changed = {
     marks: { labels: { room: 'b' }, taints: ['start', 'new'].map(taint) },
     devices: { 'example.com/tun': { capacity: 1000, allocatable: 7 } },

@@ -74,8 +74,8 @@ function silentConditions(node: ApiObject, now: string): readonly NodeCondition[
 function statusPatch(node: ApiObject, conditions: readonly NodeCondition[]): Write {
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, status: { conditions } };
-  const place = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
-  return { kind: 'patch', place, patch: { kind: 'merge', body } };
+  const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
+  return { kind: 'patch', ref, patch: { kind: 'merge', body } };
 }
 
 export const unreachableKey = 'node.kubernetes.io/unreachable';
@@ -109,7 +109,7 @@ function taintPatch(node: ApiObject, { now, member, hasOutage = false }: Observe
   const taints = [...kept, ...timed];
   const { resourceVersion } = node.metadata;
   const body = { metadata: { resourceVersion }, spec: { taints: taints.length === 0 ? null : taints } };
-  return [{ kind: 'patch', place: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', ref: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
 function taintsOf(node: ApiObject, isOffline: boolean): readonly Taint[] {

@@ -35,7 +35,7 @@ export function planNodeMarks(node: ApiObject, wanted: NodeMarks = none): readon
     annotations: { [appliedAnnotation]: JSON.stringify(wanted) },
   };
   const body = { metadata, spec: { taints: [...kept, ...added] } };
-  return [{ kind: 'patch', place: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', ref: refIn(resources.nodes, node.metadata), patch: { kind: 'merge', body } }];
 }
 
 function readApplied({ metadata }: ApiObject): NodeMarks {

@@ -63,7 +63,7 @@ function describe(observation: NodeObservation, { metadata }: ApiObject): readon
   const isOurs = stringAt(metadata, 'annotations', memberAnnotation) === observation.memberId;
   if (isLabelled && isOurs) return [];
   const body = { metadata: { labels, annotations: { [memberAnnotation]: observation.memberId } } };
-  return [{ kind: 'patch', place: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
+  return [{ kind: 'patch', ref: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
 }
 
 function report(
@@ -83,10 +83,10 @@ function report(
   const last = before.find(({ type }) => type === 'Ready')?.lastHeartbeatTime ?? '';
   const isFresh = Math.abs(nowMilliseconds - Date.parse(last)) < statusMilliseconds;
   if (isFresh && isDeepStrictEqual(withoutTimes(status), withoutTimes(objectAt(node, 'status')))) return [];
-  const place = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
+  const ref = { ...refIn(resources.nodes, node.metadata), subresource: 'status' };
   // The version keeps this patch from undoing a change of the extended resources that came in between.
   const metadata = { resourceVersion: node.metadata.resourceVersion };
-  return [{ kind: 'patch', place, patch: { kind: 'merge', body: { metadata, status } } }];
+  return [{ kind: 'patch', ref, patch: { kind: 'merge', body: { metadata, status } } }];
 }
 
 /**

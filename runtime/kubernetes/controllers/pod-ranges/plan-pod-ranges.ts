@@ -29,7 +29,7 @@ export function planPodRanges(nodes: readonly ApiObject[], network: PodNetwork):
       const podCIDRs = free.next().value;
       if (podCIDRs === undefined) return [];
       const body = { metadata: { uid: metadata.uid }, spec: { podCIDR: podCIDRs[0], podCIDRs } };
-      return [{ kind: 'patch', place: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
+      return [{ kind: 'patch', ref: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
     });
 }
 

@@ -18,7 +18,7 @@ t.test('startControllers deletes the pods of a node that has been missing for 40
   const namespace = { ...resources.namespaces, namespace: '', name: 'kube-system' };
   await later('the namespace kube-system exists', () => client.find(namespace));
   await client.create(resources.namespaces, namespaceOf('d'));
-  const nodePlace = { ...resources.nodes, namespace: '', name: 'gone' };
+  const nodeRef = { ...resources.nodes, namespace: '', name: 'gone' };
   for (const name of ['gone', 'stays']) {
     await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name } });
     await client.create(resources.pods, {
@@ -28,7 +28,7 @@ t.test('startControllers deletes the pods of a node that has been missing for 40
       spec: { nodeName: name, containers: [{ name: 'c', image: 'i' }] },
     });
   }
-  await client.remove(nodePlace);
+  await client.remove(nodeRef);
   const removedAtMilliseconds = clock.now();
   const pod = { ...resources.pods, namespace: 'd', name: 'on-gone' };
   await later('the pod is deleted', async () => (await client.find(pod)) === null);

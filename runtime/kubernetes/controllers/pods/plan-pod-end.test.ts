@@ -27,7 +27,7 @@ t.test('planPodEnd deletes only pods that no node takes care of', async (t) => {
   const removal = { kind: 'remove', options: { graceSeconds: 0 } };
   const failed = {
     kind: 'patch',
-    place: { subresource: 'status' },
+    ref: { subresource: 'status' },
     patch: { body: { status: { phase: 'Failed' } } },
   };
   const lost = {
@@ -61,6 +61,6 @@ t.test('planPodEnd deletes the oldest finished pods above the limit', async (t) 
     }),
   );
   const writes = planPodEnd({ pods: [...pods, pod('runs', 'n', 'Running')], nodes, gone, now });
-  const names = writes.map((write) => (write.kind === 'remove' ? write.place.name : ''));
+  const names = writes.map((write) => (write.kind === 'remove' ? write.ref.name : ''));
   t.same(names.sort(), ['p-12500', 'p-12501', 'p-12502']);
 });

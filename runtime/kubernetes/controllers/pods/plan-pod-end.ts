@@ -40,14 +40,14 @@ export function planPodEnd({ pods, nodes, gone, now }: ObservedPods): readonly W
 
 /** @param status written before the pod is deleted; null for none */
 function removal(pod: ApiObject, status: object | null): readonly Write[] {
-  const place = refIn(resources.pods, pod.metadata);
+  const ref = refIn(resources.pods, pod.metadata);
   const { uid = '' } = pod.metadata;
   const body = { metadata: { uid }, status };
   const told: readonly Write[] =
     status === null
       ? []
-      : [{ kind: 'patch', place: { ...place, subresource: 'status' }, patch: { kind: 'strategic', body } }];
-  return [...told, { kind: 'remove', place, options: { uid, graceSeconds: 0 } }];
+      : [{ kind: 'patch', ref: { ...ref, subresource: 'status' }, patch: { kind: 'strategic', body } }];
+  return [...told, { kind: 'remove', ref, options: { uid, graceSeconds: 0 } }];
 }
 
 function orphaned(pod: ApiObject, now: string): object | null {

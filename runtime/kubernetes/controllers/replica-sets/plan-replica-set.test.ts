@@ -37,7 +37,7 @@ function changes(set: ApiObject, pods: readonly ApiObject[]) {
   return plan(set, pods).flatMap((action) => {
     if (action.kind === 'create pods') return [`create ${action.pods.length}`];
     if (action.kind === 'delete pods') return action.pods.map(({ metadata }) => `delete ${metadata.name}`);
-    if (action.kind === 'write' && action.write.kind === 'patch') return [`patch ${action.write.place.name}`];
+    if (action.kind === 'write' && action.write.kind === 'patch') return [`patch ${action.write.ref.name}`];
     return [];
   });
 }

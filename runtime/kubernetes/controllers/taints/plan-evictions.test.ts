@@ -21,9 +21,9 @@ function observe(pods: readonly ApiObject[], taints: readonly object[], ready: s
 /** Describes the writes, for example as `remove web`. */
 function writesFor(observed: ObservedPods): readonly string[] {
   return planEvictions(observed).map((write) => {
-    if (write.kind !== 'patch') return `${write.kind} ${'place' in write ? write.place.name : ''}`;
+    if (write.kind !== 'patch') return `${write.kind} ${'ref' in write ? write.ref.name : ''}`;
     const { status } = write.patch.body as { status: { conditions: readonly { type: string }[] } };
-    return `${status.conditions[0]?.type} ${write.place.name}`;
+    return `${status.conditions[0]?.type} ${write.ref.name}`;
   });
 }
 

@@ -114,6 +114,6 @@ function evictionOf(pod: ApiObject, now: string): readonly Write[] {
   const message = 'Taint manager: deleting due to NoExecute taint';
   return [
     conditionPatch(pod, { type: 'DisruptionTarget', status: 'True', reason, message }, now),
-    { kind: 'remove', place: refIn(resources.pods, pod.metadata), options: { uid } },
+    { kind: 'remove', ref: refIn(resources.pods, pod.metadata), options: { uid } },
   ];
 }

@@ -36,7 +36,7 @@ export const firstOutsidePosition = 65_536;
  * The first place number for session affinity. For each client, the kernel remembers one place from this
  * range.
  */
-const firstRememberedPlace = 2 ** 31;
+const firstRememberedPosition = 2 ** 31;
 
 const defaultAffinitySeconds = 10_800;
 
@@ -113,7 +113,7 @@ function elementsOfPort(
       ? []
       : all.map((target): Entry => {
           const key = `${target.address} . ${protocol.toLowerCase()} . ${target.port}`;
-          return [`remembered-places ${key}`, String(rememberedPlace(target))];
+          return [`remembered-places ${key}`, String(rememberedPosition(target))];
         })),
   ];
 }
@@ -135,16 +135,16 @@ function elementsOfKey(
   { inside, outside, hasEndpoints, affinitySeconds }: Reached,
 ): readonly Entry[] {
   if (!hasEndpoints) return [[`${kind}refused ${key}`, '']];
-  const place = ({ address, port }: Target, number: number): Entry => [
+  const position = ({ address, port }: Target, number: number): Entry => [
     `${kind}endpoints ${key} . ${number}`,
     `${address} . ${port}`,
   ];
   const fill = (targets: readonly Target[], first: number): readonly Entry[] =>
-    Array.from({ length: placesFor(targets.length) }, (_, index) =>
-      place(targets[index % targets.length] as Target, first + index),
+    Array.from({ length: positionsFor(targets.length) }, (_, index) =>
+      position(targets[index % targets.length] as Target, first + index),
     );
   const verdict = (targets: readonly Target[], chain: string): string =>
-    targets.length === 0 ? 'drop' : `goto ${chain}-${placesFor(targets.length)}`;
+    targets.length === 0 ? 'drop' : `goto ${chain}-${positionsFor(targets.length)}`;
   const remembered = affinitySeconds === null ? [] : [...inside, ...(outside ?? [])];
   return [
     [`${kind}services ${key}`, verdict(inside, 'any')],
@@ -155,14 +155,14 @@ function elementsOfKey(
           [`${kind}services-outside ${key}`, verdict(outside, 'outside')] as const,
           ...fill(outside, firstOutsidePosition),
         ]),
-    ...remembered.map((target) => place(target, rememberedPlace(target))),
+    ...remembered.map((target) => position(target, rememberedPosition(target))),
     ...(affinitySeconds === null
       ? []
       : [[`${kind}affinities ${key}`, `goto remember-${affinitySeconds}`] as const]),
   ];
 }
 
-function placesFor(count: number): number {
+function positionsFor(count: number): number {
   return count <= maxSinglePositions ? count : sharedPositions;
 }
 
@@ -170,11 +170,11 @@ function placesFor(count: number): number {
  * Returns the endpoint's place for session affinity, which depends only on the endpoint's address and port.
  * If two endpoints of a Service get the same place, clients of the first endpoint continue with the second.
  */
-function rememberedPlace({ address, port }: Target): number {
+function rememberedPosition({ address, port }: Target): number {
   let hash = 0x811c9dc5;
   for (const character of `${address} ${port}`)
     hash = Math.imul(hash ^ (character.codePointAt(0) as number), 0x01000193) >>> 0;
-  return firstRememberedPlace + (hash >>> 1);
+  return firstRememberedPosition + (hash >>> 1);
 }
 
 function affinityOf({ spec }: Service): number | null {

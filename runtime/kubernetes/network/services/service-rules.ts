@@ -143,7 +143,7 @@ function rules(facts: ServiceFacts): string {
     ${ported} dnat ${family} to ${service} . meta mark map @endpoints
     ${ported} dnat ${family} to meta l4proto . th dport . meta mark map @node-endpoints
   }
-${places().join('\n')}
+${positions().join('\n')}
   chain incoming {
 ${dns.translated}
     meta mark set ${family} saddr . ${service} map @clients jump translate
@@ -206,7 +206,7 @@ ${dns.outgoing}
 }
 
 /** Returns the chains that choose a place at random: two chains for each number of places. */
-function places(): readonly string[] {
+function positions(): readonly string[] {
   const counts = [...Array.from({ length: maxSinglePositions }, (_, index) => index + 1), sharedPositions];
   return counts.flatMap((count) => [
     `  chain any-${count} { meta mark set numgen random mod ${count} goto translate; }`,

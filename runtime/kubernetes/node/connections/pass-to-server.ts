@@ -161,12 +161,12 @@ const crossOrigin = [
 function withProxiedLinks(
   { method, hold }: HttpRequest,
   response: IncomingMessage,
-  place: ProxiedLocation,
+  location: ProxiedLocation,
 ): HttpAnswer {
   const answer = toAnswer(response);
   const headers = { ...answer.headers };
   for (const name of crossOrigin) delete headers[name];
-  if (typeof headers.location === 'string') headers.location = proxiedLink(headers.location, place);
+  if (typeof headers.location === 'string') headers.location = proxiedLink(headers.location, location);
   const encoding = String(headers['content-encoding'] ?? '').toLowerCase();
   const decode = Object.hasOwn(decoders, encoding) ? decoders[encoding] : undefined;
   const isPage = /^text\/html\s*(;|$)/i.test(String(headers['content-type'] ?? ''));
@@ -177,7 +177,7 @@ function withProxiedLinks(
   const hasBody = method !== 'HEAD' && response.statusCode !== 204 && response.statusCode !== 304;
   if (hasBody) hold?.(encoding === 'br' ? brotliBytes : rewritingBytes);
   return hasBody
-    ? { ...answer, headers, body: streamOf(rewritten(response, decode(), place)) }
+    ? { ...answer, headers, body: streamOf(rewritten(response, decode(), location)) }
     : { ...answer, headers };
 }
 
@@ -194,8 +194,12 @@ const decoders: Readonly<Record<string, (() => Transform | null) | undefined>> =
   br: () => zlib.createBrotliDecompress(),
 };
 
-function rewritten(response: IncomingMessage, decoder: Transform | null, place: ProxiedLocation): Readable {
-  const links = new HtmlLinks(place);
+function rewritten(
+  response: IncomingMessage,
+  decoder: Transform | null,
+  location: ProxiedLocation,
+): Readable {
+  const links = new HtmlLinks(location);
   const rewriter = new Transform({
     transform: (piece: Buffer, _encoding, done) => done(null, links.write(piece)),
     flush: (done) => done(null, links.flush()),

@@ -3,11 +3,11 @@ import { fc } from '../../../testing/fast-check.ts';
 import { HtmlLinks, proxiedLink } from './proxied-links.ts';
 
 const prefix = '/api/v1/namespaces/d/pods/web:80/proxy';
-const place = { prefix, hosts: ['10.42.0.5:80', 'api.example.com'] };
+const location = { prefix, hosts: ['10.42.0.5:80', 'api.example.com'] };
 
 /** Rewrites a page that arrives in pieces of this size. */
 function rewrite(page: string, size = page.length): string {
-  const links = new HtmlLinks(place);
+  const links = new HtmlLinks(location);
   const bytes = Buffer.from(page);
   const pieces: Buffer[] = [];
   for (let at = 0; at < bytes.length; at += size) pieces.push(links.write(bytes.subarray(at, at + size)));
@@ -35,7 +35,7 @@ t.test(
       ['///a', '///a'],
       ['mailto:a@example.com', 'mailto:a@example.com'],
     ] as const)
-      t.equal(proxiedLink(link, place), expected, link);
+      t.equal(proxiedLink(link, location), expected, link);
   },
 );
 

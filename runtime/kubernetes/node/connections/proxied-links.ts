@@ -49,14 +49,14 @@ const maxTag = 64 * 1024;
 
 /** Rewrites the links of an HTML page, piece by piece. Works for all ASCII-compatible encodings. */
 export class HtmlLinks {
-  readonly #place: ProxiedLocation;
+  readonly #location: ProxiedLocation;
   /** Received text that is not processed yet, because it may continue in the next piece. */
   #rest = '';
   /** Matches the end of the current comment or text element; null outside of them. */
   #end: RegExp | null = null;
 
-  constructor(place: ProxiedLocation) {
-    this.#place = place;
+  constructor(location: ProxiedLocation) {
+    this.#location = location;
   }
 
   write(piece: Uint8Array): Buffer {
@@ -90,7 +90,7 @@ export class HtmlLinks {
     const [, name] = textElements.exec(tag) ?? [];
     if (name !== undefined) this.#end = new RegExp(`</${name}`, 'i');
     this.#take(tag.length);
-    return withProxiedLinks(tag, this.#place);
+    return withProxiedLinks(tag, this.#location);
   }
 
   #skip(end: RegExp): string | null {
@@ -111,7 +111,7 @@ export class HtmlLinks {
   }
 }
 
-function withProxiedLinks(tag: string, place: ProxiedLocation): string {
+function withProxiedLinks(tag: string, location: ProxiedLocation): string {
   return tag.replace(
     // The lookbehind tries each name only once. Without it, a long name would take quadratic time.
     /(?<![^\s"'<>/=])([^\s"'<>/=]+)(\s*=\s*)("[^"]*"|'[^']*'|[^\s"'>]+)/g,
@@ -119,7 +119,7 @@ function withProxiedLinks(tag: string, place: ProxiedLocation): string {
       if (!linkAttributes.has(name.toLowerCase())) return attribute;
       const quote = /^["']/.exec(value)?.[0] ?? '';
       const link = quote === '' ? value : value.slice(1, -1);
-      return `${name}${equals}${quote}${proxiedLink(link, place)}${quote}`;
+      return `${name}${equals}${quote}${proxiedLink(link, location)}${quote}`;
     },
   );
 }

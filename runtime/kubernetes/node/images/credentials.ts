@@ -34,7 +34,7 @@ export function credentialsIn(
       `secret "${metadata?.name}" has no registry credentials in "${key}": create it with "kubectl create secret docker-registry"`,
     );
   return Object.entries(entries)
-    .filter(([place]) => covers(place, image))
+    .filter(([scope]) => covers(scope, image))
     .toSorted(([a], [b]) => b.length - a.length)
     .map(([, entry]) => credentialOf(entry));
 }
@@ -68,8 +68,8 @@ function decode(text: string): string {
  * Returns whether credentials for a path such as `registry.example.com/team` apply to an image. In the path's
  * host name, `*` matches any text without a dot.
  */
-function covers(place: string, image: string): boolean {
-  const [host = '', ...path] = place
+function covers(scope: string, image: string): boolean {
+  const [host = '', ...path] = scope
     .replace(/^https?:\/\//, '')
     .replace(/\/v[12]\/?$/, '')
     .split('/');

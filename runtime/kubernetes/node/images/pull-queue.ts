@@ -5,7 +5,7 @@
 import { parseImageName } from '../registries/endpoints.ts';
 
 /** More parallel pulls from one registry would only make each pull slower. */
-const turnsOfRegistry = 3;
+const maxPullsPerRegistry = 3;
 
 export interface PullTicket {
   /** Resolves when the pull may begin, or has left the queue. */
@@ -49,7 +49,7 @@ export class PullQueue {
     const all = [...this.#entries];
     for (const entry of all.filter(({ state }) => state === 'waiting')) {
       const active = all.filter(({ host, state }) => host === entry.host && state === 'active');
-      if (active.length >= turnsOfRegistry || all.find(({ image }) => image === entry.image) !== entry)
+      if (active.length >= maxPullsPerRegistry || all.find(({ image }) => image === entry.image) !== entry)
         continue;
       entry.state = 'active';
       entry.begin();

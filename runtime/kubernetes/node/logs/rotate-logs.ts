@@ -110,8 +110,8 @@ async function rotateOnce(
 function filesBelow(directory: string): readonly LogFile[] {
   const logs = namesIn(directory).flatMap((pod) =>
     namesIn(path.join(directory, pod)).flatMap((container) => {
-      const place = path.join(directory, pod, container);
-      return namesIn(place).map((name) => path.join(place, name));
+      const target = path.join(directory, pod, container);
+      return namesIn(target).map((name) => path.join(target, name));
     }),
   );
   return logs.flatMap((file): readonly LogFile[] => {

@@ -18,14 +18,15 @@ export function writeHostsFiles(directory: string, registries: readonly Registry
   for (const [name, host] of wanted) {
     mkdirSync(path.join(directory, name), { recursive: true });
     for (const [file, text] of planHostFiles(registries, host)) {
-      const place = path.join(directory, name, file);
-      if (readTextIfPresent(place) !== text) writeFileDurably(place, text);
+      const target = path.join(directory, name, file);
+      if (readTextIfPresent(target) !== text) writeFileDurably(target, text);
     }
   }
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
-    const place = path.join(directory, entry.name);
+    const target = path.join(directory, entry.name);
     if (!entry.isDirectory() || wanted.has(entry.name)) continue;
-    if (readTextIfPresent(path.join(place, hostsName))?.startsWith(mark)) rmSync(place, { recursive: true });
+    if (readTextIfPresent(path.join(target, hostsName))?.startsWith(mark))
+      rmSync(target, { recursive: true });
   }
 }
 

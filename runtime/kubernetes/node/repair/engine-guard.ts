@@ -53,8 +53,8 @@ export class EngineGuard {
   readonly #options: EngineGuardOptions;
   readonly #catalog: ImageCatalog;
   readonly #rootImages: readonly RootImage[];
-  readonly #catalogTurns = new Semaphore(1);
-  readonly #readingTurns = new Semaphore(1);
+  readonly #catalogLock = new Semaphore(1);
+  readonly #readingLock = new Semaphore(1);
   readonly #warned = new Set<string>();
   #checkedRun: string | null = null;
   #checking: Promise<void> | null = null;
@@ -107,8 +107,8 @@ export class EngineGuard {
       // A full disk may have interrupted an import.
       await importAwaited(context);
     };
-    await this.#catalogTurns.take(follow).catch(warn);
-    this.#readingTurns.take(() => this.#readLayers(context)).catch(warn);
+    await this.#catalogLock.take(follow).catch(warn);
+    this.#readingLock.take(() => this.#readLayers(context)).catch(warn);
   }
 
   async #readLayers(context: CheckContext): Promise<void> {
@@ -124,7 +124,7 @@ export class EngineGuard {
     const { clock, signal } = this.#options;
     for (let attempt = 1; !signal.aborted; attempt += 1) {
       const [run, context] = [this.#run(), this.#context()];
-      const isUsable = await this.#catalogTurns
+      const isUsable = await this.#catalogLock
         .take(() => this.#check(context))
         .catch(
           (error: unknown) =>

@@ -82,9 +82,9 @@ async function removeVictims(
   { client, tell, clock, pods: lister }: PreemptionOptions,
 ): Promise<void> {
   const nominate = async (one: ApiObject, name: string | null): Promise<void> => {
-    const place = { ...refIn(resources.pods, one.metadata), subresource: 'status' };
+    const ref = { ...refIn(resources.pods, one.metadata), subresource: 'status' };
     const body = { metadata: { uid: one.metadata.uid }, status: { nominatedNodeName: name } };
-    await perform(client, { kind: 'patch', place, patch: { kind: 'strategic', body } });
+    await perform(client, { kind: 'patch', ref, patch: { kind: 'strategic', body } });
   };
   await nominate(pod, nodeName);
   for (const { namespace, name } of displaced) {

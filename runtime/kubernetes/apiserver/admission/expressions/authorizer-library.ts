@@ -18,7 +18,7 @@ interface Asking {
 type ResourceRef = Pick<ResourceAttributes, 'group' | 'resource' | 'subresource' | 'namespace' | 'name'>;
 
 interface Check extends Asking {
-  readonly place: ResourceRef;
+  readonly ref: ResourceRef;
 }
 interface PathCheck extends Asking {
   readonly path: string;
@@ -40,7 +40,7 @@ export const authorizerFunctions: FunctionTable = {
     return held('PathCheck', { ...of<Asking>(self), path });
   },
   'Authorizer.group(string): GroupCheck': ([self, group]) =>
-    held('GroupCheck', { ...of<Asking>(self), place: { ...nowhere, group } }),
+    held('GroupCheck', { ...of<Asking>(self), ref: { ...nowhere, group } }),
   'Authorizer.serviceAccount(string,string): Authorizer': ([self, namespace, name]) =>
     held('Authorizer', { ...of<Asking>(self), user: accountOf(String(namespace), String(name)) }),
   'GroupCheck.resource(string): ResourceCheck': ([self, resource]) =>
@@ -50,14 +50,14 @@ export const authorizerFunctions: FunctionTable = {
   'ResourceCheck.namespace(string): ResourceCheck': ([self, name]) => at(self, { namespace: String(name) }),
   'ResourceCheck.name(string): ResourceCheck': ([self, name]) => at(self, { name: String(name) }),
   'ResourceCheck.check(string): Decision': ([self, verb]) => {
-    const { decide, user, place } = of<Check>(self);
+    const { decide, user, ref } = of<Check>(self);
     const attributes = {
       kind: 'resource',
       user,
       verb: String(verb),
       version: '*',
       fields: [],
-      ...place,
+      ...ref,
     } as const;
     return held('Decision', decide(attributes));
   },
@@ -75,7 +75,7 @@ const nowhere: ResourceRef = { group: '', resource: '', subresource: '', namespa
 
 function at(self: Value | undefined, more: Partial<ResourceRef>): Value {
   const check = of<Check>(self);
-  return held('ResourceCheck', { ...check, place: { ...check.place, ...more } });
+  return held('ResourceCheck', { ...check, ref: { ...check.ref, ...more } });
 }
 
 function accountOf(namespace: string, name: string): UserInfo {

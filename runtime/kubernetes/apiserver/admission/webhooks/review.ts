@@ -39,9 +39,9 @@ export function reviewRequest(uid: string, asked: Asked, { resource, object, old
     request: {
       uid,
       kind: kindOf(resource, subresource),
-      resource: placeOf(resource),
+      resource: groupVersionResourceOf(resource),
       requestKind: kindOf(asked.resource, subresource),
-      requestResource: placeOf(asked.resource),
+      requestResource: groupVersionResourceOf(asked.resource),
       ...sub,
       ...(name === '' ? {} : { name }),
       ...(namespace === '' ? {} : { namespace }),
@@ -61,7 +61,7 @@ function kindOf(resource: Resource, subresource: string): GroupVersionKind {
   return { group, version, kind };
 }
 
-function placeOf({ group, version, resource }: Resource): object {
+function groupVersionResourceOf({ group, version, resource }: Resource): object {
   return { group, version, resource };
 }
 

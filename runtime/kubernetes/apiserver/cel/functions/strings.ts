@@ -26,7 +26,7 @@ function pointsOf(text: string, budget: Budget): readonly string[] {
   return [...text];
 }
 
-function place(value: Value | undefined, most: number): number {
+function position(value: Value | undefined, most: number): number {
   const index = Number(value);
   if (index < 0 || index > most) throw new EvaluationError(`index out of range: ${value}`);
   return index;
@@ -39,7 +39,7 @@ function search(isLast: boolean): Run {
     spend(budget, Math.ceil((points.length * part.length) / 100));
     if (part.length === 0 && start === undefined) return isLast ? BigInt(points.length) : 0n;
     const last = points.length - part.length;
-    const from = start === undefined ? (isLast ? last : 0) : place(start, points.length);
+    const from = start === undefined ? (isLast ? last : 0) : position(start, points.length);
     const isAt = (index: number): boolean => part.every((point, offset) => points[index + offset] === point);
     if (isLast) {
       for (let index = Math.min(from, last); index >= 0; index -= 1) if (isAt(index)) return BigInt(index);
@@ -88,8 +88,8 @@ const joined: Run = ([items, separator], budget) => {
 
 const substring: Run = ([text, from, to], budget) => {
   const points = pointsOf(text as string, budget);
-  const start = place(from, points.length);
-  const end = to === undefined ? points.length : place(to, points.length);
+  const start = position(from, points.length);
+  const end = to === undefined ? points.length : position(to, points.length);
   if (start > end) throw new EvaluationError(`invalid substring range. start: ${start}, end: ${end}`);
   return points.slice(start, end).join('');
 };
@@ -108,7 +108,7 @@ export const strings: FunctionTable = {
   'string.endsWith(string): bool': ofTwo((text, end) => text.endsWith(end)),
   'string.charAt(int): string': ([text, index], budget) => {
     const points = pointsOf(text as string, budget);
-    return points[place(index, points.length)] ?? '';
+    return points[position(index, points.length)] ?? '';
   },
   'string.indexOf(string): int': search(false),
   'string.indexOf(string, int): int': search(false),

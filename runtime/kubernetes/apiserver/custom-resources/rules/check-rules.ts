@@ -54,11 +54,11 @@ function isSame(value: JsonValue, old: JsonValue | undefined): boolean {
   return old !== undefined && isSameJson(value, old);
 }
 
-function walk(run: Run, tree: RuleTree, place: Position): void {
-  const { value, old, path, isUnchanged } = place;
+function walk(run: Run, tree: RuleTree, position: Position): void {
+  const { value, old, path, isUnchanged } = position;
   if (value === null) return;
-  for (const rule of tree.rules) ask(run, tree, rule, place);
-  for (const one of tree.allOf) walk(run, one, place);
+  for (const rule of tree.rules) ask(run, tree, rule, position);
+  for (const one of tree.allOf) walk(run, one, position);
   const enter = (next: RuleTree, item: JsonValue, before: JsonValue | undefined, at: string): void =>
     walk(run, next, { value: item, old: before, path: at, isUnchanged: isUnchanged || isSame(item, before) });
   if (Array.isArray(value)) {
@@ -76,8 +76,8 @@ function walk(run: Run, tree: RuleTree, place: Position): void {
   }
 }
 
-function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, place: Position): void {
-  const { path, isUnchanged } = place;
+function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, position: Position): void {
+  const { path, isUnchanged } = position;
   const typeName = isIntOrString(tree.schema) ? '' : (tree.schema.type ?? '');
   const wrong = (why: string): FieldError => invalidAt(path, typeName, why);
   if (compiled.kind === 'fault') {
@@ -85,8 +85,8 @@ function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, place: 
     return;
   }
   const { rule, message, usesOldSelf } = compiled;
-  if (usesOldSelf && place.old === undefined && source.optionalOldSelf !== true) return;
-  const bindings = bindingsOf(tree, source, place);
+  if (usesOldSelf && position.old === undefined && source.optionalOldSelf !== true) return;
+  const bindings = bindingsOf(tree, source, position);
   const outcome = evaluate(rule, bindings, run.budget);
   switch (outcome.kind) {
     case 'error':

@@ -21,7 +21,7 @@ import { type UpdateRequest, updateObject } from '../update.ts';
 export const registry = new Registry(readGenerated(typesFile).toString());
 
 /** A clock that advances one second at each call, and repeating random values. */
-function makeSurroundings(): WriteDependencies {
+function makeDependencies(): WriteDependencies {
   let seconds = 0;
   let number = 0;
   let draws = 0;
@@ -55,7 +55,7 @@ export async function openKind(
   if (found === null) throw new Error(`there is no ${resource}`);
   const strategy = { name: dnsSubdomain, countsGenerations, hasStatus: countsGenerations, ...more };
   const kind = serveKind({ registry, resource: found, strategy, store, convert: convertStored });
-  const dependencies = makeSurroundings();
+  const dependencies = makeDependencies();
   const warnings: string[] = [];
   const warn = (sentence: string): void => void warnings.push(sentence);
   const user = { name: 'ada', uid: '', groups: [], extra: {} };

@@ -26,8 +26,8 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goText } from '../meta/go-syntax.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { keepMetadata } from '../status-metadata.ts';
 import { checkExpression, type ExpressionScope, typeOfExpression } from './expressions.ts';
 import { checkMatchConditions } from './match-conditions.ts';

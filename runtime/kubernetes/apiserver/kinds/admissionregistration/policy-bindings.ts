@@ -22,9 +22,9 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { withChanged } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { checkMatch, setMatchDefaults } from './match-resources.ts';
 
 const actions = ['Audit', 'Deny', 'Warn'];

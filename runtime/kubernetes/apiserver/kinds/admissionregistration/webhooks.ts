@@ -11,9 +11,9 @@ import { duplicate, invalidShown, invalidValue, notSupported, required } from '.
 import { kindStrategy } from '../kind.ts';
 import { checkQualifiedName } from '../meta/domain-names.ts';
 import { checkName, checkOptionalOneOf, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
+import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkMatchConditions } from './match-conditions.ts';
 import { checkRule, setRuleDefaults } from './rules.ts';
 import { checkClient, setClientDefaults } from './webhook-client.ts';

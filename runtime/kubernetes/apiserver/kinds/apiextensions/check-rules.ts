@@ -24,7 +24,7 @@ export function checkRules(
   { limitsCost }: { readonly limitsCost: boolean },
 ): readonly FieldError[] {
   const costs: CostAtPath[] | null = limitsCost ? [] : null;
-  const errors = checkPlace(schema, schema, field, {
+  const errors = checkPosition(schema, schema, field, {
     isRoot: true,
     uncorrelatable: null,
     maxOccurrences: 1,
@@ -89,7 +89,7 @@ interface Position {
  *   whose items contain rules but no types.
  * @param valueSchema the schema of the values that the rules check
  */
-function checkPlace(
+function checkPosition(
   ruleSchema: Schema,
   valueSchema: Schema | null,
   field: string,
@@ -106,7 +106,7 @@ function checkPlace(
     const isBounded = where.maxOccurrences !== null && times !== null;
     const maxOccurrences = isBounded ? Number(where.maxOccurrences) * times : null;
     const within = { isRoot: false, uncorrelatable, maxOccurrences, costs: where.costs };
-    return next === null ? [] : checkPlace(next, nextValueSchema, at, within);
+    return next === null ? [] : checkPosition(next, nextValueSchema, at, within);
   };
   return [
     ...inList(ruleSchema['x-kubernetes-validations'], `${field}.x-kubernetes-validations`, (rule, at) =>
@@ -130,7 +130,7 @@ function checkPlace(
           : Number(valueSchema.maxProperties),
     }),
     ...(ruleSchema.allOf ?? []).flatMap((one, index) =>
-      checkPlace(one, valueSchema, `${field}.allOf[${index}]`, where),
+      checkPosition(one, valueSchema, `${field}.allOf[${index}]`, where),
     ),
   ];
 }

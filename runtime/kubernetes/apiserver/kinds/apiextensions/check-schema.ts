@@ -97,16 +97,16 @@ interface Position {
   readonly isInMetadata: boolean;
 }
 
-function checkOne(schema: Schema, field: string, place: Position): readonly FieldError[] {
-  const inner = { ...place, isRoot: false };
+function checkOne(schema: Schema, field: string, position: Position): readonly FieldError[] {
+  const inner = { ...position, isRoot: false };
   const inList = (all: readonly Schema[] | undefined, name: string): readonly FieldError[] =>
     (all ?? []).flatMap((one, index) => checkOne(one, `${field}.${name}[${index}]`, inner));
   const items = itemsOf(schema);
   return [
-    ...checkSupported(schema, field, place),
+    ...checkSupported(schema, field, position),
     ...checkMaps(schema, field, inner),
     ...Object.entries(schema.properties ?? {}).flatMap(([name, property]) =>
-      checkOne(property, `${field}.properties[${name}]`, placeOf(schema, place, name)),
+      checkOne(property, `${field}.properties[${name}]`, positionOf(schema, position, name)),
     ),
     ...(schema.not ? checkOne(schema.not, `${field}.not`, inner) : []),
     ...inList(schema.allOf, 'allOf'),
@@ -118,12 +118,12 @@ function checkOne(schema: Schema, field: string, place: Position): readonly Fiel
   ];
 }
 
-function placeOf(schema: Schema, place: Position, name: string): Position {
+function positionOf(schema: Schema, position: Position, name: string): Position {
   const isOwn =
-    ownProperties.has(name) && (place.isRoot || schema['x-kubernetes-embedded-resource'] === true);
-  const inner = { ...place, isRoot: false };
+    ownProperties.has(name) && (position.isRoot || schema['x-kubernetes-embedded-resource'] === true);
+  const inner = { ...position, isRoot: false };
   if (!isOwn) return inner;
-  return { ...inner, isInMetadata: true, ...(place.isRoot ? { noDefaults: `in top-level ${name}` } : {}) };
+  return { ...inner, isInMetadata: true, ...(position.isRoot ? { noDefaults: `in top-level ${name}` } : {}) };
 }
 
 const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
@@ -136,14 +136,14 @@ const unsupported = [
   '$ref',
 ] as const;
 
-function checkSupported(schema: Schema, field: string, place: Position): readonly FieldError[] {
+function checkSupported(schema: Schema, field: string, position: Position): readonly FieldError[] {
   const { type = '', default: value } = schema;
   const hasDefault = value !== undefined && value !== null;
   return [
     ...when(type !== '' && !types.includes(type), notSupported(`${field}.type`, type, types)),
     ...when(
-      hasDefault && place.noDefaults !== null,
-      forbiddenField(`${field}.default`, `must not be set ${place.noDefaults ?? ''}`),
+      hasDefault && position.noDefaults !== null,
+      forbiddenField(`${field}.default`, `must not be set ${position.noDefaults ?? ''}`),
     ),
     ...unsupported.flatMap((name) =>
       when(isSet(schema[name]), forbiddenField(`${field}.${name}`, `${name} is not supported`)),
@@ -157,7 +157,7 @@ function checkSupported(schema: Schema, field: string, place: Position): readonl
       forbiddenField(`${field}.items`, 'items must be a schema object and not an array'),
     ),
     ...when(
-      place.isInMetadata && schema['x-kubernetes-embedded-resource'] === true,
+      position.isInMetadata && schema['x-kubernetes-embedded-resource'] === true,
       forbiddenField(`${field}.x-kubernetes-embedded-resource`, 'must not be used inside of resource meta'),
     ),
     ...when(
@@ -180,13 +180,13 @@ function checkMaps(schema: Schema, field: string, inner: Position): readonly Fie
   if (others === undefined || others === null) return [];
   const isBoth = Object.keys(properties ?? {}).length > 0 && others !== true;
   const values = valuesOf(schema);
-  const place = inner.isInMetadata
+  const position = inner.isInMetadata
     ? { ...inner, noDefaults: 'inside additionalProperties applying to object metadata' }
     : inner;
   const at = `${field}.additionalProperties`;
   return [
     ...when(isBoth, forbiddenField(at, 'additionalProperties and properties are mutual exclusive')),
-    ...(values === null ? [] : checkOne(values, at, place)),
+    ...(values === null ? [] : checkOne(values, at, position)),
   ];
 }
 
@@ -239,10 +239,10 @@ function checkListKeys(schema: Schema, field: string): readonly FieldError[] {
   const keys = listKeysOf(schema);
   const type = schema['x-kubernetes-list-type'];
   const why = 'must be map if x-kubernetes-list-map-keys is non-empty';
-  const place = `${field}.x-kubernetes-list-type`;
+  const position = `${field}.x-kubernetes-list-type`;
   if (type !== 'map') {
     if (keys.length === 0) return [];
-    return isSet(type) ? [invalidValue(place, type, why)] : [required(place, why)];
+    return isSet(type) ? [invalidValue(position, type, why)] : [required(position, why)];
   }
   const items = itemsOf(schema);
   if (items === null)
@@ -266,8 +266,8 @@ function checkKey(items: Schema, key: string, field: string, keys: readonly stri
   const property = propertyOf(items, key);
   const at = `${field}.items.properties[${key}]`;
   if (property === null) {
-    const place = `${field}.x-kubernetes-list-map-keys`;
-    return [invalidValue(place, keys, 'entries must all be names of item properties')];
+    const position = `${field}.x-kubernetes-list-map-keys`;
+    return [invalidValue(position, keys, 'entries must all be names of item properties')];
   }
   const hasValue = items.required?.includes(key) === true || isSetDefault(property.default);
   const isCompound = property.type === 'array' || property.type === 'object';

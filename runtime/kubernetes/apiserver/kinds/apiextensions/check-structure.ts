@@ -20,7 +20,7 @@ import { forbiddenField, invalidValue, required } from '../field-errors.ts';
 import { when } from '../meta/field-checks.ts';
 
 export function checkStructure(schema: Schema, field: string): readonly FieldError[] {
-  const errors = [...checkPlace(schema, field, 'root'), ...checkComplete(schema, schema, field, field)];
+  const errors = [...checkSubschema(schema, field, 'root'), ...checkComplete(schema, schema, field, field)];
   return errors.sort((a, b) => (`${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1));
 }
 
@@ -32,7 +32,7 @@ const untyped: Readonly<Record<Level, string>> = {
   field: 'must not be empty for specified object fields',
 };
 
-function checkPlace(schema: Schema, field: string, level: Level): readonly FieldError[] {
+function checkSubschema(schema: Schema, field: string, level: Level): readonly FieldError[] {
   const items = itemsOf(schema);
   const values = valuesOf(schema);
   const { type = '', additionalProperties: others } = schema;
@@ -40,12 +40,12 @@ function checkPlace(schema: Schema, field: string, level: Level): readonly Field
   const at = `${field}.additionalProperties`;
   return [
     ...when(type === 'array' && items === null, required(`${field}.items`, 'must be specified')),
-    ...(items === null ? [] : checkPlace(items, `${field}.items`, 'item')),
+    ...(items === null ? [] : checkSubschema(items, `${field}.items`, 'item')),
     ...Object.entries(schema.properties ?? {}).flatMap(([name, property]) =>
-      checkPlace(property, `${field}.properties[${name}]`, 'field'),
+      checkSubschema(property, `${field}.properties[${name}]`, 'field'),
     ),
     ...when(hasOthers && level === 'root', forbiddenField(at, 'must not be used at the root')),
-    ...(values === null ? [] : checkPlace(values, at, 'field')),
+    ...(values === null ? [] : checkSubschema(values, at, 'field')),
     ...checkExtensions(schema, field),
     ...checkLimits(schema, field, intOrStringPatternOf(schema)),
     ...checkType(schema, field, level),

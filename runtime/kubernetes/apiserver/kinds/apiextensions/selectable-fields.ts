@@ -26,12 +26,12 @@ export function checkSelectableFields(
       if (jsonPath === '') return [required(place)];
       if (seen.has(jsonPath)) return [duplicate(place, jsonPath)];
       seen.add(jsonPath);
-      return checkPlace(jsonPath, schema?.openAPIV3Schema ?? {}, place);
+      return checkFieldPath(jsonPath, schema?.openAPIV3Schema ?? {}, place);
     }),
   ];
 }
 
-function checkPlace(path: string, root: Schema, field: string): readonly FieldError[] {
+function checkFieldPath(path: string, root: Schema, field: string): readonly FieldError[] {
   const wrong = (why: string): readonly FieldError[] => [invalidValue(field, path, why)];
   if (!path.startsWith('.')) return wrong(`is an invalid path: expected [ or . but got: ${path}`);
   let schema: Schema | null = root;

@@ -8,7 +8,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkFilled, checkName, checkOneOf, inList, when } from '../meta/field-checks.ts';
-import { withChanged } from '../meta/fill-in.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { keepMetadata } from '../status-metadata.ts';
 
 const httpsPort = 443;

@@ -11,11 +11,11 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goIntOrString, goPointer, goSelector, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkCollisions } from './replica-status.ts';
 import {
   checkRunsForever,

@@ -11,9 +11,9 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goIntOrString, goPointer, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { keepLabels } from '../status-metadata.ts';
 import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-status.ts';
 import {

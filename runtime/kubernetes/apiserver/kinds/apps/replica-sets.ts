@@ -3,7 +3,7 @@ import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ReplicaSet } from '../../../api/schemas/generated/types/api-apps-v1.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/fill-in.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkAvailable, checkReplicaStatus } from './replica-status.ts';
 import {
   checkOwnSelector,

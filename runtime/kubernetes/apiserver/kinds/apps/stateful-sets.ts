@@ -15,10 +15,10 @@ import { warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkNotNegative, checkOptionalOneOf, isSame } from '../meta/field-checks.ts';
-import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goPointer, goSelector, goText } from '../meta/go-syntax.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { selects } from '../meta/selection.ts';
+import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-status.ts';
 import {
   checkOwnSelector,

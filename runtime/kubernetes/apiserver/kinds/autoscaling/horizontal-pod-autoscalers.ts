@@ -13,7 +13,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkFilledName, when } from '../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../meta/fill-in.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkBehavior, setBehaviorDefaults } from './behavior.ts';
 import { checkMetrics } from './check-metrics.ts';
 import { autoscalerToV2 } from './convert.ts';

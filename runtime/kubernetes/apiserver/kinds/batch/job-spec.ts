@@ -9,8 +9,8 @@ import { checkTemplate, setTemplateDefaults } from '../apps/templates.ts';
 import { invalidShown, invalidValue, notSupported, required, tooLong } from '../field-errors.ts';
 import { checkDomainPrefixedPath } from '../meta/domain-names.ts';
 import { checkAllNotNegative, checkOptionalOneOf, when } from '../meta/field-checks.ts';
-import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goText } from '../meta/go-syntax.ts';
+import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkFailurePolicy } from './pod-failure-policy.ts';
 import { checkSuccessPolicy } from './success-policy.ts';
 

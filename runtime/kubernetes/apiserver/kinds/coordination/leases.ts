@@ -6,7 +6,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { when } from '../meta/field-checks.ts';
-import { withChanged } from '../meta/fill-in.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 
 export const leases = kindStrategy<Lease>({
   name: dnsSubdomain,

@@ -22,7 +22,7 @@ import {
   inList,
   when,
 } from '../meta/field-checks.ts';
-import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
+import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { repackSubsets } from './repack-subsets.ts';
 
 export const protocols = ['SCTP', 'TCP', 'UDP'];

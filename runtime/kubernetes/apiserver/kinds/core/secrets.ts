@@ -107,7 +107,7 @@ function whyNoJsonObject(text: string): string {
 }
 
 /** Maps the beginning of V8's error message to Go's wording for the position of the error. */
-const faultPlaces: readonly (readonly [begin: RegExp, place: string])[] = [
+const faultContexts: readonly (readonly [begin: RegExp, place: string])[] = [
   [/^Unexpected token/, 'looking for beginning of value'],
   [/^Expected (property|double-quoted)/, 'looking for beginning of object key string'],
   [/^Expected ':'/, 'after object key'],
@@ -126,7 +126,7 @@ function describeJsonFault(text: string, message: string): string {
   const wrong =
     position === undefined ? /^Unexpected token '(.)'/su.exec(message)?.[1] : text[Number(position)];
   if (wrong === undefined) return 'unexpected end of JSON input';
-  const place = faultPlaces.find(([begin]) => begin.test(message))?.[1] ?? 'in numeric literal';
+  const place = faultContexts.find(([begin]) => begin.test(message))?.[1] ?? 'in numeric literal';
   return `invalid character '${wrong}' ${place}`;
 }
 

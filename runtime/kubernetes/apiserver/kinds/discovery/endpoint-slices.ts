@@ -23,8 +23,8 @@ import {
   repeatedIndexes,
   when,
 } from '../meta/field-checks.ts';
-import { each, withChanged } from '../meta/fill-in.ts';
 import { checkLabels } from '../meta/label-selector.ts';
+import { each, withChanged } from '../meta/set-defaults.ts';
 
 const limits = { endpoints: 1000, addresses: 100, ports: 20_000, topologyLabels: 16, zones: 8 } as const;
 const families = ['FQDN', 'IPv4', 'IPv6'];
@@ -81,7 +81,7 @@ function checkEndpoints({ endpoints, addressType }: EndpointSlice): FieldError[]
   if (count > limits.endpoints) return [tooMany('endpoints', count, limits.endpoints)];
   return inList(endpoints, 'endpoints', (endpoint, field) => [
     ...checkAddresses(endpoint.addresses ?? [], addressType, `${field}.addresses`),
-    ...checkPlace(endpoint, field),
+    ...checkTopology(endpoint, field),
   ]);
 }
 
@@ -103,7 +103,7 @@ function checkAddressOf(family: 'IPv4' | 'IPv6', address: string, field: string)
   return when(!isOne, invalidValue(field, address, `must be a valid ${family} address`));
 }
 
-function checkPlace(endpoint: Endpoint, field: string): FieldError[] {
+function checkTopology(endpoint: Endpoint, field: string): FieldError[] {
   const { nodeName, hostname, deprecatedTopology, hints } = endpoint;
   const labels = deprecatedTopology ?? {};
   const count = Object.keys(labels).length;

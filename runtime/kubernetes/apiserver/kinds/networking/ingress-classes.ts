@@ -9,7 +9,7 @@ import { forbiddenField, notSupported, required, tooLong } from '../field-errors
 import { kindStrategy } from '../kind.ts';
 import { checkDomainPrefixedPath } from '../meta/domain-names.ts';
 import { checkName, checkUnchanged, when } from '../meta/field-checks.ts';
-import { withChanged } from '../meta/fill-in.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 import { checkReference } from './ingress-backends.ts';
 
 const maxControllerLength = 250;

@@ -15,10 +15,10 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { kindStrategy } from '../kind.ts';
 import { checkRangeOfAddresses } from '../meta/addresses.ts';
 import { checkFilled, checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
-import { each, withChanged } from '../meta/fill-in.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { checkPortOrName } from '../meta/port-or-name.ts';
+import { each, withChanged } from '../meta/set-defaults.ts';
 import { isWithin } from './ranges.ts';
 
 const directions = ['Ingress', 'Egress'];

@@ -11,8 +11,8 @@ import { checkTolerations } from '../core/taints.ts';
 import { duplicate } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkName, checkUnchanged, inList, repeatedIndexes, when } from '../meta/field-checks.ts';
-import { withChanged } from '../meta/fill-in.ts';
 import { checkLabels } from '../meta/label-selector.ts';
+import { withChanged } from '../meta/set-defaults.ts';
 
 export const runtimeClasses = kindStrategy<RuntimeClass>({
   name: dnsSubdomain,

@@ -12,8 +12,8 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, inList, isSame, when } from '../meta/field-checks.ts';
-import { each, withChanged, withDefaults } from '../meta/fill-in.ts';
 import { goText } from '../meta/go-syntax.ts';
+import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
 

@@ -6,7 +6,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkOptionalOneOf, checkUnchanged, when } from '../meta/field-checks.ts';
-import { withDefaults } from '../meta/fill-in.ts';
+import { withDefaults } from '../meta/set-defaults.ts';
 import { systemPriorityClasses } from './system-priority-classes.ts';
 
 const maxUserValue = 1_000_000_000;

@@ -26,9 +26,9 @@ export function checkAffinity(affinity: Affinity | undefined, field: string): re
   const at = `${field}.nodeAffinity`;
   return [
     ...(nodes === undefined ? [] : checkNodeSelector(nodes, `${at}.${must}`)),
-    ...inList(nodeAffinity?.[should], `${at}.${should}`, ({ weight, preference }, place) => [
-      ...checkWeight(weight, place),
-      ...checkNodeSelectorTerm(preference ?? {}, `${place}.preference`, false),
+    ...inList(nodeAffinity?.[should], `${at}.${should}`, ({ weight, preference }, position) => [
+      ...checkWeight(weight, position),
+      ...checkNodeSelectorTerm(preference ?? {}, `${position}.preference`, false),
     ]),
     ...checkPodAffinity(podAffinity, `${field}.podAffinity`),
     ...checkPodAffinity(podAntiAffinity, `${field}.podAntiAffinity`),
@@ -61,10 +61,10 @@ function checkTerm(term: PodAffinityTerm, field: string): readonly FieldError[] 
     ...checkKeys(term, 'matchLabelKeys', field),
     ...checkKeys(term, 'mismatchLabelKeys', field),
     ...checkKeysInSelector(term, field),
-    ...inList(matchLabelKeys, `${field}.matchLabelKeys`, (key, place) =>
+    ...inList(matchLabelKeys, `${field}.matchLabelKeys`, (key, position) =>
       when(
         mismatched.has(key),
-        invalidValue(place, key, 'exists in both matchLabelKeys and mismatchLabelKeys'),
+        invalidValue(position, key, 'exists in both matchLabelKeys and mismatchLabelKeys'),
       ),
     ),
     ...when(topologyKey === '', required(at, 'can not be empty')),
@@ -83,7 +83,7 @@ function checkKeys(
   if (term.labelSelector === undefined) {
     return [forbiddenField(at, 'must not be specified when labelSelector is not set')];
   }
-  return inList(keys, at, (key, place) => checkName(labelKey, key, place));
+  return inList(keys, at, (key, position) => checkName(labelKey, key, position));
 }
 
 /**
@@ -93,9 +93,9 @@ function checkKeys(
 function checkKeysInSelector(term: PodAffinityTerm, field: string): readonly FieldError[] {
   const { labelSelector, matchLabelKeys = [] } = term;
   const seen = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
-  const places = new Map(matchLabelKeys.map((key, index) => [key, index]));
+  const positions = new Map(matchLabelKeys.map((key, index) => [key, index]));
   return (labelSelector?.matchExpressions ?? []).flatMap(({ key }) => {
-    const index = places.get(key);
+    const index = positions.get(key);
     const isDouble = index !== undefined && seen.has(key);
     seen.add(key);
     return when(

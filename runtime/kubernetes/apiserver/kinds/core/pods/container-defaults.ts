@@ -10,7 +10,7 @@ import type {
   Probe,
   ResourceRequirements,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
+import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { defaultPullPolicy } from './image-name.ts';
 
 /** Fills in the defaults of main, init and ephemeral containers. */

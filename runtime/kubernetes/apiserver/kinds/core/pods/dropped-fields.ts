@@ -9,7 +9,7 @@ import type {
   PodStatus,
   Volume,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged } from '../../meta/fill-in.ts';
+import { each, withChanged } from '../../meta/set-defaults.ts';
 
 export function removeDisabledFields(spec: PodSpec): PodSpec {
   // These three fields are for device claims, user namespaces, and resources of the whole pod.

@@ -2,7 +2,7 @@
 
 import { roundUpToMilli } from '../../../../api/quantities.ts';
 import type { Container, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
+import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { setVolumeDefaults } from '../volumes/volume-defaults.ts';
 import { setContainerDefaults } from './container-defaults.ts';
 import { removeDisabledFields } from './dropped-fields.ts';

@@ -12,7 +12,7 @@ import type {
   PodCondition,
   PodSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged } from '../../meta/fill-in.ts';
+import { each, withChanged } from '../../meta/set-defaults.ts';
 import { checkAppArmor } from './check-security.ts';
 import { appArmorPrefix, profileOfAnnotation } from './profile-annotations.ts';
 import { qosClassOf } from './qos-class.ts';

@@ -5,7 +5,7 @@ import type {
   ServicePort,
   ServiceSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
+import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 
 /** Three hours. */
 const defaultAffinitySeconds = 10800;

@@ -17,7 +17,7 @@ import type { Strategy, Writer } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue } from '../../field-errors.ts';
 import { describeChanges } from '../../meta/changes.ts';
 import { when } from '../../meta/field-checks.ts';
-import { withChanged, withDefaults } from '../../meta/fill-in.ts';
+import { withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { checkVolumeSpec, persistentSources } from './check-persistent-volume.ts';
 import { type Annotations, mountAnnotation, warnOfVolume } from './persistent-volume-warnings.ts';
 import {

@@ -9,7 +9,7 @@ import type {
   VolumeProjection,
   VolumeSource,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
-import { each, withChanged, withDefaults } from '../../meta/fill-in.ts';
+import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { setResourcesDefaults } from '../pods/container-defaults.ts';
 
 /** 0644 in octal. */
