@@ -1,4 +1,4 @@
-/** What a machine needs to run containers. Pure. */
+/** The memory and disk that a machine needs to run containers. Pure. */
 
 /** With less memory or disk, there would not be enough for the datastore, the API and the pods together. */
 export const minMemoryMegabytes = 400;

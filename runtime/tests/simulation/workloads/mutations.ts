@@ -51,7 +51,7 @@ export const mutations: readonly Mutation[] = [
   }),
   bug('the garbage collector keeps objects whose owner is gone', {
     file: 'runtime/kubernetes/controllers/garbage/collect-garbage.ts',
-    find: "    absent.add(place, uid);\n    return { state: 'gone', isUnseen: false };",
+    find: "    absent.add(ref, uid);\n    return { state: 'gone', isUnseen: false };",
     replace: "    return { state: 'there', isUnseen: false };",
   }),
   bug('a candidate takes the lease from a healthy leader', {
