@@ -29,6 +29,8 @@ export type NodeRole = 'voter' | 'standby' | 'spare';
 
 /** The output of `trivet status --json`. `revision` and the indexes are those of the datastore. */
 export interface ClusterStatus {
+  /** The essential components that have just failed on this node. Missing if there are none. */
+  readonly failingComponents?: readonly string[];
   readonly clusterName: string;
   /** null until the node is a member. */
   readonly clusterId: string | null;

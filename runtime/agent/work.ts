@@ -53,7 +53,7 @@ export async function startNode(
   const core: CoreClient = new CoreClient(config, store, {
     onCredentials: (credentials) => api.use(credentials),
     onApiKeys: (keys) => api.takeKeys(keys),
-    onSettings: (settings) => api.takeSettings(settings),
+    onSettings: (live) => api.takeConfig(live),
     onRanges: (ranges) => api.takeRanges(ranges),
     onReady: () => systemd.ready(),
     onEnrolled,
@@ -75,10 +75,10 @@ export async function startNode(
     },
   );
   return {
-    answer: async ({ method, params, emit, signal }) => {
-      if (method === 'update.rollout') return await api.serveRollout(params);
-      if (method === 'support.report') return await api.supportReport(params.part);
-      if (method === 'containers.check') return await api.checkContainers();
+    answer: async (call) => {
+      const { method, params, emit, signal } = call;
+      const ofApi = api.answer(call);
+      if (ofApi !== null) return await ofApi;
       const answer = await core.request(method, params, { emit, signal });
       return method === 'status' ? await withWarnings(answer as ClusterStatus, api) : answer;
     },
@@ -99,7 +99,12 @@ export async function startNode(
 /** Adds the warnings of the API and the node agent to a member's status. */
 async function withWarnings(status: ClusterStatus, api: ApiPort): Promise<ClusterStatus> {
   if (status.self.state !== 'member') return status;
-  return { ...status, warnings: [...status.warnings, ...(await api.warnings(status.leader !== null))] };
+  const failingComponents = api.failingComponents();
+  return {
+    ...status,
+    ...(failingComponents.length > 0 && { failingComponents }),
+    warnings: [...status.warnings, ...(await api.warnings(status.leader !== null))],
+  };
 }
 
 /** Asks the leader to sign a certificate. This works on every node. */

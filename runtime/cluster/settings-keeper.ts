@@ -3,6 +3,7 @@
  * the node can also start without its peers. Settings that can change while the node runs take effect at
  * once.
  */
+
 import { hash } from 'node:crypto';
 import type { BackgroundFiles } from '../base/files/background-files.ts';
 import { readTextIfPresent } from '../base/files/durable.ts';
@@ -10,23 +11,16 @@ import type { Log } from '../base/logging/log.ts';
 import {
   type ConfigInForce,
   joinParts,
-  overlaySettings,
   parseSettings,
-  type Settings,
   type SettingsPart,
   validateSettings,
 } from '../config/cluster-settings.ts';
-import { type EditionSettings, editionSettings, parseEdition } from '../config/editions.ts';
+import { parseEdition } from '../config/editions.ts';
+import { type LiveConfig, liveConfig } from '../config/live-config.ts';
 import { settingsFile } from '../config/member-file.ts';
-import type { Config } from '../config/schema.ts';
-
-/** The sections with settings that can change while the node runs. */
-export type LiveSettings = Pick<Config, 'roles' | 'cluster' | 'updates' | 'scheduler' | 'registries'> &
-  EditionSettings;
 
 export interface SettingsKeeper {
-  /** The settings that can change while the node runs. */
-  readonly now: LiveSettings;
+  readonly now: LiveConfig;
   /**
    * Takes the settings as text. The leader reads them from its own state, and other nodes get them from the
    * leader.
@@ -42,28 +36,24 @@ export interface SettingsKeeper {
 
 /** @param onChange called after each change, and at once if the saved edition changes any default */
 export function openSettingsKeeper(
-  { dataDirectory, base, roles, cluster, updates, scheduler, registries }: ConfigInForce,
+  config: ConfigInForce,
   files: BackgroundFiles,
   log: Log,
-  onChange: (now: LiveSettings, settings: Settings) => void,
+  onChange: (now: LiveConfig) => void,
 ): SettingsKeeper {
+  const { dataDirectory } = config;
   const read = (part: SettingsPart): string => readTextIfPresent(settingsFile(dataDirectory, part)) ?? '{}';
   const known = { settings: read('settings'), registries: read('registries') };
   let edition = parseEdition(readTextIfPresent(settingsFile(dataDirectory, 'edition')));
-  let now: LiveSettings = {
-    roles,
-    cluster,
-    updates,
-    scheduler,
-    registries,
-    ...editionSettings(cluster, edition),
-  };
+  let now = liveConfig(config);
   let saved = Promise.resolve();
   const apply = (): void => {
-    const settings = joinParts((each) => known[each]);
-    const config = overlaySettings(base, settings);
-    now = { ...config, ...editionSettings(config.cluster, edition) };
-    onChange(now, settings);
+    now = liveConfig(
+      config,
+      joinParts((each) => known[each]),
+      edition,
+    );
+    onChange(now);
   };
   const save = (name: string, text: string): void => {
     saved = files.write(settingsFile(dataDirectory, name), text).catch((error: unknown) => {

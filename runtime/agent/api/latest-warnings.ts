@@ -3,7 +3,7 @@
  * is late or fails, the status shows the warnings that were read last. Otherwise a slow machine would seem to
  * have no problems.
  */
-import { within } from './within.ts';
+import { within } from '../../base/within.ts';
 
 export class LatestWarnings {
   readonly #read: () => Promise<readonly string[]>;

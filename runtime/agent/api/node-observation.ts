@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import { readBootId } from '../../base/boot-id.ts';
+import type { ObservedMember } from '../../components/runner/members.ts';
 import { sysctlWarnings } from '../../config/machine/sysctls.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
 import type {
@@ -17,14 +18,6 @@ import { type MachineState, readMachineState } from '../../kubernetes/node/press
 import { diskShortage, memoryShortage, processShortage } from '../../kubernetes/node/pressure/shortage.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 import { measureCapacity, planAllocatable } from './node-resources.ts';
-
-export interface ObservedMember {
-  readonly id: string;
-  readonly name: string;
-  /** The addresses without ports. The primary address comes first. */
-  readonly addresses: readonly string[];
-  readonly failureDomain: string | null;
-}
 
 /** A node is under pressure if less than this fraction of the kernel's processes is free. */
 const minFreeProcessShare = 0.1;

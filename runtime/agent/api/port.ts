@@ -2,33 +2,31 @@
  * The port of a member's Kubernetes API. The API service on this port starts when the node knows the
  * cluster's keys.
  */
+
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
-import type { RolloutAnswer } from '../../admin/protocol.ts';
-import { AdminRefusal } from '../../admin/server.ts';
+import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
 import type { Log } from '../../base/logging/log.ts';
-import { messageOf } from '../../base/message-of.ts';
+import { within } from '../../base/within.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
 import { certificateThread } from '../../cluster/certificates/thread.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
+import { components } from '../../components/list.ts';
+import { type FollowedMembers, followMembers } from '../../components/runner/members.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import { editionSettings } from '../../config/editions.ts';
-import { sourcesSetIn } from '../../config/manifests-schema.ts';
+import { type LiveConfig, liveConfig } from '../../config/live-config.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { HttpAnswer, HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import type { Listener, ServerCertificate } from '../../kubernetes/apiserver/http/listener.ts';
 import type { ContainerCheck } from '../../machine/updates/health.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import type { Credentials } from '../../peers/trust.ts';
-import type { ApiSettings } from '../core/core-protocol.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
-import type { Containers } from './containers.ts';
 import { LatestWarnings } from './latest-warnings.ts';
-import { type FollowedMembers, followMembers } from './members.ts';
+import type { NodeComponents } from './node-components.ts';
 import type { ApiCluster, ApiService } from './service.ts';
-import { within } from './within.ts';
 
 const tryAgainMilliseconds = 5_000;
 /** Closed connections are logged at most once in this interval. */
@@ -42,11 +40,6 @@ const sendAwayMilliseconds = 5_000;
  * Wait at most this long until the API service has closed. Closing may hang if the cluster does not answer.
  */
 const closingMilliseconds = 2_000;
-/**
- * Wait at most this long until the pods have ended. This is longer than their grace period at a shutdown, and
- * shorter than systemd's timeout for stopping the agent.
- */
-const podsMilliseconds = 25_000;
 /** `trivet status` waits at most this long for the warnings of the API. */
 const warningsMilliseconds = 500;
 /** A request waits at most this long until the service has started. */
@@ -56,14 +49,13 @@ const startLimitMilliseconds = 10_000;
 const loadMilliseconds = performance.now();
 
 export class ApiPort {
-  readonly #config: ConfigInForce;
+  #config: LiveConfig;
   readonly #store: Store;
   readonly #log: Log;
   #credentials: Credentials | null = null;
   /** Resolves with the first keys. The service cannot start without them. */
   readonly #keys = Promise.withResolvers<ApiKeys>();
   #latestKeys: ApiKeys | null = null;
-  #settings: ApiSettings;
   /** Resolves with the first ranges of addresses. The service cannot start without them. */
   readonly #ranges = Promise.withResolvers<ClusterRanges>();
   #latestRanges: ClusterRanges | null = null;
@@ -71,7 +63,7 @@ export class ApiPort {
   #service: Promise<ApiService> | null = null;
   #running: ApiService | null = null;
   #members: FollowedMembers | null = null;
-  #containers: Containers | null = null;
+  #components: NodeComponents | null = null;
   #checking: Promise<string> | null = null;
   readonly #cluster: ApiCluster;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
@@ -87,15 +79,7 @@ export class ApiPort {
 
   constructor(config: ConfigInForce, store: Store, log: Log, cluster: ApiCluster) {
     this.#cluster = cluster;
-    this.#config = config;
-    this.#settings = {
-      evictAfterSeconds: config.cluster.evictAfterSeconds,
-      ...editionSettings(config.cluster, 0),
-      updates: config.updates,
-      scheduler: config.scheduler,
-      registries: config.registries,
-      manifestSources: sourcesSetIn(config.settings ?? {}),
-    };
+    this.#config = liveConfig(config);
     this.#store = store;
     this.#log = log;
     this.#certificate = new ApiCertificate({
@@ -146,8 +130,9 @@ export class ApiPort {
     this.#beginWhenReady();
   }
 
-  takeSettings(settings: ApiSettings): void {
-    this.#settings = settings;
+  takeConfig(config: LiveConfig): void {
+    this.#config = config;
+    this.#components?.runner.update();
   }
 
   /**
@@ -162,28 +147,35 @@ export class ApiPort {
     });
   }
 
-  /** Answers an operator's request about the updates of the cluster. Rejects with `AdminRefusal`. */
-  async serveRollout(params: Readonly<Record<string, unknown>>): Promise<RolloutAnswer> {
-    const { rolloutParams } = await import('../../components/rollout/requests.ts');
-    const checked = rolloutParams.safeParse(params);
-    if (!checked.success) throw new AdminRefusal('invalid', 'action: this version does not know the request');
-    if (this.#running === null)
-      throw new AdminRefusal(
-        'unavailable',
-        'The state of the updates is in the Kubernetes API, and this machine does not serve the API at the moment: try again, or ask another machine.',
-      );
-    return await this.#running.serveRollout(checked.data).catch((error: unknown) => {
-      throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
-    });
+  /** Answers the administration methods of the API and the components. Returns null for other methods. */
+  answer(call: AdminCall): Promise<unknown> | null {
+    const owner = components.find(({ methods }) => methods?.some((method) => method === call.method));
+    if (owner !== undefined) return this.#started().components.runner.answer(owner.name, call);
+    return dispatch(
+      {
+        'support.report': ({ part }) => this.#started().service.supportReport(part),
+        'containers.check': () => this.#checkContainers(),
+      },
+      call,
+    );
+  }
+
+  /** Throws `AdminRefusal` until the API has started. */
+  #started(): { readonly service: ApiService; readonly components: NodeComponents } {
+    if (this.#running && this.#components) return { service: this.#running, components: this.#components };
+    throw new AdminRefusal(
+      'unavailable',
+      'This machine does not serve the Kubernetes API at the moment: try again, or ask another machine.',
+    );
   }
 
   /** Starts and removes a container. Concurrent calls share one check. */
-  async checkContainers(): Promise<ContainerCheck> {
+  async #checkContainers(): Promise<ContainerCheck> {
     if (this.#config.node.containers === 'off' || !this.#config.api.enabled) return { kind: 'off' };
-    const { checkContainers } = await import('./container-check.ts');
+    const { checkContainers } = await import('../../components/containers/container-check.ts');
     this.#checking ??= checkContainers(this.#config, {
-      node: this.#containers?.node ?? null,
-      problem: this.#containers?.problem() ?? 'the node agent has not started',
+      node: this.#components?.node() ?? null,
+      problem: this.#components?.problem() ?? 'the node agent has not started',
       hasQuorum: this.#cluster.serving.obstacle === null,
     }).finally(() => {
       this.#checking = null;
@@ -192,16 +184,14 @@ export class ApiPort {
     return problem === '' ? { kind: 'started' } : { kind: 'failed', problem };
   }
 
-  /** Returns the warnings for `trivet status`. Without a leader, only the node agent can answer. */
+  /** Returns the warnings for `trivet status`. Without a leader, there are only those about this node. */
   async warnings(hasLeader: boolean): Promise<readonly string[]> {
     const ofApi = hasLeader ? await this.#warnings.get() : [];
-    return [...ofApi, ...(this.#containers?.node?.warnings() ?? [])];
+    return [...ofApi, ...(this.#components?.runner.warnings() ?? [])];
   }
 
-  /** Returns a part of the support bundle. Rejects with `AdminRefusal`. */
-  async supportReport(part: unknown): Promise<string> {
-    if (this.#running !== null) return await this.#running.supportReport(part);
-    throw new AdminRefusal('unavailable', 'This machine does not serve the Kubernetes API at the moment.');
+  failingComponents(): readonly string[] {
+    return this.#components?.runner.failing() ?? [];
   }
 
   close(): Promise<void> {
@@ -218,7 +208,7 @@ export class ApiPort {
     const listener = await this.#opening;
     await listener?.close();
     await Promise.all([
-      within(podsMilliseconds, Promise.resolve(this.#containers?.node?.stop())),
+      this.#components?.runner.close(),
       within(closingMilliseconds, Promise.resolve(this.#running?.close())),
     ]);
     this.#members?.close();
@@ -279,31 +269,28 @@ export class ApiPort {
   }
 
   async #begin(): Promise<ApiService> {
-    const [{ openApiService }, { openContainers }] = await Promise.all([
+    const [{ openApiService }, { startComponents }] = await Promise.all([
       import('./service.ts'),
-      import('./containers.ts'),
+      import('./node-components.ts'),
     ]);
     const firstRanges = await this.#ranges.promise;
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
     if (this.#isClosed) throw new Error('the agent is stopping');
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
-    const context = {
-      settings: () => this.#settings,
-      ranges,
+    this.#components = startComponents({
+      config: () => this.#config,
+      store: this.#store,
+      serving: this.#cluster.serving,
       members: this.#members,
-      config: this.#config,
-      log: this.#log,
       credentials: () => this.#credentials as Credentials,
-    };
-    // Containers do not wait for the keys, because only voters know them without a leader.
-    this.#containers = openContainers({ ...context, serving: this.#cluster.serving });
+      ranges,
+      log: this.#log,
+    });
     const first = await this.#keys.promise;
     if (this.#isClosed) throw new Error('the agent is stopping');
     this.#running = openApiService({
-      ...context,
       keys: () => this.#latestKeys ?? first,
-      containers: this.#containers,
-      store: this.#store,
+      components: this.#components,
       cluster: this.#cluster,
       loadMilliseconds,
     });

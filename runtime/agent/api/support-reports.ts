@@ -2,6 +2,7 @@
 import { AdminRefusal } from '../../admin/server.ts';
 import { readDiskSpace } from '../../base/files/disk-space.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { within } from '../../base/within.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
 import type { Event, Node, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
@@ -10,7 +11,6 @@ import { type ResourceName, resources } from '../../kubernetes/client/object-ref
 import { readKernelFile } from '../../kubernetes/node/pressure/kernel-files.ts';
 import type { UseReports } from '../../kubernetes/node/pressure/resource-use.ts';
 import { mebibytes } from '../../kubernetes/node/pressure/shortage.ts';
-import { within } from './within.ts';
 
 export interface SupportSources {
   readonly client: Pick<ApiClient, 'list'>;

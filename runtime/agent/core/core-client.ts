@@ -2,17 +2,19 @@
  * Connects the main thread with the core thread: starts the core thread, sends requests to it and receives
  * its events.
  */
+
 import { MessageChannel, type Worker } from 'node:worker_threads';
 import { AdminRefusal } from '../../admin/server.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import { realDependencies } from '../../datastore/clock.ts';
 import { RemoteCore } from '../../datastore/core-port.ts';
 import { EmbeddedStore } from '../../datastore/embedded-store.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { Credentials } from '../../peers/trust.ts';
-import type { ApiSettings, FromCore, ToCore } from './core-protocol.ts';
+import type { FromCore, ToCore } from './core-protocol.ts';
 import { startWorker } from './start-worker.ts';
 
 export interface CoreEvents {
@@ -22,7 +24,7 @@ export interface CoreEvents {
   /** Called when the node has become a member, or when its certificate was replaced. */
   readonly onCredentials: (credentials: Credentials) => void;
   readonly onApiKeys: (keys: ApiKeys) => void;
-  readonly onSettings: (settings: ApiSettings) => void;
+  readonly onSettings: (config: LiveConfig) => void;
   readonly onRanges: (ranges: ClusterRanges) => void;
   readonly onStatusText: (text: string) => void;
   readonly onLog: (line: string) => void;
@@ -129,7 +131,7 @@ export class CoreClient {
         this.#events.onApiKeys(message.keys);
         break;
       case 'settings':
-        this.#events.onSettings(message.settings);
+        this.#events.onSettings(message.config);
         break;
       case 'ranges':
         this.#events.onRanges(message.ranges);

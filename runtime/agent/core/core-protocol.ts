@@ -1,20 +1,9 @@
 /** The messages between the main thread and the core thread. */
+
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
-import type { EditionSettings } from '../../config/editions.ts';
-import type { ManifestSource } from '../../config/manifests-schema.ts';
-import type { Config } from '../../config/schema.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import type { Credentials } from '../../peers/trust.ts';
-
-/** The cluster's settings for the Kubernetes API, which can change while the node runs. */
-export type ApiSettings = Pick<Config['cluster'], 'evictAfterSeconds'> &
-  EditionSettings &
-  Pick<Config, 'updates' | 'scheduler' | 'registries'> & {
-    /**
-     * Null if the cluster's settings have no sources of manifests. The machines' own sources are then used.
-     */
-    readonly manifestSources: readonly ManifestSource[] | null;
-  };
 
 export type ToCore =
   | {
@@ -51,7 +40,7 @@ export type FromCore =
   /** The keys of the Kubernetes API are known now, or were replaced. */
   | { readonly type: 'apiKeys'; readonly keys: ApiKeys }
   /** Settings of the cluster have changed. */
-  | { readonly type: 'settings'; readonly settings: ApiSettings }
+  | { readonly type: 'settings'; readonly config: LiveConfig }
   /** The cluster's ranges of addresses are known, or have changed. */
   | { readonly type: 'ranges'; readonly ranges: ClusterRanges }
   /** One line for `systemctl status`. */

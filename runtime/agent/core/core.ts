@@ -27,7 +27,6 @@ import { isOfMember } from '../../cluster/vouchers/admission.ts';
 import type { VoucherGuard } from '../../cluster/vouchers/guard.ts';
 import type { Charter } from '../../cluster/vouchers/proof.ts';
 import type { ConfigInForce } from '../../config/cluster-settings.ts';
-import { sourcesSetIn } from '../../config/manifests-schema.ts';
 import { DamagedError } from '../../datastore/recovery.ts';
 import { type Store, StoreError } from '../../datastore/store.ts';
 import type { StoreCore } from '../../datastore/store-core.ts';
@@ -390,19 +389,7 @@ export class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: ({ cluster, localCopy, blockedForPods, updates, scheduler, registries }, settings) =>
-        this.#send({
-          type: 'settings',
-          settings: {
-            evictAfterSeconds: cluster.evictAfterSeconds,
-            localCopy,
-            blockedForPods,
-            updates,
-            scheduler,
-            registries,
-            manifestSources: sourcesSetIn(settings),
-          },
-        }),
+      onSettings: (config) => this.#send({ type: 'settings', config }),
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);

@@ -8,8 +8,8 @@ import type { Identity } from '../../cluster/identity.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { Membership } from '../../cluster/members/membership.ts';
 import type { ClusterRanges } from '../../cluster/network/ranges-record.ts';
-import type { LiveSettings } from '../../cluster/settings-keeper.ts';
-import type { ConfigInForce, Settings } from '../../config/cluster-settings.ts';
+import type { ConfigInForce } from '../../config/cluster-settings.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
 import type { Store } from '../../datastore/store.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
 import type { Credentials } from '../../peers/trust.ts';
@@ -40,7 +40,7 @@ export interface MemberNodeOptions {
   /** Called when the keys of the Kubernetes API are known, or were replaced. */
   readonly onApiKeys: (keys: ApiKeys) => void;
   /** Called when settings of the cluster have changed. */
-  readonly onSettings: (now: LiveSettings, settings: Settings) => void;
+  readonly onSettings: (now: LiveConfig) => void;
   /** Called when the cluster's ranges of addresses are known, or have changed. */
   readonly onRanges: (ranges: ClusterRanges) => void;
   /** The external datastore for users' data; null if the embedded datastore is used. */

@@ -140,6 +140,8 @@ const allOnline: Members = { isOnline: () => true, listen: () => {} };
 
 export function startNode(options: NodeOptions): RunningNode {
   const { paths, clock, log } = options;
+  mkdirSync(path.dirname(paths.request), { recursive: true });
+  writeFileSync(paths.request, '');
   const beganMilliseconds = clock.now();
   const ending = new AbortController();
   const { signal } = ending;
@@ -164,8 +166,6 @@ export function startNode(options: NodeOptions): RunningNode {
     devices: null,
     connected: null,
   };
-  mkdirSync(path.dirname(paths.request), { recursive: true });
-  writeFileSync(paths.request, '');
   let pods: RunningPods | null = null;
   const onHealth = (problem: string): void => {
     state.problem = problem;

@@ -22,7 +22,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
   if (client === null) return null;
   try {
     const info = await client.request('node.info', {}, patience);
-    const { self, leader, nodes } = await client.request('status', {}, patience);
+    const { self, leader, nodes, failingComponents } = await client.request('status', {}, patience);
     const voters = nodes.filter((node) => node.role === 'voter');
     return {
       uptimeSeconds: info.uptimeSeconds,
@@ -30,6 +30,7 @@ export async function askAgent(socket: string): Promise<HealthLook['agent']> {
       seesLeader: leader !== null,
       votersOnline: voters.filter((node) => node.online).length,
       voters: voters.length,
+      ...(failingComponents && { failingComponents }),
     };
   } catch {
     return null;

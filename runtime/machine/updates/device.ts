@@ -102,6 +102,18 @@ export function readImageFacts(paths: DevicePaths = devicePaths): ImageFacts | n
   }
 }
 
+/**
+ * Returns null if this machine does not run a Trivet image, or if the image is damaged. `status` reports the
+ * damage.
+ */
+export function readImageFactsIfValid(): ImageFacts | null {
+  try {
+    return readImageFacts();
+  } catch {
+    return null;
+  }
+}
+
 /** @throws `UpdateError` if the image's facts are missing or damaged, or the running slot is unknown. */
 export function readDevice(paths: DevicePaths = devicePaths, actions = realActions(paths)): Device {
   const image = readImageFacts(paths);

@@ -18,6 +18,7 @@ export interface HealthLook {
     /** How many of the cluster's voters this node can reach, itself included. */
     readonly votersOnline: number;
     readonly voters: number;
+    readonly failingComponents?: readonly string[];
   } | null;
   /** The number of network devices with a driver (`countNetworkDevices`). */
   readonly networkDevices: number;
@@ -55,6 +56,8 @@ export function decideHealth(look: HealthLook, before: HealthBefore | null): Hea
   if (agent.uptimeSeconds < stableSeconds) {
     return unhealthy(`the agent has not run for ${stableSeconds} s without a restart`);
   }
+  const [failing] = agent.failingComponents ?? [];
+  if (failing !== undefined) return unhealthy(`the agent’s component "${failing}" fails`);
   if (before !== null && before.networkDevices > 0 && networkDevices === 0) {
     return unhealthy('this version finds no network device, but the previous one did');
   }

@@ -21,9 +21,24 @@ const maxConnections = 200;
 /** Limits for the UDP questions whose answers have not been sent yet. Further questions are dropped. */
 const maxPending = { ofClient: 500, total: 4_000 };
 
+/**
+ * The sockets from systemd, by descriptor. They stay open, because a restarted server could not get them
+ * again.
+ */
+const inherited = new Map<number, { readonly answer: AnswerQuestion; readonly port: number }>();
+
 /** @returns the port of the socket */
-export function serveDns(socket: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {
-  return socket.protocol === 'udp' ? serveUdp(socket, answer, signal) : serveTcp(socket, answer, signal);
+export async function serveDns(
+  socket: DnsSocket,
+  answer: AnswerQuestion,
+  signal: AbortSignal,
+): Promise<number> {
+  const serve = socket.protocol === 'udp' ? serveUdp : serveTcp;
+  if (!('fd' in socket)) return await serve(socket, answer, signal);
+  const latest: AnswerQuestion = (...words) => (inherited.get(socket.fd)?.answer ?? answer)(...words);
+  const port = inherited.get(socket.fd)?.port ?? (await serve(socket, latest, new AbortController().signal));
+  inherited.set(socket.fd, { answer, port });
+  return port;
 }
 
 async function serveUdp(place: DnsSocket, answer: AnswerQuestion, signal: AbortSignal): Promise<number> {

@@ -18,7 +18,8 @@ t.test(
       nodeName: () => 'n1',
       problem: () => problem,
       logs: ['agent', 'system'],
-      sharedUpdate: (name: string) => textAnswer(200, `update ${name}`),
+      folder: (first: string) =>
+        first !== 'updates' ? null : (name: string) => textAnswer(200, `update ${name}`),
       readLog: async (name: string, lines = 1_000) => {
         if (Number.isNaN(lines)) throw new Error('lines: must be a number');
         return `${name} ${lines}`;

@@ -9,6 +9,8 @@ import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { textAnswer } from '../../apiserver/http/plain-answers.ts';
 import { masterUser } from '../../client/open-context.ts';
 
+export type PageFolder = (name: string, query: URLSearchParams) => HttpAnswer;
+
 export interface AgentPagesOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
   readonly nodeName: () => string | null;
@@ -16,8 +18,8 @@ export interface AgentPagesOptions {
   readonly problem: () => string;
   /** The names of the machine's logs. */
   readonly logs: readonly string[];
-  /** Serves an update file to another machine that copies it from this one. */
-  readonly sharedUpdate: (name: string, query: URLSearchParams) => HttpAnswer;
+  /** Returns the pages that a component serves below this name; null if there are none. */
+  readonly folder: (name: string) => PageFolder | null;
   /** Rejects with the reason if the log cannot be read, or if the number of lines is invalid. */
   readonly readLog: (name: string, lines: number | undefined) => Promise<string>;
 }
@@ -41,8 +43,9 @@ export async function answerAgentPage(
   request: HttpRequest,
 ): Promise<HttpAnswer> {
   const name = path.replace(/\/+$/, '');
-  if (name.startsWith('/updates/') && request.method === 'GET')
-    return options.sharedUpdate(name.slice('/updates/'.length), request.query);
+  const [, first = '', below] = /^\/([^/]+)\/(.+)$/s.exec(name) ?? [];
+  const folder = request.method === 'GET' ? options.folder(first) : null;
+  if (folder !== null && below !== undefined) return folder(below, request.query);
   const log = options.logs.find((one) => name === `/logs/${one}`);
   const page = log === undefined ? pages[name] : () => answerLog(options, log, request);
   if (page === undefined) {

@@ -6,12 +6,11 @@ import { isIP } from 'node:net';
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
 import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
 import { correctionOf } from '../../cluster/agreed-time.ts';
-import type { RolloutCluster } from '../../components/rollout/run-rollout.ts';
 import type { KubernetesService } from '../../kubernetes/controllers/bootstrap/kubernetes-service.ts';
 import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
 import { parseEndpoint } from '../../peers/address-book.ts';
 import { nodeAddresses } from '../../peers/node-addresses.ts';
-import type { ObservedMember } from './node-observation.ts';
+import type { RolloutCluster } from '../rollout/run-rollout.ts';
 
 /**
  * Poll often, because Services keep routing to the pods of a lost machine until this node has noticed the
@@ -31,6 +30,14 @@ export interface ClusterView {
   readonly self?: Pick<ClusterStatus['self'], 'id' | 'state'>;
   readonly time?: number | null;
   readonly features?: readonly string[];
+}
+
+export interface ObservedMember {
+  readonly id: string;
+  readonly name: string;
+  /** The addresses without ports. The primary address comes first. */
+  readonly addresses: readonly string[];
+  readonly failureDomain: string | null;
 }
 
 export interface FollowedMembers {

@@ -3,20 +3,20 @@
  * API, and its memory is freed. Only one thread runs at a time.
  */
 
+import type { Worker } from 'node:worker_threads';
 import { messageOf } from '../../base/message-of.ts';
 import { JobThread } from '../../base/threads/job-thread.ts';
-import type * as fetching from '../../components/manifests/fetch/fetch-source.ts';
-import type { FetchOutcome, FetchRequest, FetchSource } from '../../components/manifests/fetch/fetched.ts';
-import { startWorker } from '../core/start-worker.ts';
+import type * as fetching from './fetch/fetch-source.ts';
+import type { FetchOutcome, FetchRequest, FetchSource } from './fetch/fetched.ts';
 
 /** A fetch that takes longer than this is aborted, because the other sources wait for it. */
 const limitMilliseconds = 600_000;
 const tooSlow = 'Fetching has taken more than ten minutes: check the network, or make the source smaller.';
 
-export function fetchOnThread(): FetchSource {
+export function fetchOnThread(start: () => Worker): FetchSource {
   let last: Promise<unknown> = Promise.resolve();
   return (request, signal) => {
-    const outcome = last.then(() => fetchOnce(request, signal));
+    const outcome = last.then(() => fetchOnce(start, request, signal));
     last = outcome;
     // If the caller stops this source, resolve at once instead of waiting for the fetches that are queued.
     return new Promise((resolve) => {
@@ -28,11 +28,15 @@ export function fetchOnThread(): FetchSource {
 }
 
 /** Never rejects. */
-async function fetchOnce(request: FetchRequest, signal: AbortSignal): Promise<FetchOutcome> {
+async function fetchOnce(
+  start: () => Worker,
+  request: FetchRequest,
+  signal: AbortSignal,
+): Promise<FetchOutcome> {
   if (signal.aborted) return { kind: 'unchanged' };
   const thread = new JobThread<typeof fetching>({
     title: 'the thread that fetches manifests',
-    start: () => startWorker({ role: 'manifests' }),
+    start,
     restMilliseconds: null,
   });
   const end = (): void => void thread.close();

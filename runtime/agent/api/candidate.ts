@@ -1,0 +1,23 @@
+/** This process as a candidate for the leases of controllers and components. */
+import { randomUUID } from 'node:crypto';
+import { leaderLeases } from '../../cluster/members/features.ts';
+import type { NodeServices } from '../../components/component.ts';
+import { type ExclusiveLease, openExclusiveLease } from '../../datastore/exclusive-lease.ts';
+import { candidateIdentity, isLostHolder } from './candidate-identity.ts';
+
+export interface Candidate {
+  readonly identity: string;
+  readonly claimOf: (name: string) => ExclusiveLease;
+  /** False while members of an earlier version need Lease objects instead. */
+  readonly usesClaims: () => boolean;
+}
+
+export function openCandidate({ store, members, credentials }: NodeServices): Candidate {
+  const identity = candidateIdentity(credentials().nodeId, randomUUID());
+  const isLost = (holder: string): boolean => isLostHolder(holder, identity, members.known());
+  return {
+    identity,
+    claimOf: (name) => openExclusiveLease({ store, name, identity, isLost }),
+    usesClaims: () => members.hasFeature(leaderLeases),
+  };
+}

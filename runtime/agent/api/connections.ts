@@ -1,0 +1,44 @@
+/** Serves the requests that reach into a node: logs, exec, port-forward and proxies. */
+
+import { type AgentPagesOptions, answerAgentPage } from '../../kubernetes/node/connections/agent-pages.ts';
+import {
+  type PodConnectionsOptions,
+  podConnections,
+} from '../../kubernetes/node/connections/pod-connections.ts';
+import { proxies } from '../../kubernetes/node/connections/proxies.ts';
+import { logUnits } from '../../machine/journal/read-journal.ts';
+import { answerLogs } from '../administration/device-log.ts';
+import { openForwarding, portOfNode } from './forwarding.ts';
+import type { NodeComponents } from './node-components.ts';
+import { identityHeadersOf } from './providers.ts';
+import type { ApiStorage } from './storage.ts';
+
+export function openConnections(components: NodeComponents, kinds: ApiStorage['kinds']) {
+  const { server, config, members, credentials, nodeName } = components.services;
+  const forwarding = openForwarding({ credentials, hostOf: members.hostOf, portOf: portOfNode(kinds) });
+  const ofPods: PodConnectionsOptions = {
+    nodeName,
+    local: () => components.node()?.localPods() ?? null,
+    forward: forwarding.forward,
+  };
+  const pages: AgentPagesOptions = {
+    server,
+    nodeName,
+    problem: components.problem,
+    logs: Object.keys(logUnits),
+    folder: (name) => components.runner.pageFolder(name),
+    readLog: async (unit, lines) => (await answerLogs(config(), { unit, lines })).text,
+  };
+  const handlers = {
+    ...podConnections(ofPods),
+    ...proxies({
+      ...ofPods,
+      addresses: () => members.member(credentials().nodeId)?.addresses ?? [],
+      isOnline: members.isOnline,
+      identityHeaders: identityHeadersOf(config().api),
+      askAgent: (path, request) => answerAgentPage(pages, path, request),
+      random: Math.random,
+    }),
+  };
+  return { handlers, close: forwarding.close };
+}

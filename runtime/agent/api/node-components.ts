@@ -1,0 +1,107 @@
+/**
+ * Connects the components with the rest of the agent. They start before the API, because a node without a
+ * quorum may never get the API's keys, and must still run its pods.
+ */
+import { once } from 'node:events';
+import { realClock } from '../../base/clock.ts';
+import type { NodeServices, Server } from '../../components/component.ts';
+import { components } from '../../components/list.ts';
+import { ComponentRunner, type Elect } from '../../components/runner/component-runner.ts';
+import { trackWrites } from '../../kubernetes/client/machinery/last-writes.ts';
+import { standForLeader, type Term } from '../../kubernetes/client/machinery/leader.ts';
+import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
+import type { Member } from '../../kubernetes/controllers/nodes/watch-nodes.ts';
+import type { RunningNode } from '../../kubernetes/node/start-node.ts';
+import { startWorker } from '../core/start-worker.ts';
+import { type Candidate, openCandidate } from './candidate.ts';
+import { observeMachine } from './node-observation.ts';
+
+type Options = Pick<
+  NodeServices,
+  'config' | 'store' | 'serving' | 'members' | 'credentials' | 'ranges' | 'log'
+>;
+type ConnectedApi = Pick<NodeServices, 'server' | 'reportNode' | 'tokenKeyIds'>;
+
+export interface NodeComponents {
+  readonly runner: ComponentRunner;
+  readonly services: NodeServices;
+  readonly candidate: Candidate;
+  /** Null while this machine runs no node agent. */
+  readonly node: () => RunningNode | null;
+  /** Why no containers run now; '' if they do. */
+  readonly problem: () => string;
+  /** The members as the leader and this node's probes see them. Null while no leader answers. */
+  readonly probedMembers: () => readonly Member[] | null;
+  /** Gives the components their API. */
+  readonly connect: (api: ConnectedApi) => void;
+}
+
+export function startComponents(options: Options): NodeComponents {
+  const { config, members, credentials } = options;
+  const connection = Promise.withResolvers<Server>();
+  let api: ConnectedApi | null = null;
+  const node = (): RunningNode | null => runner.get('containers')?.node ?? null;
+  const problem = (): string =>
+    runner.get('containers')?.problem() ??
+    runner.failureOf('containers') ??
+    'the container engine is starting';
+  const services: NodeServices = {
+    ...options,
+    server: { handleAs: async (...words) => (await connection.promise).handleAs(...words) },
+    nodeName: () => members.member(credentials().nodeId)?.name ?? null,
+    observeNode: () => {
+      const own = members.member(credentials().nodeId);
+      const engine = { engineVersion: node()?.engineVersion() ?? '', devices: node()?.devices() ?? {} };
+      const running = { ...engine, port: config().api.port, problem: problem() };
+      return own && observeMachine(own, config().dataDirectory, running, config().node);
+    },
+    reportNode: () => api?.reportNode(),
+    tokenKeyIds: () => api?.tokenKeyIds() ?? [],
+    startThread: (role) => startWorker({ role }),
+    clock: { ...realClock, wallNow: members.nowMilliseconds },
+  };
+  const candidate = openCandidate(services);
+  const runner = new ComponentRunner(components, services, electWith(services, candidate));
+  runner.update();
+  const probed = (member: Member): Member =>
+    member.isOnline ? member : { ...member, isRestarting: node()?.isRunning(member.name) ?? false };
+  return {
+    runner,
+    services,
+    candidate,
+    node,
+    problem,
+    probedMembers: () => members.known()?.map(probed) ?? null,
+    connect: (running) => {
+      api = running;
+      connection.resolve(running.server);
+    },
+  };
+}
+
+/** Each term gets informers of its own, so that a disabled component keeps no objects in memory. */
+function electWith(
+  { server, clock, log }: NodeServices,
+  { identity, claimOf, usesClaims }: Candidate,
+): Elect {
+  const common = { clock, log, random: Math.random };
+  return (name, lead, signal) => {
+    const claim = claimOf(name);
+    const leadTerm = async (term: Term): Promise<void> => {
+      const tracked = trackWrites(server, term);
+      const ended = once(term.signal, 'abort');
+      lead(openContext({ ...common, server: tracked, signal: term.signal }), tracked);
+      await ended;
+      await tracked.ended();
+    };
+    return standForLeader({
+      ...common,
+      identity,
+      signal,
+      client: clientAs({ server }, masterUser),
+      lease: { namespace: 'kube-system', name: `trivet-${name}` },
+      claim: () => (usesClaims() ? claim : null),
+      lead: leadTerm,
+    });
+  };
+}

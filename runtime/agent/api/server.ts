@@ -1,0 +1,101 @@
+/** Assembles the API server of this node: storage, access, aggregation and connections. */
+
+import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
+import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
+import { apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import { measureAccess } from '../../kubernetes/apiserver/metrics/access-metrics.ts';
+import { measureHealth } from '../../kubernetes/apiserver/metrics/health-metrics.ts';
+import { measureQueues } from '../../kubernetes/apiserver/metrics/queue-metrics.ts';
+import { writeMetrics } from '../../kubernetes/apiserver/metrics/write-metrics.ts';
+import { subresources } from '../../kubernetes/apiserver/subresources/all.ts';
+import { reportUnreachable } from '../../kubernetes/controllers/api-services/report-unreachable.ts';
+import { openApiAccess } from './access.ts';
+import { openApiAggregation } from './aggregation.ts';
+import { openApiMiddleware } from './around.ts';
+import { componentStatuses } from './component-statuses.ts';
+import { openConnections } from './connections.ts';
+import { healthChecks } from './health-checks.ts';
+import { kubernetesVersion } from './kubernetes-version.ts';
+import { openApiMetrics } from './metrics.ts';
+import type { NodeComponents } from './node-components.ts';
+import { openApiStorage } from './storage.ts';
+
+export type OpenServer = ReturnType<typeof openServer>;
+
+export function openServer(components: NodeComponents, keys: () => ApiKeys, serving: Serving) {
+  const { services, candidate } = components;
+  const { credentials, members, clock, log } = services;
+  const { nowMilliseconds } = members;
+  const config = services.config();
+  const storage = openApiStorage(services, keys);
+  const { registry, store, kinds, dependencies } = storage;
+  const operatorKeys = new Set(config.operators.map(({ key }) => key));
+  const access = openApiAccess({
+    registry,
+    store,
+    log,
+    kinds,
+    dependencies,
+    credentials,
+    keys,
+    operatorKeys,
+    evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,
+    config: config.api,
+    nodeName: members.nodeName,
+    nowMilliseconds,
+  });
+  const middleware = openApiMiddleware({ config, store, kinds, registry, log, nowMilliseconds });
+  const measured = measureAccess(access);
+  const queues = measureQueues();
+  const health = measureHealth();
+  const aggregation = openApiAggregation({
+    store,
+    kinds,
+    keys,
+    credentials,
+    onUnreachable: (name) => void reportFailure(name),
+  });
+  const connections = openConnections(components, kinds);
+  const { claimOf, usesClaims } = candidate;
+  const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
+  const server = apiServer({
+    registry,
+    store,
+    kinds,
+    access: measured.access,
+    dependencies,
+    random: Math.random,
+    metrics: openApiMetrics(store, kinds, [...middleware.metrics, ...measured.metrics, ...queues.metrics]),
+    slis: { write: writeMetrics(health.metrics, false), meter: health.meter },
+    health: healthChecks(store, serving),
+    connections: connections.handlers,
+    special: {
+      ...access.special,
+      ...subresources,
+      ...componentStatuses({ kinds, askStore: () => askStore(store), claims, usesClaims }),
+    },
+    serving,
+    aggregation,
+    documents: access.issuerDocuments,
+    version: kubernetesVersion(),
+    ownAddress: () => `127.0.0.1:${config.api.port}`,
+    around: middleware.around,
+    onFault: (error, { method, path }) => {
+      const fault = error instanceof Error ? error.stack : String(error);
+      log.error(
+        { method, path, fault },
+        'a request to the Kubernetes API failed because of an error in the server',
+      );
+    },
+  });
+  const check = aggregation.forControllers.checkApiService;
+  const reportFailure = reportUnreachable({ server, log, clock, check });
+  const close = async (): Promise<void> => {
+    connections.close();
+    aggregation.close();
+    await storage.close();
+    access.close();
+    await middleware.close();
+  };
+  return { server, storage, access, aggregation, claims, meterOf: queues.meterOf, close };
+}

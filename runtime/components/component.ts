@@ -1,0 +1,98 @@
+/** A component is a part of the agent that starts, stops and fails by itself. `list.ts` names all of them. */
+import type { Worker } from 'node:worker_threads';
+import type { AdminMethod } from '../admin/methods.ts';
+import type { AdminHandlers } from '../admin/server.ts';
+import type { Clock } from '../base/clock.ts';
+import type { Log } from '../base/logging/log.ts';
+import type { ClusterRanges } from '../cluster/network/ranges-record.ts';
+import type { LiveConfig } from '../config/live-config.ts';
+import type { Store } from '../datastore/store.ts';
+import type { ApiServer } from '../kubernetes/apiserver/http/api-server.ts';
+import type { ControllerContext } from '../kubernetes/client/controller-context.ts';
+import type { NodeObservation } from '../kubernetes/controllers/nodes/node-object.ts';
+import type { PageFolder } from '../kubernetes/node/connections/agent-pages.ts';
+import type { QuorumSource } from '../kubernetes/node/local-copy/quorum.ts';
+import type { Credentials } from '../peers/trust.ts';
+import type { FollowedMembers } from './runner/members.ts';
+
+export type Server = Pick<ApiServer, 'handleAs'>;
+
+export interface Component {
+  readonly name: string;
+  /** Asked after each change of the settings. Default: always enabled. */
+  readonly isEnabled?: (config: LiveConfig) => boolean;
+  /**
+   * The lease that decides which node runs `lead`. Default: a lease of the component's own, which members
+   * that lack the component never take. `workloads` is for components that released versions run under it.
+   */
+  readonly lease?: 'workloads';
+  /** The administration methods that it answers. They are refused while it does not run. */
+  readonly methods?: readonly AdminMethod[];
+  readonly load: () => Promise<ComponentModule>;
+}
+
+export interface ComponentModule {
+  /** Called on every node, also without a quorum. All work must end when `context.signal` aborts. */
+  readonly start: (context: ComponentContext) => RunningComponent | Promise<RunningComponent>;
+}
+
+export interface RunningComponent {
+  /**
+   * Called on one node of the cluster. Works until `context.signal` aborts, and writes only through `server`.
+   */
+  readonly lead?: (context: ControllerContext, server: Server) => void;
+  /** Called after each change of `context.config()`. */
+  readonly onConfig?: () => void;
+  /** Returns full sentences about this node for `trivet status`. */
+  readonly warnings?: () => readonly string[];
+  /** Reads more such sentences from the API. Not called without a quorum. */
+  readonly clusterWarnings?: () => Promise<readonly string[]>;
+  readonly methods?: AdminHandlers;
+  /** Pages below `nodes/NAME/proxy`, by the first part of their path. */
+  readonly pages?: Readonly<Record<string, PageFolder>>;
+  /** Called after the signal has aborted. Only `disabled` may remove what applications depend on. */
+  readonly stop?: (reason: StopReason) => void | Promise<void>;
+}
+
+export type StopReason = 'disabled' | 'restart' | 'shutdown';
+
+/** The components that others can use, by name. Each adds its own line with `declare module`. */
+// biome-ignore lint/suspicious/noEmptyInterface: only an interface can be augmented
+export interface UsableComponents {}
+
+export interface ComponentContext extends NodeServices {
+  readonly signal: AbortSignal;
+  /** Resolves when another component runs. If that one stops, the caller is restarted. */
+  readonly use: <Name extends keyof UsableComponents>(name: Name) => Promise<UsableComponents[Name]>;
+  /**
+   * Wraps a listener for an object that outlives this component. The result does nothing after `signal` has
+   * aborted, and its errors restart this component instead of the one that calls it.
+   */
+  readonly guard: <Words extends unknown[]>(listener: (...words: Words) => void) => (...words: Words) => void;
+}
+
+/** The parts of the agent that all components share. */
+export interface NodeServices {
+  readonly config: () => LiveConfig;
+  /** This node's API. Requests wait until it has started, which may need a quorum. */
+  readonly server: Server;
+  /** Only for leases. Everything else goes through the API. */
+  readonly store: Store;
+  readonly serving: QuorumSource;
+  readonly members: FollowedMembers;
+  readonly credentials: () => Credentials;
+  readonly ranges: () => ClusterRanges;
+  /** Null until the list of members has this machine. */
+  readonly nodeName: () => string | null;
+  /** Describes this machine as its Node does. Null until the list of members has it. */
+  readonly observeNode: () => NodeObservation | null;
+  /** Writes the status of this machine's Node now, instead of at its next interval. */
+  readonly reportNode: () => void;
+  /** The IDs of the keys whose service account tokens the API accepts. */
+  readonly tokenKeyIds: () => readonly string[];
+  /** Starts a thread with one of the roles of `agent/core/core-thread.ts`. */
+  readonly startThread: (role: string) => Worker;
+  /** `wallNow` is the time on most members' clocks. */
+  readonly clock: Clock;
+  readonly log: Log;
+}

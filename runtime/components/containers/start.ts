@@ -1,0 +1,115 @@
+/** Decides whether this machine runs containers, and starts the node agent if it does. */
+
+import { existsSync, statfsSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { readDestinations } from '../../config/blocked-destinations.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
+import type { Config } from '../../config/schema.ts';
+import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
+import { readMaxProcesses } from '../../kubernetes/node/container/process-limits.ts';
+import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
+import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/node/start-node.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import type { FollowedMembers } from '../runner/members.ts';
+
+const megabyte = 1_000_000;
+
+declare module '../component.ts' {
+  interface UsableComponents {
+    readonly containers: Containers;
+  }
+}
+
+export interface Containers extends RunningComponent {
+  /** Null if this machine runs no containers. */
+  readonly node: RunningNode | null;
+  /** Why no containers run now; '' if they do. */
+  readonly problem: () => string;
+}
+
+export async function start(context: ComponentContext): Promise<Containers> {
+  const { config, log } = context;
+  const why = whyNot(config());
+  if (why !== null) {
+    log.info(`this node runs no containers: ${why}`);
+    copyFilesOf(context)
+      .erase()
+      .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'the local copy could not be erased'));
+    return { node: null, problem: () => why };
+  }
+  const { startNode } = await import('../../kubernetes/node/start-node.ts');
+  const node = startNode(nodeOptionsOf(context));
+  return { node, problem: node.problem, warnings: node.warnings, stop: node.stop };
+}
+
+function nodeOptionsOf(context: ComponentContext): NodeOptions {
+  const { config, server, tokenKeyIds, serving, members, ranges, clock, log } = context;
+  const { containers, dataDirectory } = config();
+  return {
+    server,
+    tokenKeyIds,
+    serving,
+    members,
+    ranges,
+    onChange: context.reportNode,
+    observe: () => nodeOf(context.observeNode()),
+    registries: () => config().registries,
+    blocked: () =>
+      config().blockedForPods?.flatMap((entry) => readDestinations(entry, config().peers.port) ?? []) ?? null,
+    localCopy: {
+      files: copyFilesOf(context),
+      isWanted: () => isCopyWanted(config().localCopy, members.ownRole()),
+    },
+    allowedSysctls: config().node.allowedSysctls ?? [],
+    paths: {
+      ...containers,
+      pods: path.join(dataDirectory, 'pods'),
+      registries: path.join(path.dirname(containers.network), 'registries'),
+    },
+    machine: {
+      memoryBytes: os.totalmem(),
+      maxProcesses: readMaxProcesses(os.totalmem()),
+      hasUnifiedGroups: existsSync('/sys/fs/cgroup/cgroup.controllers'),
+    },
+    clock,
+    log,
+  };
+}
+
+function copyFilesOf({ config, credentials }: ComponentContext): CopyFiles {
+  const { clusterId, privateKey } = credentials();
+  return new CopyFiles(path.join(config().dataDirectory, 'local-copy'), `${clusterId} ${privateKey}`);
+}
+
+/** Returns null if the answer depends on a role that is unknown now. */
+function isCopyWanted(
+  setting: LiveConfig['localCopy'],
+  role: ReturnType<FollowedMembers['ownRole']>,
+): boolean | null {
+  if (setting === 'off' || role === 'refused') return false;
+  if (setting === 'all') return true;
+  return role === null ? null : role === 'voter';
+}
+
+function nodeOf(observation: NodeObservation | null): ObservedNode | null {
+  if (observation === null) return null;
+  const { name, addresses, bootId, capacity, allocatable = capacity } = observation;
+  return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
+}
+
+/** Returns the reason why this machine cannot run containers; null if it can. */
+function whyNot({ node, containers, dataDirectory }: Config): string | null {
+  if (node.containers === 'off') return 'they are switched off (node.containers)';
+  if (!existsSync(containers.images)) return 'this system has no container engine';
+  const memory = Math.floor(os.totalmem() / megabyte);
+  if (memory < minMemoryMegabytes)
+    return `the machine has ${memory} MB of memory, and containers need ${minMemoryMegabytes} MB`;
+  const { blocks, bsize } = statfsSync(dataDirectory);
+  const disk = Math.floor((blocks * bsize) / megabyte);
+  if (disk < minDiskMegabytes)
+    return `the data partition has ${disk} MB, and containers need ${minDiskMegabytes} MB`;
+  return null;
+}

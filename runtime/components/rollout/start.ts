@@ -1,0 +1,100 @@
+/** This node's part in the updates of the cluster. */
+
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { RolloutAnswer } from '../../admin/protocol.ts';
+import { AdminRefusal } from '../../admin/server.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { LiveConfig } from '../../config/live-config.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { devicePaths, type ImageFacts, readImageFactsIfValid } from '../../machine/updates/device.ts';
+import { readSystemStatus } from '../../machine/updates/status.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { hashOfManifests, manifestsFile } from '../manifests/manifest-list.ts';
+import { openInstaller } from './install-turn.ts';
+import { startOwnMachine } from './own-machine.ts';
+import { readWarnings, rolloutParams, serveRollout } from './requests.ts';
+import { type RolloutSettings, runRollout } from './run-rollout.ts';
+import { openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
+import { readSource } from './source.ts';
+import { factsIn, type SourceFacts } from './system-facts.ts';
+
+const userAgent = 'trivet-updates/1';
+const minuteMilliseconds = 60_000;
+
+export function start(context: ComponentContext): RunningComponent {
+  const { server, config, members, nodeName, clock, log } = context;
+  const { admin, dataDirectory, base } = config();
+  const client = clientAs({ server, userAgent }, masterUser);
+  const image = readImageFactsIfValid();
+  const source = sourceOf(image);
+  const installer = openInstaller({
+    url: source?.url ?? '',
+    socket: path.join(path.dirname(admin.socket), 'update.sock'),
+    dataDirectory,
+    openShared: async (sha256, offset) => {
+      const { items } = await client.list({ ...resources.nodes, namespace: '' });
+      const holder = items.find(
+        (node) => node.metadata.name !== nodeName() && factsIn(node)?.holds === sha256,
+      );
+      const name = holder?.metadata.name;
+      return name === undefined ? null : await openSharedUpdate(server, name, sha256, offset);
+    },
+    tell: (sentence) => log.info(sentence),
+  });
+  const own = startOwnMachine({
+    client,
+    clock,
+    log,
+    nodeName,
+    readSystem: readSystemStatus,
+    source,
+    manifests: image && hashOfManifests(manifestsFile, base.manifests.sources),
+    ...installer,
+    restart: () => writeFileSync(devicePaths.powerRequests.reboot, ''),
+  });
+  return {
+    lead: (term, tracked) =>
+      void runRollout(term, {
+        cluster: members.cluster,
+        settings: () => settingsOf(config()),
+        client: clientAs({ server: tracked, userAgent }, masterUser),
+        read: ({ url, channel, root }, { roots, indexNumber }) =>
+          readSource({ url, channel, firstRoot: root, knownRoots: roots, indexNumber }),
+      }),
+    methods: { 'update.rollout': (params) => answer(client, params) },
+    clusterWarnings: async () => (source === null ? [] : await readWarnings(client)),
+    pages: { updates: (name, query) => serveSharedUpdate(installer.directory, name, query) },
+    stop: own.stop,
+  };
+}
+
+/** Answers an operator's request about the updates of the cluster. Rejects with `AdminRefusal`. */
+async function answer(client: ApiClient, params: unknown): Promise<RolloutAnswer> {
+  const checked = rolloutParams.safeParse(params);
+  if (!checked.success) throw new AdminRefusal('invalid', 'action: this version does not know the request');
+  return await serveRollout(client, checked.data).catch((error: unknown) => {
+    throw new AdminRefusal('unavailable', `The state of the updates is not available: ${messageOf(error)}`);
+  });
+}
+
+function sourceOf(image: ImageFacts | null): SourceFacts | null {
+  if (image?.updateSource === undefined || image.updateRoot === undefined) return null;
+  return { url: image.updateSource, channel: image.updateChannel ?? 'stable', root: image.updateRoot };
+}
+
+function settingsOf({ updates }: LiveConfig): RolloutSettings {
+  const { automatic, windows, timeZone, drainMinutes, strict, settleMinutes } = updates;
+  return {
+    automatic,
+    windows,
+    timeZone,
+    rules: {
+      drainMilliseconds: drainMinutes * minuteMilliseconds,
+      isStrict: strict,
+      settleMilliseconds: settleMinutes * minuteMilliseconds,
+    },
+  };
+}

@@ -1,0 +1,95 @@
+import t, { type Test } from 'tap';
+import { localCall } from '../../admin/server.ts';
+import { createLog } from '../../base/logging/log.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { fakeClock, settle } from '../../testing/fake-clock.ts';
+import type { Component, ComponentModule, NodeServices, Server } from '../component.ts';
+import { ComponentRunner, type Elect } from './component-runner.ts';
+
+async function run(t: Test, components: readonly Component[], elect: Elect = async () => {}) {
+  const clock = fakeClock();
+  const config = {};
+  const services = { clock, log: createLog(() => {}), config: () => config } as unknown as NodeServices;
+  const runner = new ComponentRunner(components, services, elect);
+  t.teardown(() => runner.close());
+  const update = (): Promise<void> => {
+    runner.update();
+    return settle();
+  };
+  await update();
+  return { runner, clock, update };
+}
+
+const component = (name: string, start: ComponentModule['start']): Component => ({
+  name,
+  load: async () => ({ start }),
+});
+
+t.test('a component is loaded, informed and stopped as the settings change', async (t) => {
+  const events: string[] = [];
+  const note = (event: string): void => void events.push(event);
+  let isEnabled = false;
+  const load = async (): Promise<ComponentModule> => {
+    note('load');
+    return { start: () => ({ onConfig: () => note('config'), stop: note }) };
+  };
+  const { runner, update } = await run(t, [{ name: 'a', isEnabled: () => isEnabled, load }]);
+  t.strictSame(events, []);
+  await t.rejects(runner.answer('a', localCall('ping')), /"a" is not enabled/);
+  for (isEnabled of [true, true, false, true]) await update();
+  await runner.close();
+  t.strictSame(events, ['load', 'config', 'disabled', 'load', 'shutdown']);
+});
+
+t.test('a failing component is restarted with growing pauses, and reported', async (t) => {
+  const starts: number[] = [];
+  const failing = component('a', ({ clock }) => {
+    if (starts.push(clock.now()) < 4) throw new Error('no\nluck');
+    return {};
+  });
+  const { runner, clock } = await run(t, [failing, component('b', () => ({ warnings: () => ['of b'] }))]);
+  await t.rejects(runner.answer('a', localCall('ping')), /"a" has failed once/);
+  await clock.advance(10_000);
+  t.strictSame(starts, [0, 1_000, 3_000, 7_000]);
+  t.match(runner.warnings(), [/"a" has failed 3 times .*: no luck\. If/, /^of b$/]);
+  t.strictSame(runner.failing(), ['a']);
+  await clock.advance(600_000);
+  t.strictSame([runner.warnings(), runner.failing()], [['of b'], []]);
+});
+
+t.test(
+  'a component restarts with the component that it uses, and leads again in the same term',
+  async (t) => {
+    let fail = (): void => {};
+    const terms: AbortSignal[] = [];
+    const used = component('containers', ({ guard }) => {
+      fail = guard(() => JSON.parse('{'));
+      return {};
+    });
+    const user = component('user', async ({ use }) => {
+      await use('containers');
+      return { lead: ({ signal }) => void terms.push(signal) };
+    });
+    const { runner, clock } = await run(t, [{ ...user, lease: 'workloads' }, used]);
+    const term = new AbortController();
+    const ended = (): boolean[] => terms.map(({ aborted }) => aborted);
+    runner.leadWorkloads({ signal: term.signal } as ControllerContext, {} as Server);
+    const ofFirstRun = fail;
+    ofFirstRun();
+    await clock.advance(1_000);
+    ofFirstRun();
+    t.strictSame(ended(), [true, false]);
+    t.strictSame(runner.failing(), ['containers']);
+    term.abort();
+    t.strictSame(ended(), [true, true]);
+  },
+);
+
+t.test('a component stands for a lease of its own, and stops even if the release hangs', async (t) => {
+  const leases: string[] = [];
+  const elect: Elect = (name) => new Promise(() => leases.push(name));
+  const all = [component('a', () => ({ lead: () => {} })), component('b', () => ({}))];
+  const { runner, clock } = await run(t, all, elect);
+  await Promise.all([runner.close(), clock.advance(2_000)]);
+  t.strictSame(leases, ['a']);
+});

@@ -1,0 +1,158 @@
+/** Runs the components of one node, and passes requests, leadership and changes of settings on to them. */
+import { setMaxListeners } from 'node:events';
+import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
+import type {
+  Component,
+  ComponentContext,
+  NodeServices,
+  RunningComponent,
+  Server,
+  UsableComponents,
+} from '../component.ts';
+import { Latest } from './latest.ts';
+import { type Run, Supervisor } from './supervisor.ts';
+
+/** Calls `lead` whenever this node gets the lease with this name. Resolves after `signal` has aborted. */
+export type Elect = (
+  name: string,
+  lead: NonNullable<RunningComponent['lead']>,
+  signal: AbortSignal,
+) => Promise<void>;
+
+export class ComponentRunner {
+  readonly #supervisors: readonly Supervisor[];
+  readonly #services: NodeServices;
+  readonly #elect: Elect;
+  readonly #workloads = new Latest<ControllerContext & { readonly server: Server }>();
+
+  /** Nothing starts before the first call of `update`. */
+  constructor(components: readonly Component[], services: NodeServices, elect: Elect) {
+    this.#services = services;
+    this.#elect = elect;
+    this.#supervisors = components.map(
+      (component) =>
+        new Supervisor({
+          ...services,
+          component,
+          start: (run) => this.#start(component, run),
+          standForLeader: (run, running) => this.#standForLeader(component, run, running),
+        }),
+    );
+  }
+
+  /** Call this after each change of the configuration. */
+  update(): void {
+    for (const supervisor of this.#supervisors) supervisor.update();
+  }
+
+  /** Tells the components that this node holds the lease `workloads`, until `context.signal` aborts. */
+  leadWorkloads(context: ControllerContext, server: Server): void {
+    this.#workloads.set({ ...context, server });
+  }
+
+  /** Returns null while the component does not run. */
+  get<Name extends keyof UsableComponents>(name: Name): UsableComponents[Name] | null {
+    return (this.#named(name)?.current.value?.running as UsableComponents[Name] | undefined) ?? null;
+  }
+
+  /** Returns a full sentence about the recent failures of a component; null if there were none. */
+  failureOf(name: string): string | null {
+    return this.#named(name)?.failure() ?? null;
+  }
+
+  /** The names of the failing components that cannot be disabled. They make an update fail its trial. */
+  failing(): readonly string[] {
+    return this.#supervisors.flatMap(({ component, isFailing }) =>
+      isFailing && !component.isEnabled ? component.name : [],
+    );
+  }
+
+  warnings(): readonly string[] {
+    const own = this.#runs().flatMap(({ scope, running }) => scope.attempt(() => running.warnings?.()) ?? []);
+    return [...this.#supervisors.flatMap((supervisor) => supervisor.failure() ?? []), ...own];
+  }
+
+  /** Rejects if the API does not answer. */
+  async clusterWarnings(): Promise<readonly string[]> {
+    const reads = this.#runs().map(({ scope, running }) =>
+      scope.run(() => running.clusterWarnings?.() ?? []),
+    );
+    return (await Promise.all(reads)).flat();
+  }
+
+  /** Passes an administration request to a component. Rejects with `AdminRefusal`. */
+  async answer(name: string, call: AdminCall): Promise<unknown> {
+    const supervisor = this.#named(name);
+    if (!supervisor?.isEnabled)
+      throw new AdminRefusal('disabled', `"${name}" is not enabled in this cluster.`);
+    const run = supervisor.current.value;
+    const answer = run?.scope.run(() => dispatch(run.running.methods ?? {}, call));
+    if (answer) return await answer;
+    throw new AdminRefusal(
+      'unavailable',
+      supervisor.failure() ?? `"${name}" is starting on this machine: try again.`,
+    );
+  }
+
+  pageFolder(name: string): PageFolder | null {
+    const all = this.#runs().map(({ running }) => running.pages ?? {});
+    return all.find((pages) => Object.hasOwn(pages, name))?.[name] ?? null;
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#supervisors.map((supervisor) => supervisor.close()));
+  }
+
+  #named(name: string): Supervisor | undefined {
+    return this.#supervisors.find(({ component }) => component.name === name);
+  }
+
+  #runs() {
+    return this.#supervisors.flatMap(({ current }) => current.value ?? []);
+  }
+
+  async #start(component: Component, run: Run): Promise<RunningComponent> {
+    const { signal, scope } = run;
+    const { server, members } = this.#services;
+    const { start } = await component.load();
+    signal.throwIfAborted();
+    const guard: ComponentContext['guard'] = (listener) => scope.guard(listener, signal);
+    return await start({
+      ...this.#services,
+      signal,
+      guard,
+      server: scope.server(server),
+      members: { ...members, listen: (listener) => members.listen(guard(listener)) },
+      use: (name) => this.#use(name, run),
+    });
+  }
+
+  #use<Name extends keyof UsableComponents>(
+    name: Name,
+    { signal, restart }: Run,
+  ): Promise<UsableComponents[Name]> {
+    return new Promise((resolve, reject) => {
+      signal.throwIfAborted();
+      signal.addEventListener('abort', () => reject(signal.reason));
+      this.#named(name)?.current.follow((used) => {
+        used.signal.addEventListener('abort', restart, { signal });
+        resolve(used.running as UsableComponents[Name]);
+      }, signal);
+    });
+  }
+
+  async #standForLeader({ name, lease }: Component, run: Run, { lead }: RunningComponent): Promise<void> {
+    if (lead === undefined) return;
+    const { scope } = run;
+    const leadInScope = (context: ControllerContext, server: Server): void => {
+      const signal = AbortSignal.any([context.signal, run.signal]);
+      setMaxListeners(0, signal);
+      const informers = scope.informers(context.informers, signal);
+      scope.attempt(() => lead({ ...context, informers, signal }, scope.server(server)));
+    };
+    if (lease === 'workloads') this.#workloads.follow((term) => leadInScope(term, term.server), run.signal);
+    else await this.#elect(name, leadInScope, run.signal);
+  }
+}

@@ -1,0 +1,153 @@
+/** Keeps one component running while it is enabled. A run has stopped before the next one starts. */
+import { once, setMaxListeners } from 'node:events';
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { Component, NodeServices, RunningComponent, StopReason } from '../component.ts';
+import { FaultScope } from './fault-scope.ts';
+import { Latest } from './latest.ts';
+
+/** One run of a component, from its start until `signal` aborts. */
+export interface Run {
+  readonly signal: AbortSignal;
+  readonly scope: FaultScope;
+  readonly restart: () => void;
+}
+
+export interface SupervisorOptions extends Pick<NodeServices, 'config' | 'clock' | 'log'> {
+  readonly component: Component;
+  readonly start: (run: Run) => Promise<RunningComponent>;
+  /** Resolves when the run no longer holds a lease. */
+  readonly standForLeader: (run: Run, running: RunningComponent) => Promise<void>;
+}
+
+/** The pause before a restart doubles with each failure, up to the limit. */
+const firstPauseMilliseconds = 1_000;
+const maxPauseMilliseconds = 60_000;
+/** Failures are reported, and lengthen the pause, until the component has had none for this long. */
+const rememberedMilliseconds = 600_000;
+/** A component that takes longer to stop is abandoned. Pods need most of this time at a shutdown. */
+const maxStopMilliseconds = 25_000;
+/** Without a quorum, the release of a lease hangs. The lease then expires. */
+const maxReleaseMilliseconds = 2_000;
+
+export class Supervisor {
+  readonly component: Component;
+  readonly current = new Latest<Run & { readonly running: RunningComponent }>();
+  readonly #options: SupervisorOptions;
+  /** Ends the present run, or the pause after it. */
+  #end = (): void => {};
+  #loop: Promise<void> | null = null;
+  #isClosed = false;
+  #failures: { readonly count: number; readonly message: string; readonly atMilliseconds: number } | null =
+    null;
+
+  constructor(options: SupervisorOptions) {
+    this.#options = options;
+    this.component = options.component;
+  }
+
+  get isEnabled(): boolean {
+    return !this.#isClosed && (this.component.isEnabled?.(this.#options.config()) ?? true);
+  }
+
+  /** Whether the last failure is so recent that the next restart may still fail too. */
+  get isFailing(): boolean {
+    const { atMilliseconds = Number.NEGATIVE_INFINITY } = this.#failures ?? {};
+    return this.#options.clock.now() - atMilliseconds < 1.25 * maxPauseMilliseconds;
+  }
+
+  /** Starts, stops or informs the component, as the configuration requires. */
+  update(): void {
+    if (!this.isEnabled) return void this.#end();
+    const run = this.current.value;
+    run?.scope.attempt(() => run.running.onConfig?.());
+    this.#loop ??= this.#keepRunning();
+  }
+
+  /** Returns a full sentence about recent failures; null if there were none. */
+  failure(): string | null {
+    const count = this.#recentFailures();
+    if (count === 0) return null;
+    return `The component "${this.component.name}" has failed ${count === 1 ? 'once' : `${count} times`} on this node, and is restarted each time: ${this.#failures?.message}. If this continues, report it with the file from: trivet support-bundle`;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#end();
+    await this.#loop;
+  }
+
+  async #keepRunning(): Promise<void> {
+    while (this.isEnabled) {
+      const before = this.#failures;
+      await this.#runOnce();
+      if (this.#failures === before || !this.isEnabled) continue;
+      const pausing = new AbortController();
+      this.#end = () => pausing.abort();
+      const milliseconds = firstPauseMilliseconds * 2 ** (this.#recentFailures() - 1);
+      await pause(this.#options.clock, Math.min(milliseconds, maxPauseMilliseconds), pausing.signal);
+    }
+    this.#failures = null;
+    this.#loop = null;
+  }
+
+  async #runOnce(): Promise<void> {
+    const { start, standForLeader, config, clock, log } = this.#options;
+    const ending = new AbortController();
+    const { signal } = ending;
+    setMaxListeners(0, signal);
+    const aborted = once(signal, 'abort');
+    const scope: FaultScope = new FaultScope((error) => {
+      if (error === signal.reason && signal.aborted) return;
+      log.error({ component: this.component.name, error: stackOf(error) }, 'a component has failed');
+      if (!signal.aborted) this.#remember(error);
+      restart();
+    });
+    const restart = (): void => scope.run(() => ending.abort());
+    this.#end = restart;
+    const run = { signal, scope, restart };
+    const live = async (): Promise<void> => {
+      const first = config();
+      const running = await start(run);
+      if (config() !== first && !signal.aborted) scope.attempt(() => running.onConfig?.());
+      this.current.set({ ...run, running });
+      const led = standForLeader(run, running);
+      await aborted;
+      const released = Promise.race([led, pause(clock, maxReleaseMilliseconds, stopped.signal)]);
+      await Promise.all([running.stop?.(this.#stopReason()), released]);
+    };
+    const stopped = new AbortController();
+    void scope
+      .run(live)
+      .catch((error: unknown) => scope.fail(error))
+      .finally(() => stopped.abort());
+    await aborted;
+    await pause(clock, maxStopMilliseconds, stopped.signal);
+  }
+
+  #stopReason(): StopReason {
+    if (this.#isClosed) return 'shutdown';
+    return this.isEnabled ? 'restart' : 'disabled';
+  }
+
+  #remember(error: unknown): void {
+    const message = messageOf(error)
+      .replace(/\p{Cc}+/gu, ' ')
+      .slice(0, 300)
+      .replace(/\.$/, '');
+    this.#failures = {
+      count: this.#recentFailures() + 1,
+      message,
+      atMilliseconds: this.#options.clock.now(),
+    };
+  }
+
+  #recentFailures(): number {
+    const { count = 0, atMilliseconds = 0 } = this.#failures ?? {};
+    return this.#options.clock.now() - atMilliseconds < rememberedMilliseconds ? count : 0;
+  }
+}
+
+function stackOf(error: unknown): string {
+  return (error instanceof Error && error.stack) || String(error);
+}

@@ -1,0 +1,7 @@
+/** Runs the scheduler on the node that runs the controllers of workloads. */
+import { runScheduler } from '../../kubernetes/scheduler/run-scheduler.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+
+export function start({ config }: ComponentContext): RunningComponent {
+  return { lead: (context, server) => runScheduler(context, server, () => config().scheduler) };
+}
