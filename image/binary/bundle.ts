@@ -43,6 +43,7 @@ const libraries: Readonly<Record<string, string>> = {
 export const runtimeEntryPoints: EntryPoints = {
   trivet: 'runtime/main.ts',
   agent: 'runtime/cli/agent.ts',
+  addons: 'runtime/cli/addons.ts',
   backup: 'runtime/cli/backup.ts',
   config: 'runtime/cli/config.ts',
   update: 'runtime/cli/update.ts',

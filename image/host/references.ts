@@ -17,7 +17,8 @@ const checkout = path.resolve(import.meta.dirname, '../..');
 /** The parts of a JSON schema that the tables show. */
 interface Field {
   readonly description?: string;
-  readonly type?: string;
+  /** In a list, the usual form comes before the short forms. */
+  readonly type?: string | readonly string[];
   readonly default?: unknown;
   readonly const?: unknown;
   readonly enum?: readonly unknown[];
@@ -38,7 +39,7 @@ interface Row {
 }
 
 /** Sections of a recipe that have the fields of a machine's configuration. */
-const sharedSections = ['cluster', 'operators', 'node', 'agent'];
+const sharedSections = ['cluster', 'operators', 'node', 'agent', 'addons'];
 
 /** Sections that only the image and `trivet install` set. */
 const internalSections = ['containers'];
@@ -53,7 +54,7 @@ export const referencePages: Readonly<Record<string, () => string>> = {
     return `# All fields of a recipe
 
 [recipes.md](recipes.md) explains recipes. In the names, a dot separates a map from its fields, and \`[]\` stands for
-each item of a list. The fields of \`cluster\`, \`operators\`, \`node\` and \`agent\` are in [settings.md](settings.md).
+each item of a list. The fields of \`cluster\`, \`operators\`, \`node\`, \`addons\` and \`agent\` are in [settings.md](settings.md).
 \`agent\` may have the sections ${Object.keys(fields.agent?.properties ?? {})
       .map((name) => `\`${name}\``)
       .join(', ')}.
@@ -117,8 +118,8 @@ function formatSections(fields: Readonly<Record<string, Field>>, required: reado
  * description, because that means that they are defined by Kubernetes.
  */
 function innerRows({ name, field }: Row): readonly Row[] {
-  const isList = field.items !== undefined;
-  const { properties = {}, required = [] } = field.items ?? field;
+  const isList = field.items !== undefined && field.properties === undefined;
+  const { properties = {}, required = [] } = isList ? (field.items ?? field) : field;
   if (Object.values(properties).every(({ description }) => description === undefined)) return [];
   return Object.entries(properties).flatMap(([key, inner]) => {
     const row = {
@@ -143,6 +144,7 @@ function formatRows(rows: readonly Row[]): string {
 }
 
 function formatType(field: Field): string {
+  if (typeof field.type === 'object') return formatType({ ...field, type: field.type[0] ?? '' });
   if (field.anyOf) return field.anyOf.map(formatType).join(', or ');
   const choices = field.enum ?? (field.const === undefined ? [] : [field.const]);
   if (choices.length > 0) return choices.map((choice) => `\`${choice}\``).join(', ');

@@ -245,7 +245,9 @@ function verityBytes(slotBytes: number): number {
 function configuration(written: Readonly<Record<string, unknown>>): string {
   const agent = (written.agent ?? {}) as Record<string, unknown>;
   const head = '# Made from the recipe by trivet build. `trivet config` shows what is in force.\n';
-  const shared = ['cluster', 'operators', 'node', 'registries'].filter((name) => written[name] !== undefined);
+  const shared = ['cluster', 'operators', 'node', 'registries', 'addons'].filter(
+    (name) => written[name] !== undefined,
+  );
   const all = { ...Object.fromEntries(shared.map((name) => [name, written[name]])), ...agent };
   return Object.keys(all).length === 0 ? `${head}{}\n` : head + stringify(all);
 }

@@ -5,6 +5,7 @@
 
 import * as z from 'zod';
 import { extraFormats } from '../../runtime/base/formats/names.ts';
+import { addonsSchema } from '../../runtime/config/addons/schema.ts';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
 import { sysctlsSchema } from '../../runtime/config/machine/sysctls.ts';
@@ -126,6 +127,7 @@ export const recipeFields = z.strictObject({
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),
   manifests: manifestsSchema,
+  addons: addonsSchema,
   kernel: z
     .strictObject({
       commandLine: z
@@ -219,11 +221,6 @@ export const recipeFields = z.strictObject({
     })
     .prefault({})
     .describe('Updates of the system.'),
-  addons: z
-    .array(z.string())
-    .max(0, 'must be empty, because this version of Trivet has no addons')
-    .default([])
-    .describe('Must be empty, because this version has no addons.'),
   formats: z
     .array(z.enum(['raw', ...extraFormats]))
     .default([])

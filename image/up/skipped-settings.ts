@@ -5,7 +5,7 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Fields that only name or package an image. Nobody expects them to change a running cluster. */
 const ofBuild = ['extends', 'name', 'version', 'architecture', 'target', 'debian', 'formats', 'keys'];
-const ofAgent = ['cluster', 'node', 'agent'];
+const ofAgent = ['cluster', 'node', 'agent', 'addons'];
 const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
 
 /**

@@ -77,6 +77,7 @@ export interface AdminMethods {
     params:
       | { action: 'list' }
       | { action: 'set'; key: string; value: unknown }
+      | { action: 'merge'; key: string; value: Readonly<Record<string, unknown>> }
       | { action: 'unset'; key: string };
     result: SettingsAnswer;
   };

@@ -13,6 +13,7 @@ const names = [
   'snapshots',
   'settings.json',
   'registries.json',
+  'addons.json',
   'ranges.json',
 ];
 const joinsOnlyName = 'joins-only';

@@ -104,7 +104,7 @@ function readBytes(written: string): unknown {
 /** Says which value a setting has now, and when it takes effect. */
 export function formatChange({ settings }: SettingsAnswer, key: string): string {
   const set = settings.find((each) => each.key === key);
-  const isNow = settableFields[key] === 'now';
+  const isNow = settableFields[key] !== 'nextStart';
   if (set === undefined) {
     const when = isNow ? 'from now on' : 'from its next start on (an update, or a restart of the machine)';
     return `${key} is not set in the cluster any more: each node uses its own configuration, ${when}.\n`;

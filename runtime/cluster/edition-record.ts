@@ -30,10 +30,11 @@ export function foundingEdition(view: StateView): readonly StoredRecord[] {
 /**
  * Returns the records to carry over when a new cluster continues with the data of an earlier cluster. They
  * include the settings that override the edition, so that a recovery neither unblocks an address nor puts
- * Secrets on further disks.
+ * Secrets on further disks, and the addons, through which visitors reach the applications.
  */
 export function editionToKeep(view: StateView): readonly StoredRecord[] {
   const stored = view.get(editionKey);
+  const addons = view.get(settingsKeyOf('addons'));
   const names = Object.keys(editionSettings({}, 0)).map((name) => `cluster.${name}`);
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(([name]) =>
     names.includes(name),
@@ -41,6 +42,7 @@ export function editionToKeep(view: StateView): readonly StoredRecord[] {
   const value = text.encode(encodeSettings(Object.fromEntries(kept)));
   return [
     ...(stored === null ? [] : [{ key: editionKey, value: stored.value }]),
+    ...(addons === null ? [] : [{ key: settingsKeyOf('addons'), value: addons.value }]),
     ...(kept.length === 0 ? [] : [{ key: settingsKeyOf('settings'), value }]),
   ];
 }

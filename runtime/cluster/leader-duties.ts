@@ -42,7 +42,7 @@ import {
 import { RosterKeeper } from './members/roster-keeper.ts';
 import { StatusObserver } from './members/status-observer.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
-import { hearOwnSettings, readSettings, registriesFor } from './settings.ts';
+import { hearOwnSettings, partFor, readSettings } from './settings.ts';
 import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
 import type { OwnCharter } from './vouchers/proof.ts';
 
@@ -148,7 +148,10 @@ export class LeaderDuties {
       clock: this.#context.clock.now(),
       features: [...readFeatures(this.#context.replica.machine.view)],
       settings: leading ? readSettings(this.#context.replica.machine.view).text : null,
-      registries: leading ? registriesFor(this.#context.replica.machine.view, report.registries) : undefined,
+      registries: leading
+        ? partFor(this.#context.replica.machine.view, 'registries', report.registries)
+        : undefined,
+      addons: leading ? partFor(this.#context.replica.machine.view, 'addons', report.addons) : undefined,
       edition: leading ? readEdition(this.#context.replica.machine.view) : undefined,
       ranges: this.#ranges.ranges,
       ...(leading ? this.#context.enrolmentKey.answer() : { enrolmentKey: null, enrolmentOpen: true }),

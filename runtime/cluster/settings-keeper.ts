@@ -43,7 +43,7 @@ export function openSettingsKeeper(
 ): SettingsKeeper {
   const { dataDirectory } = config;
   const read = (part: SettingsPart): string => readTextIfPresent(settingsFile(dataDirectory, part)) ?? '{}';
-  const known = { settings: read('settings'), registries: read('registries') };
+  const known = { settings: read('settings'), registries: read('registries'), addons: read('addons') };
   let edition = parseEdition(readTextIfPresent(settingsFile(dataDirectory, 'edition')));
   let now = liveConfig(config);
   let saved = Promise.resolve();

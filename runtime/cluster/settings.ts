@@ -6,7 +6,9 @@
 
 import * as z from 'zod';
 import type { SettingsAnswer } from '../admin/protocol.ts';
+import { addonsSchema } from '../config/addons/schema.ts';
 import {
+  addonOfKey,
   encodeSettings,
   explainUnknown,
   joinParts,
@@ -34,6 +36,7 @@ const key = z.string().min(1).max(100);
 export const settingsParams = z.discriminatedUnion('action', [
   z.object({ action: z.literal('list') }),
   z.object({ action: z.literal('set'), key, value: z.json() }),
+  z.object({ action: z.literal('merge'), key, value: z.record(z.string(), z.json()) }),
   z.object({ action: z.literal('unset'), key }),
 ]);
 export type SettingsParams = z.infer<typeof settingsParams>;
@@ -69,12 +72,12 @@ export function hearOwnSettings({ settings, replica }: MemberContext): void {
 }
 
 /**
- * Returns the part `registries` for the answer to a report, unless the member has it already. The text
+ * Returns a further part for the answer to a report, unless the member has it already. The text
  * contains certificates, so it is too long to be sent every second.
  * @param known the digest in the report; undefined for a member of an earlier version
  */
-export function registriesFor(view: StateView, known: string | undefined): string | undefined {
-  const { text } = readSettings(view, 'registries');
+export function partFor(view: StateView, part: SettingsPart, known: string | undefined): string | undefined {
+  const { text } = readSettings(view, part);
   return known === undefined || known === settingsDigest(text) ? undefined : text;
 }
 
@@ -117,6 +120,7 @@ function changed(settings: Settings, params: Exclude<SettingsParams, { action: '
     const { [params.key]: _, ...left } = settings;
     return left;
   }
+  if (params.action === 'merge') return { ...settings, [params.key]: merged(settings[params.key], params) };
   const unknown = explainUnknown(params.key);
   if (unknown !== null) throw new RpcError('invalid', `${unknown}. Nothing was changed.`);
   const issue = partialConfigSchema.safeParse(treeOf(params.key, params.value)).error?.issues[0];
@@ -125,12 +129,30 @@ function changed(settings: Settings, params: Exclude<SettingsParams, { action: '
   return { ...settings, [params.key]: params.value };
 }
 
+/** Returns the settings of an addon after a change. Null removes a setting. Throws `RpcError`. */
+function merged(stored: unknown, { key, value }: Extract<SettingsParams, { action: 'merge' }>): Settings {
+  const addon = addonOfKey(key);
+  if (addon === null)
+    throw new RpcError(
+      'invalid',
+      `The leader’s version has no ${key}: update the machines. Nothing was changed.`,
+    );
+  const given = Object.fromEntries(Object.entries(value).filter(([, each]) => each !== null));
+  const { data, error } = addonsSchema.safeParse({ [addon]: given });
+  const issue = error?.issues[0];
+  if (issue) throw new RpcError('invalid', `${issue.path.join('.')}: ${issue.message}. Nothing was changed.`);
+  return Object.fromEntries([
+    ...Object.entries(stored ?? {}).filter(([name]) => !Object.hasOwn(value, name)),
+    ...Object.entries(data?.[addon] ?? {}).filter(([name]) => Object.hasOwn(given, name)),
+  ]);
+}
+
 function describe(settings: Settings): SettingsAnswer {
   return {
     settings: Object.entries(settings).map(([each, value]) => ({
       key: each,
       value,
-      takes: Object.hasOwn(settableFields, each) ? settableFields[each]! : null,
+      takes: Object.hasOwn(settableFields, each) ? settableFields[each]! : addonOfKey(each) && 'now',
     })),
   };
 }

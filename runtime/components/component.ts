@@ -34,6 +34,11 @@ export interface Component {
 export interface ComponentModule {
   /** Called on every node, also without a quorum. All work must end when `context.signal` aborts. */
   readonly start: (context: ComponentContext) => RunningComponent | Promise<RunningComponent>;
+  /**
+   * Called by `trivet disable` on one node, after the addon has stopped. Removes the addon's own objects, and
+   * its entries in the status of users' objects. It may be repeated.
+   */
+  readonly cleanUp?: (services: NodeServices, options: { readonly deleteData: boolean }) => Promise<void>;
 }
 
 export interface RunningComponent {
@@ -47,6 +52,10 @@ export interface RunningComponent {
   readonly warnings?: () => readonly string[];
   /** Reads more such sentences from the API. Not called without a quorum. */
   readonly clusterWarnings?: () => Promise<readonly string[]>;
+  /** For `trivet addons`: a full sentence on why the addon cannot work on this node yet; otherwise null. */
+  readonly waitsFor?: () => string | null;
+  /** For `trivet addons`: facts such as the addresses in use, one line each. */
+  readonly details?: () => readonly string[];
   readonly methods?: AdminHandlers;
   /** Pages below `nodes/NAME/proxy`, by the first part of their path. */
   readonly pages?: Readonly<Record<string, PageFolder>>;

@@ -2,6 +2,8 @@
  * Settings that the cluster keeps for all of its nodes (`trivet config set`). They override every other
  * source of configuration. Settings of a newer version are kept, but have no effect. Pure.
  */
+import { type AddonName, addonSettings, isAddonName } from './addons/list.ts';
+import { knownSettings } from './addons/schema.ts';
 import { nearestWord } from './did-you-mean.ts';
 import { type Config, partialConfigSchema } from './schema.ts';
 
@@ -52,14 +54,21 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
  * The settings are stored in parts, each with its own key in the datastore and its own file on a node.
  * Released versions know only the part `settings`, and refuse a longer text for it.
  */
-export const settingsParts = ['settings', 'registries'] as const;
+export const settingsParts = ['settings', 'registries', 'addons'] as const;
 export type SettingsPart = (typeof settingsParts)[number];
 
 /** The maximum length of each part, as encoded text. */
-export const maxPartCharacters = { settings: 16 * 1024, registries: 64 * 1024 } as const;
+export const maxPartCharacters = { settings: 16 * 1024, registries: 64 * 1024, addons: 64 * 1024 } as const;
 
 export function partOf(key: string): SettingsPart {
+  if (key.startsWith('addons.') || key === 'cluster.address') return 'addons';
   return key === 'registries' ? 'registries' : 'settings';
+}
+
+/** Each addon has one key, `addons.NAME`, with the fields that commands have set. Null for other keys. */
+export function addonOfKey(key: string): AddonName | null {
+  const name = /^addons\.(.*)/.exec(key)?.[1] ?? '';
+  return isAddonName(name) ? name : null;
 }
 
 /** Returns the settings of all parts together. An invalid text counts as empty. */
@@ -95,11 +104,11 @@ export interface ValidatedSettings {
 
 /** Checks each setting separately, so that an invalid or unknown one does not affect the others. */
 export function validateSettings(settings: Settings): ValidatedSettings {
-  const verdict = Object.entries(settings).map(([key, value]) => ({
-    key,
-    value,
-    problem: decide(key, value),
-  }));
+  const verdict = Object.entries(settings).map(([key, stored]) => {
+    const addon = addonOfKey(key);
+    const value = addon ? knownSettings(addon, stored) : stored;
+    return { key, value, problem: decide(key, value) };
+  });
   const accepted = verdict.filter(({ problem }) => problem === null);
   return {
     accepted: Object.fromEntries(accepted.map(({ key, value }) => [key, value])),
@@ -117,13 +126,21 @@ export function treeOf(key: string, value: unknown): Readonly<Record<string, unk
 export function overlaySettings(base: Config, settings: Settings): Config {
   const { accepted } = validateSettings(settings);
   let config: Record<string, unknown> = { ...base };
-  for (const [key, value] of Object.entries(accepted)) config = put(config, key.split('.'), value);
+  for (const [key, value] of Object.entries(accepted)) {
+    const addon = addonOfKey(key);
+    config = put(
+      config,
+      key.split('.'),
+      addon ? { ...addonSettings(base, addon), ...(value as object) } : value,
+    );
+  }
   return config as Config;
 }
 
 /** Returns a message if the setting does not exist, otherwise null. */
 export function explainUnknown(key: string): string | null {
   if (Object.hasOwn(settableFields, key)) return null;
+  if (/^addons\b/.test(key)) return 'addons have their own command: trivet enable ADDON --set KEY=VALUE';
   const known = Object.keys(settableFields);
   const nearest = nearestWord(key, known);
   const right = nearest ? `did you mean "${nearest}"?` : `its settings are ${known.join(', ')}`;
@@ -131,7 +148,7 @@ export function explainUnknown(key: string): string | null {
 }
 
 function decide(key: string, value: unknown): string | null {
-  if (!Object.hasOwn(settableFields, key))
+  if (!Object.hasOwn(settableFields, key) && addonOfKey(key) === null)
     return `${printable(key)} is a setting that this version does not know: it is kept, but has no effect`;
   const issue = partialConfigSchema.safeParse(treeOf(key, value)).error?.issues[0];
   return issue === undefined ? null : `${key} is not valid in this version: ${issue.message}`;

@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
+import { addonsSchema } from './addons/schema.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
 import { blockedSchema } from './blocked-destinations.ts';
@@ -389,6 +390,7 @@ export const configSchema = z.strictObject({
     .prefault({})
     .describe('When and how the cluster updates itself from the update source of its image.'),
   manifests: manifestSettingsSchema.prefault({}).describe('Manifests that the cluster fetches by itself.'),
+  addons: addonsSchema,
   registries: registriesSchema
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),

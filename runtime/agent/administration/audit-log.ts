@@ -7,7 +7,7 @@ const repeated: readonly string[] = ['ping', 'backup.piece', 'restore.piece'];
 /**
  * Only these parameters are logged. They identify what a request changes. The others may be secret or large.
  */
-const shownParams = ['action', 'node', 'key', 'id', 'unit', 'force', 'prefix'] as const;
+const shownParams = ['action', 'node', 'key', 'id', 'unit', 'force', 'prefix', 'name', 'deleteData'] as const;
 
 /** Writes one line for a request that an operator sent from another machine. */
 export function recordOperator({ operator, method, params }: AdminCall, log: Log): void {

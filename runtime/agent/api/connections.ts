@@ -1,5 +1,7 @@
 /** Serves the requests that reach into a node: logs, exec, port-forward and proxies. */
 
+import { ownAddons } from '../../components/addons/serve-addons.ts';
+import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { type AgentPagesOptions, answerAgentPage } from '../../kubernetes/node/connections/agent-pages.ts';
 import {
   type PodConnectionsOptions,
@@ -26,7 +28,10 @@ export function openConnections(components: NodeComponents, kinds: ApiStorage['k
     nodeName,
     problem: components.problem,
     logs: Object.keys(logUnits),
-    folder: (name) => components.runner.pageFolder(name),
+    folder: (name) =>
+      name === 'addons'
+        ? () => textAnswer(200, JSON.stringify(ownAddons(components)))
+        : components.runner.pageFolder(name),
     readLog: async (unit, lines) => (await answerLogs(config(), { unit, lines })).text,
   };
   const handlers = {

@@ -154,6 +154,15 @@ export class ApiPort {
     return dispatch(
       {
         'support.report': ({ part }) => this.#started().service.supportReport(part),
+        addons: async () =>
+          (await import('../../components/addons/serve-addons.ts')).listAddons(
+            this.#components ?? this.#started().components,
+          ),
+        'addons.cleanUp': async (params) =>
+          (await import('../../components/addons/serve-addons.ts')).cleanUpAddon(
+            this.#started().components,
+            params,
+          ),
         'containers.check': () => this.#checkContainers(),
       },
       call,

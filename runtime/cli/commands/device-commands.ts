@@ -1,5 +1,7 @@
 /** All commands of the runtime, in the order of the help. */
+
 import type { Command } from '../words/command.ts';
+import { addonCommands } from './addon-commands.ts';
 import { clusterCommands } from './cluster-commands.ts';
 import { dataCommands } from './data-commands.ts';
 import { installCommands } from './install-commands.ts';
@@ -8,6 +10,7 @@ import { machineCommands } from './machine-commands.ts';
 
 export const deviceCommands: readonly Command[] = [
   ...clusterCommands,
+  ...addonCommands,
   ...machineCommands,
   ...dataCommands,
   ...installCommands,

@@ -2,6 +2,7 @@
  * A command of the program, as data. The parser, the help, the shell completion, "Did you mean" and the
  * command reference all use the same description.
  */
+import type { AddonDescription } from '../../config/addons/description.ts';
 import { CommandError } from './command-error.ts';
 
 export interface Command {
@@ -18,6 +19,8 @@ export interface Command {
   /** Operations and options that only systemd or the agent use. Help, completion and reference omit them. */
   readonly internalOperations?: Readonly<Record<string, string>>;
   readonly internalOptions?: readonly Option[];
+  /** The keys that `--set` takes, for each operation. */
+  readonly settings?: Readonly<Record<string, AddonDescription['settings']>>;
   /** Whole command lines. */
   readonly examples: readonly string[];
   /**
@@ -33,7 +36,7 @@ export interface Command {
 /**
  * `flags` is written as in the help: `-n, --lines <number>`. Flags without a value have no angle brackets.
  */
-export type Option = readonly [flags: string, meaning: string, usual?: string | number];
+export type Option = readonly [flags: string, meaning: string, usual?: string | number | undefined];
 
 /** The arguments and options that the user typed, as text. */
 export class Input {

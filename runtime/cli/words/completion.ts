@@ -8,6 +8,8 @@ interface Completions {
   readonly name: string;
   readonly summary: string;
   readonly operations: readonly (readonly [word: string, meaning: string])[];
+  /** For each operation, the keys of `--set`, separated by spaces. */
+  readonly keys: readonly (readonly [operation: string, keys: string])[];
   readonly options: readonly {
     readonly name: string;
     readonly meaning: string;
@@ -43,7 +45,7 @@ export function writeCompletion(shell: keyof typeof writers, commands: readonly 
   return writers[shell](commands.filter(({ isInternal }) => isInternal !== true).map(completionsOf));
 }
 
-function completionsOf({ name, summary, operations = {}, options }: Command): Completions {
+function completionsOf({ name, summary, operations = {}, options, settings = {} }: Command): Completions {
   const words = Object.entries(operations).flatMap(([usage, meaning]) => {
     const [word = ''] = usage.split(' ');
     // An operation in capitals stands for a value, such as NODE.
@@ -53,11 +55,26 @@ function completionsOf({ name, summary, operations = {}, options }: Command): Co
     name,
     summary,
     operations: words,
+    keys: Object.entries(settings).map(([operation, all]) => [
+      operation,
+      Object.keys(all)
+        .map((key) => `${key}=`)
+        .join(' '),
+    ]),
     options: [...options, ['--help', 'Show the help'] as const].flatMap(([flags, meaning]) => {
       const option = /--[\w-]+/.exec(flags)?.[0];
       return option === undefined ? [] : [{ name: option, meaning, takesValue: flags.includes('<') }];
     }),
   };
+}
+
+/** Returns the branches of a shell's `case` over the command, the operation and the previous word. */
+function keyCases(commands: readonly Completions[], complete: (keys: string) => string): string {
+  return commands
+    .flatMap(({ name, keys }) =>
+      keys.map(([operation, all]) => `    '${name} ${operation} --set') ${complete(all)}; return ;;`),
+    )
+    .join('\n');
 }
 
 function writeBash(commands: readonly Completions[]): string {
@@ -72,6 +89,9 @@ _trivet() {
     COMPREPLY=($(compgen -W '${commands.map(({ name }) => name).join(' ')}' -- "$current"))
     return
   fi
+  case "\${COMP_WORDS[1]} \${COMP_WORDS[2]} \${COMP_WORDS[COMP_CWORD-1]}" in
+${keyCases(commands, (keys) => `compopt -o nospace 2>/dev/null; COMPREPLY=($(compgen -W '${keys}' -- "$current"))`)}
+  esac
   case \${COMP_WORDS[1]} in
 ${cases.join('\n')}
   esac
@@ -100,6 +120,9 @@ _trivet() {
     _describe command commands
     return
   fi
+  case "$words[2] $words[3] $words[CURRENT-1]" in
+${keyCases(commands, (keys) => `compadd -S '' -- ${keys}`)}
+  esac
   case $words[2] in
 ${cases.join('\n')}
   esac
@@ -113,11 +136,15 @@ compdef _trivet trivet
 }
 
 function writeFish(commands: readonly Completions[]): string {
-  const lines = commands.flatMap(({ name, summary, operations, options }) => {
+  const lines = commands.flatMap(({ name, summary, operations, options, keys }) => {
     const after = `complete -c trivet -n '__fish_seen_subcommand_from ${name}'`;
     return [
       `complete -c trivet -f -n __fish_use_subcommand -a ${name} -d ${quote(summary)}`,
       ...operations.map(([word, meaning]) => `${after} -a ${word} -d ${quote(meaning)}`),
+      ...keys.map(
+        ([operation, all]) =>
+          `complete -c trivet -n '__fish_seen_subcommand_from ${operation}' -l set -x -a '${all}'`,
+      ),
       ...options.map((option) => {
         const value = option.takesValue ? ' -r' : '';
         return `${after} -l ${option.name.slice(2)}${value} -d ${quote(option.meaning)}`;

@@ -33,6 +33,12 @@ export function formatCommandHelp(command: Command): string {
     ...(details === undefined ? [] : [wrap(details, 0)]),
     `Usage:\n${formatRows(usagesOf(command))}`,
     `Options:\n${formatRows([...options.map(describeOption), ['-h, --help', 'Show this help'] as const])}`,
+    ...Object.entries(command.settings ?? {}).map(([operation, settings]) => {
+      const rows = Object.entries(settings).map(([key, one]) =>
+        describeOption([key, one.meaning, String(one.default) || undefined]),
+      );
+      return `Settings of ${operation}:\n${formatRows(rows)}`;
+    }),
     ...(examples.length === 0 ? [] : [`Examples:\n${examples.map((example) => `  ${example}`).join('\n')}`]),
   ];
   return sections.join('\n\n');

@@ -100,6 +100,7 @@ export class Reporter {
       features: [...knownFeatures],
       isOnTrial: this.#context.isOnTrial(),
       registries: this.#context.settings.digestOf('registries'),
+      addons: this.#context.settings.digestOf('addons'),
       wallClock: Date.now(),
     };
   }
@@ -245,6 +246,7 @@ export class Reporter {
     this.#context.clock.hear(answer.clock);
     if (answer.settings !== null) this.#context.settings.hear(answer.settings);
     if (answer.registries !== undefined) this.#context.settings.hear(answer.registries, 'registries');
+    if (answer.addons !== undefined) this.#context.settings.hear(answer.addons, 'addons');
     if (answer.edition !== undefined) this.#context.settings.hearEdition(answer.edition);
     this.#context.ranges.hear(answer.ranges);
     this.#context.enrolmentKey.hear(answer.enrolmentKey, answer.enrolmentOpen);

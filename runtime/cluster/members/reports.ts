@@ -56,8 +56,9 @@ export const reportSchema = z.object({
    * field.
    */
   networks: z.array(z.string().max(32)).max(maxNetworks).nullable().default(null),
-  /** The digest of the part `registries` of the settings that the node has. */
+  /** The digests of the further parts of the settings that the node has. */
   registries: z.string().max(64).optional(),
+  addons: z.string().max(64).optional(),
 });
 export type Report = z.infer<typeof reportSchema>;
 
@@ -96,8 +97,9 @@ export const reportAnswerSchema = z.object({
    * The cluster's own settings, as text; null if the answering node does not lead, or runs an older version.
    */
   settings: z.string().max(maxPartCharacters.settings).nullable().default(null),
-  /** The part `registries` of the settings, if it differs from the digest in the report. */
+  /** The further parts of the settings, if they differ from the digests in the report. */
   registries: z.string().max(maxPartCharacters.registries).optional(),
+  addons: z.string().max(maxPartCharacters.addons).optional(),
   /** The edition of the cluster's defaults. Leaders of earlier versions do not send it. */
   edition: z.int().min(0).optional(),
   /** The ranges of addresses for pods and Services. Leaders of earlier versions do not send them. */

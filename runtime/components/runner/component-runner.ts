@@ -1,5 +1,7 @@
 /** Runs the components of one node, and passes requests, leadership and changes of settings on to them. */
+
 import { setMaxListeners } from 'node:events';
+import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
@@ -74,11 +76,24 @@ export class ComponentRunner {
     return [...this.#supervisors.flatMap((supervisor) => supervisor.failure() ?? []), ...own];
   }
 
-  /** Rejects if the API does not answer. */
-  async clusterWarnings(): Promise<readonly string[]> {
-    const reads = this.#runs().map(({ scope, running }) =>
-      scope.run(() => running.clusterWarnings?.() ?? []),
-    );
+  statusOf(name: string): Pick<AddonStatus, 'state' | 'problems' | 'details'> {
+    const supervisor = this.#named(name);
+    if (!supervisor?.isEnabled)
+      return { state: supervisor?.hasStopped === false ? 'stopping' : 'disabled', problems: [], details: [] };
+    const { scope, running } = supervisor.current.value ?? {};
+    const awaited = scope?.attempt(() => running?.waitsFor?.());
+    const warnings = scope?.attempt(() => running?.warnings?.()) ?? [];
+    const problems = [...new Set([supervisor.failure() ?? [], awaited ?? [], warnings].flat())];
+    const details = scope?.attempt(() => running?.details?.()) ?? [];
+    if (awaited) return { state: 'waiting', problems, details };
+    if (problems.length > 0) return { state: 'degraded', problems, details };
+    return { state: running === undefined ? 'starting' : 'running', problems, details };
+  }
+
+  /** Reads the warnings of one component, or of all. Rejects if the API does not answer. */
+  async clusterWarnings(name?: string): Promise<readonly string[]> {
+    const runs = name === undefined ? this.#runs() : [this.#named(name)?.current.value ?? []].flat();
+    const reads = runs.map(({ scope, running }) => scope.run(() => running.clusterWarnings?.() ?? []));
     return (await Promise.all(reads)).flat();
   }
 

@@ -50,6 +50,10 @@ export class Supervisor {
     return !this.#isClosed && (this.component.isEnabled?.(this.#options.config()) ?? true);
   }
 
+  get hasStopped(): boolean {
+    return this.#loop === null;
+  }
+
   /** Whether the last failure is so recent that the next restart may still fail too. */
   get isFailing(): boolean {
     const { atMilliseconds = Number.NEGATIVE_INFINITY } = this.#failures ?? {};

@@ -1,0 +1,96 @@
+/** `trivet addons`, `enable` and `disable`. They work on any member. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import type { AddonStatus, AddonsAnswer } from '../admin/addons.ts';
+import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type AddonName, addons, isAddonName } from '../config/addons/list.ts';
+import { readAddonName, readChanges } from './addon-words.ts';
+import { canAsk, confirm } from './ask-person.ts';
+import type { Input } from './words/command.ts';
+import { CommandError } from './words/command-error.ts';
+
+const pollMilliseconds = 500;
+
+export async function addonsCommand(agent: AgentAddress, input: Input): Promise<void> {
+  print(await readAddons(agent), input);
+}
+
+export async function enableCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const name = readAddonName(input.args[0] ?? '');
+  const changes = { ...readChanges(name, input.texts('set'), input.texts('unset')), enabled: true };
+  print(await change(agent, name, changes, input.count('timeout', 0)), input);
+}
+
+export async function disableCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const name = readAddonName(input.args[0] ?? '');
+  const [deleteData, { data }] = [input.flag('deleteData'), addons[name]];
+  if (deleteData && data && canAsk() && !(await confirm(`Delete ${data}?`)))
+    throw new CommandError('Nothing was changed.', 1);
+  const answer = await change(agent, name, { enabled: false }, input.count('timeout', 1));
+  await askAgent(agent, 'addons.cleanUp', { name, deleteData }, { timeoutMilliseconds: 120_000 });
+  print(answer, input);
+  if (data && !input.flag('json')) process.stdout.write(`${deleteData ? 'Deleted' : 'Kept'}: ${data}.\n`);
+}
+
+/** Returns the addon's status when all nodes have followed, or when the time is up. */
+async function change(
+  agent: AgentAddress,
+  name: AddonName,
+  value: Record<string, unknown>,
+  seconds: number,
+): Promise<AddonsAnswer> {
+  await askAgent(agent, 'settings', { action: 'merge', key: `addons.${name}`, value }).catch(explainOld);
+  const endMilliseconds = performance.now() + seconds * 1000;
+  const hasFollowed = ({ state, settings }: AddonStatus): boolean =>
+    ['running', 'degraded', 'disabled'].includes(state) &&
+    Object.entries(value).every(
+      ([key, wanted]) => wanted === null || isDeepStrictEqual(settings[key], wanted),
+    );
+  // A removed setting cannot be compared, so first wait until the node has reported to the leader.
+  if (Object.values(value).includes(null)) await sleep(3 * pollMilliseconds);
+  for (;;) {
+    const answer = await readAddons(agent);
+    const own = answer.addons.filter((addon) => addon.name === name);
+    if (own.every(hasFollowed) || performance.now() >= endMilliseconds) return { ...answer, addons: own };
+    await sleep(pollMilliseconds);
+  }
+}
+
+function readAddons(agent: AgentAddress): Promise<AddonsAnswer> {
+  return askAgent(agent, 'addons').catch(explainOld);
+}
+
+function explainOld(error: unknown): never {
+  if (!isAdminError(error) || (error.reason !== 'unknownMethod' && !/\baction\b/.test(error.message)))
+    throw error;
+  throw new CommandError(
+    'This node or the leader runs a version of Trivet without addons. Nothing was changed. Update the machines first: trivet status shows their versions.',
+    1,
+  );
+}
+
+function print(answer: AddonsAnswer, input: Input): void {
+  process.stdout.write(input.flag('json') ? `${JSON.stringify(answer, null, 2)}\n` : formatAddons(answer));
+}
+
+export function formatAddons(answer: AddonsAnswer): string {
+  const width = Math.max(...answer.addons.map(({ name }) => name.length));
+  const lines = answer.addons.flatMap(({ name, state, settings, details, problems }) => {
+    const description = isAddonName(name) ? addons[name] : null;
+    const changed = Object.entries(settings)
+      .filter(
+        ([key, value]) => key !== 'enabled' && !isDeepStrictEqual(value, description?.settings[key]?.default),
+      )
+      .map(([key, value]) => `${key}=${String(value).replace(/\n.*/s, '…')}`);
+    return [
+      `${name.padEnd(width)}  ${state.padEnd(8)}  ${description?.summary ?? ''}`,
+      ...[...changed, ...details, ...problems.map((problem) => `problem: ${problem}`)].map(
+        (line) => `  ${line}`,
+      ),
+    ];
+  });
+  // Problems quote users' objects and other servers, whose text must not control the terminal.
+  return [...lines, ...answer.warnings.map((text) => `warning: ${text}`)]
+    .map((line) => `${line.replace(/\p{Cc}/gu, ' ')}\n`)
+    .join('');
+}

@@ -1,0 +1,50 @@
+/** The commands for addons. Their help comes from the descriptions of the addons. */
+import { addons } from '../../config/addons/list.ts';
+import type { Command } from '../words/command.ts';
+import { agentOf, nodeOptions } from './reach-node.ts';
+
+const json = ['--json', 'Print JSON'] as const;
+const timeout = ['--timeout <seconds>', 'How long to wait until all nodes have followed', 30] as const;
+const all = Object.entries(addons);
+
+export const addonCommands: readonly Command[] = [
+  {
+    name: 'addons',
+    summary: 'Show the state of each addon, and what it waits for',
+    options: [json, ...nodeOptions],
+    examples: ['trivet addons --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../addons.ts')).addonsCommand(agentOf(input), input),
+  },
+  {
+    name: 'enable',
+    takes: '<addon>',
+    summary: 'Switch an addon on in the whole cluster, or change its settings',
+    details: 'Settings that you do not name keep their values.',
+    operations: Object.fromEntries(all.map(([name, { summary }]) => [name, summary])),
+    options: [
+      ['--set <key=value>', 'A setting; can be repeated. Lists have commas, and KEY=@FILE reads a file'],
+      ['--unset <key>', 'Return a setting to its value in the recipe, or to its default; can be repeated'],
+      timeout,
+      json,
+      ...nodeOptions,
+    ],
+    settings: Object.fromEntries(all.map(([name, { settings }]) => [name, settings])),
+    examples: all.map(([, { example }]) => example),
+    place: 'node',
+    run: async (input) => (await import('../addons.ts')).enableCommand(agentOf(input), input),
+  },
+  {
+    name: 'disable',
+    takes: '<addon>',
+    summary: 'Switch an addon off in the whole cluster',
+    details: 'Your objects, the addon’s settings and its data are kept.',
+    operations: Object.fromEntries(
+      all.map(([name, { data }]) => [name, data ? `Its data: ${data}` : 'It has no data']),
+    ),
+    options: [['--delete-data', 'Also delete the addon’s data'], timeout, json, ...nodeOptions],
+    examples: ['trivet disable certificates --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../addons.ts')).disableCommand(agentOf(input), input),
+  },
+];

@@ -1,0 +1,92 @@
+/**
+ * Answers `trivet addons` and `trivet disable`. The nodes are asked each time, so that no state is stored.
+ */
+import * as z from 'zod';
+import type { AddonStatus, AddonsAnswer } from '../../admin/addons.ts';
+import { checkParams } from '../../admin/check-params.ts';
+import { AdminRefusal } from '../../admin/server.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { within } from '../../base/within.ts';
+import { addonNames, addonSettings } from '../../config/addons/list.ts';
+import { ApiError } from '../../kubernetes/api/status.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { NodeServices } from '../component.ts';
+import { components } from '../list.ts';
+import type { ComponentRunner } from '../runner/component-runner.ts';
+import { combineReports, type NodeReport } from './combine-reports.ts';
+
+interface Node {
+  readonly runner: ComponentRunner;
+  readonly services: NodeServices;
+}
+
+/** A node that takes longer to answer is reported as silent. */
+const limitMilliseconds = 3_000;
+const cleanUpParams = z.object({ name: z.enum(addonNames), deleteData: z.boolean() });
+
+/** The addons on this node. Other nodes read them at `nodes/NAME/proxy/addons/status`. */
+export function ownAddons({ runner, services }: Node): readonly AddonStatus[] {
+  return addonNames.map((name) => ({
+    name,
+    settings: addonSettings(services.config(), name),
+    ...runner.statusOf(name),
+  }));
+}
+
+export async function listAddons(node: Node): Promise<AddonsAnswer> {
+  const { members, nodeName, serving } = node.services;
+  const own = ownAddons(node);
+  const known = serving.obstacle === null ? members.known() : null;
+  if (known === null)
+    return { addons: own, warnings: ['This node reaches no quorum, so it shows only its own state.'] };
+  const reports: NodeReport[] = [{ node: nodeName() ?? 'this node', addons: own }];
+  const others = known.filter(({ name }) => name !== nodeName());
+  const [ofCluster, answers] = await Promise.all([
+    Promise.all(
+      own.map(({ name }) => within(limitMilliseconds, node.runner.clusterWarnings(name)).catch(() => null)),
+    ),
+    Promise.all(others.map(({ name, isOnline }) => (isOnline ? askNode(node.services, name) : null))),
+  ]);
+  reports.push(...answers.filter((answer) => answer !== null));
+  return {
+    addons: own.map((status, index) => withProblems(combineReports(status, reports), ofCluster[index] ?? [])),
+    warnings: others.flatMap(({ name }, index) =>
+      answers[index] ? [] : `${name} does not answer. It gets the addons when it returns.`,
+    ),
+  };
+}
+
+function withProblems(status: AddonStatus, more: readonly string[]): AddonStatus {
+  const state = status.state === 'running' && more.length > 0 ? 'degraded' : status.state;
+  return { ...status, state, problems: [...status.problems, ...more] };
+}
+
+async function askNode({ server }: NodeServices, node: string): Promise<NodeReport | null> {
+  const path = `/api/v1/nodes/${encodeURIComponent(node)}/proxy/addons/status`;
+  try {
+    const addons = await within(
+      limitMilliseconds,
+      clientAs({ server }, masterUser).document(path, 'application/json'),
+    );
+    return Array.isArray(addons) ? { node, addons } : null;
+  } catch (error) {
+    // Versions without addons lack the page.
+    return error instanceof ApiError && /page not found/.test(error.message) ? { node, addons: [] } : null;
+  }
+}
+
+/** Removes what a disabled addon has left in the cluster. Rejects with `AdminRefusal`. */
+export async function cleanUpAddon({ runner, services }: Node, params: Readonly<Record<string, unknown>>) {
+  const { name, deleteData } = checkParams(cleanUpParams, params);
+  const again = `Repeat: trivet disable ${name}${deleteData ? ' --delete-data' : ''}`;
+  if (runner.statusOf(name).state !== 'disabled')
+    throw new AdminRefusal('busy', `${name} still runs on this node, so nothing was removed. ${again}`);
+  const code = await components.find((component) => component.name === name)?.load();
+  await code?.cleanUp?.(services, { deleteData }).catch((error: unknown) => {
+    throw new AdminRefusal(
+      'unavailable',
+      `${name} is disabled, but not all of its objects were removed (${messageOf(error)}). ${again}`,
+    );
+  });
+  return {};
+}

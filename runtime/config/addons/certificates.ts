@@ -1,0 +1,49 @@
+/** The description of the addon `certificates`. */
+import { X509Certificate } from 'node:crypto';
+import type { AddonDescription } from './description.ts';
+
+export const certificates = {
+  summary: 'Fill and renew the TLS Secrets of Ingresses and Gateways',
+  data: 'the CA of the site, the ACME account, and the Secrets that it has filled',
+  example: 'trivet enable certificates --set acmeServer=https://acme.example.net/directory',
+  settings: {
+    acmeServer: {
+      default: '',
+      meaning:
+        'The directory URL of an ACME server. Setting it accepts that server’s terms. Without it, the CA of the site signs.',
+      validate: (url: string) => {
+        const { protocol, username, password } = URL.parse(url) ?? {};
+        if (username || password) return 'must not contain a user or a password';
+        return url === '' || protocol === 'https:'
+          ? null
+          : 'must be an https URL, such as https://acme.example.net/directory';
+      },
+    },
+    acmeEmail: {
+      default: '',
+      meaning: 'The contact address of the ACME account.',
+      validate: (text: string) => (/^([^\s@,]+@[^\s@,]+)?$/.test(text) ? null : 'must be an e-mail address'),
+    },
+    acmeCa: {
+      default: '',
+      meaning: 'The CA of a private ACME server, in PEM.',
+      validate: (text: string) =>
+        text === '' || isCertificate(text)
+          ? null
+          : 'must be a certificate in PEM, without a key; --set acmeCa=@FILE reads it from a file',
+    },
+    days: {
+      default: 365,
+      range: [1, 800],
+      meaning: 'How long a certificate from the CA of the site is valid.',
+    },
+  },
+} satisfies AddonDescription;
+
+function isCertificate(text: string): boolean {
+  try {
+    return new X509Certificate(text).raw.length > 0 && !text.includes('PRIVATE KEY');
+  } catch {
+    return false;
+  }
+}
