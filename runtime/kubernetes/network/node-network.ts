@@ -32,6 +32,14 @@ export function rangesOfNode(ranges: readonly string[]): readonly NodeRange[] {
   });
 }
 
+/**
+ * Returns the address from which a node's ingress connects to pods: number 0 of the node's range, which no
+ * version of the network plugin gives to a pod. Network policies recognize the ingress by it.
+ */
+export function ingressSourceOf(podRange: string): string | null {
+  return addressInRange(podRange, 0);
+}
+
 /** The addresses of the cluster's DNS server, one for each service range that has room for it. */
 export function dnsAddressesOf(serviceRanges: readonly string[]): readonly string[] {
   return serviceRanges.flatMap((range) => addressInRange(range, serviceNumbers.dns) ?? []);

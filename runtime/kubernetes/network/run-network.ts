@@ -12,9 +12,9 @@ import { type BackupTransport, followBackupServer } from './dns/backup-server.ts
 import type { DnsSocket } from './dns/dns-server.ts';
 import type { NameServer } from './dns/machine-dns.ts';
 import { runDns } from './dns/run-dns.ts';
-import { rangesOfNode } from './node-network.ts';
+import { ingressSourceOf, type NodeRange, rangesOfNode } from './node-network.ts';
 import { type Machines, type Probe, probeNodes, probePort } from './node-probes.ts';
-import { openServiceIndex } from './service-index.ts';
+import { openServiceIndex, type ServiceIndex } from './service-index.ts';
 import { runServices } from './services/run-services.ts';
 import { silence } from './services/service-rules.ts';
 import { runTunnel } from './tunnel/run-tunnel.ts';
@@ -40,7 +40,18 @@ export interface NetworkOptions
   };
 }
 
+/** The parts that addons use too. */
+export interface SharedNetwork {
+  readonly ranges: readonly NodeRange[];
+  /** The ingress must connect to pods from these addresses, one for each of `ranges`. They are on `lo`. */
+  readonly ingressSources: readonly string[];
+  readonly services: ServiceIndex;
+  /** Tells which machines answer. `lostMachines` applies this to endpoints. */
+  readonly machines: Machines;
+}
+
 export interface RunningNetwork extends Pick<Machines, 'isRunning'> {
+  readonly shared: SharedNetwork;
   readonly blocking: Blocking;
   /** Makes the other nodes drop the endpoints of this machine, because it shuts down. */
   readonly leave: () => Promise<void>;
@@ -62,7 +73,9 @@ export function runNetwork(options: NetworkOptions): RunningNetwork {
     dnsBackup: followBackupServer(context, dns.backup),
   });
   runDns({ ...context, ...dns });
+  const ingressSources = podRanges.flatMap((range) => ingressSourceOf(range) ?? []);
   return {
+    shared: { ranges, ingressSources, services: context.services, machines: members },
     blocking,
     isRunning: members.isRunning,
     leave: async () => {

@@ -12,7 +12,7 @@ export interface NodeClients {
   readonly reader: ApiClient;
   /** Reads and updates PersistentVolumes, also deleted ones. */
   readonly volumes: ApiClient;
-  /** Reads the logins of registries, and the owners of pods. */
+  /** Reads the logins of registries, the owners of pods, and the objects of addons and network policies. */
   readonly master: ApiClient;
 }
 

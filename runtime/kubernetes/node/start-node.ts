@@ -29,6 +29,7 @@ import { followObjects } from './local-copy/follow-objects.ts';
 import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
+import type { NodeNetwork } from './network/node-network.ts';
 import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
@@ -97,6 +98,8 @@ export interface ObservedNode {
 }
 
 export interface RunningNode {
+  /** Resolves when the node's network runs. Its informers may sync later. */
+  readonly network: Promise<NodeNetwork>;
   /** The version of the engine, for example `containerd://1.7.24`; '' while it does not answer. */
   readonly engineVersion: () => string;
   /** The reason why this node cannot run containers now; '' if it can. */
@@ -119,6 +122,7 @@ export interface RunningNode {
 interface NodeState {
   readonly copy: LocalCopy;
   readonly quorum: Quorum;
+  readonly network: PromiseWithResolvers<NodeNetwork>;
   version: string;
   problem: string;
   readonly guard: EngineGuard;
@@ -151,6 +155,7 @@ export function startNode(options: NodeOptions): RunningNode {
   const state: NodeState = {
     copy: kept.copy,
     quorum,
+    network: Promise.withResolvers(),
     version: '',
     problem: 'the container engine is starting',
     guard: new EngineGuard({
@@ -190,6 +195,7 @@ export function startNode(options: NodeOptions): RunningNode {
   };
   void run();
   return {
+    network: state.network.promise,
     engineVersion: () => state.version,
     problem: () => (pods === null && state.guard.failure) || state.problem,
     warnings: () => {
@@ -289,7 +295,11 @@ async function start(
 }
 
 /** Begins to follow the node's objects, and starts its network. */
-async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'quorum'>, signal: AbortSignal) {
+async function connect(
+  options: NodeOptions,
+  state: Pick<NodeState, 'copy' | 'quorum' | 'network'>,
+  signal: AbortSignal,
+) {
   const { server, paths, observe, members = allOnline, ranges, clock, log } = options;
   const own = observe() ?? savedNode(state.copy);
   if (own === null) throw new Error('this machine is not a member of a cluster yet');
@@ -327,6 +337,14 @@ async function connect(options: NodeOptions, state: Pick<NodeState, 'copy' | 'qu
     clock,
     log,
     signal,
+  });
+  state.network.resolve({
+    ...network.shared,
+    ...objects.forNetwork,
+    nodeName: own.name,
+    podRanges,
+    ask,
+    quorum,
   });
   const dnsAddress = addressIn(services, serviceNumbers.dns);
   return { own, api, volumes, master, ask, objects, network, dnsAddress };

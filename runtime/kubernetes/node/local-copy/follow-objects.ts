@@ -10,6 +10,7 @@ import { type Resource, resources } from '../../client/object-ref.ts';
 import type { NodeClients } from '../node-clients.ts';
 import { podsOfNode, type RunPodsOptions } from '../run-pods.ts';
 import { completeCopy } from './complete-copy.ts';
+import { type FurtherResources, furtherResources } from './further-resources.ts';
 import type { LocalCopy } from './local-copy.ts';
 import { followOwnEndpoints } from './own-endpoints.ts';
 import type { Quorum } from './quorum.ts';
@@ -31,7 +32,7 @@ export interface FollowObjectsOptions {
 export interface NodeObjects {
   readonly forPods: Pick<RunPodsOptions, 'pods' | 'services' | 'endpointSlices' | 'copy' | 'onObserved'>;
   /** Every resource that the network asks for becomes a part of the copy. */
-  readonly forNetwork: { readonly pods: Informer<Pod>; readonly informers: Informers };
+  readonly forNetwork: FurtherResources & { readonly pods: Informer<Pod>; readonly informers: Informers };
 }
 
 export function followObjects(options: FollowObjectsOptions): NodeObjects {
@@ -55,6 +56,10 @@ export function followObjects(options: FollowObjectsOptions): NodeObjects {
     .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'pods may get new addresses'));
   return {
     forPods: { pods, services, endpointSlices: slices, copy, onObserved: own.observe },
-    forNetwork: { pods: own.pods, informers: { of } },
+    forNetwork: {
+      pods: own.pods,
+      informers: { of },
+      ...furtherResources({ ...options, client: clients.master }),
+    },
   };
 }

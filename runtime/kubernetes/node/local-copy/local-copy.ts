@@ -12,6 +12,13 @@ import { isOutage } from '../status/status-writer.ts';
 import { informerView } from './informer-view.ts';
 import { podResources, type Records, recordKey, recordOf, resourceOf, unneededKeys } from './records.ts';
 
+interface FollowLimits {
+  /** Resolves when the saved objects should be shown. Default: when `use` is called. */
+  readonly isLate?: Promise<void>;
+  /** Ends the recording. */
+  readonly signal?: AbortSignal;
+}
+
 export class LocalCopy {
   readonly #records: Map<string, unknown>;
   readonly #listeners: (() => void)[] = [];
@@ -71,16 +78,25 @@ export class LocalCopy {
     for (const key of unneededKeys(this.#records)) this.#records.delete(key);
   }
 
+  /** Removes all records of a resource. */
+  forget(resource: string): void {
+    for (const key of this.#records.keys()) if (resourceOf(key) === resource) this.put(key, undefined);
+  }
+
   /** Records all objects of an informer. Returns the informer that the node must use in its place. */
-  follow<Type>(resource: string, source: Informer<Type>): Informer<Type> {
+  follow<Type>(resource: string, source: Informer<Type>, options: FollowLimits = {}): Informer<Type> {
+    const { isLate = this.#use.promise, signal } = options;
     const view = informerView(source);
     const saved = () => [...this.#records].filter(([key]) => resourceOf(key) === resource);
-    void this.#use.promise.then(() => {
-      if (!source.hasSynced()) view.show(saved().map(([, object]) => object as ApiObject));
+    void isLate.then(() => {
+      if (!source.hasSynced() && !signal?.aborted)
+        view.show(saved().map(([, object]) => object as ApiObject));
     });
     void source.synced.then(() => {
-      for (const [key] of saved()) this.put(key, undefined);
+      if (signal?.aborted) return;
+      this.forget(resource);
       source.listen(({ old, next }) => {
+        if (signal?.aborted) return;
         const { metadata } = (next ?? old) as ApiObject;
         this.put(recordKey(resource, metadata), (next && recordOf(resource, next)) ?? undefined);
       });

@@ -6,7 +6,7 @@ import { readTextIfPresent, writeFileDurably } from '../../../base/files/durable
 import type { AskHelper } from '../../../base/helper.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import { dnsListener } from '../../network/node-network.ts';
+import { dnsListener, ingressSourceOf } from '../../network/node-network.ts';
 import { mtuOver, readLinks } from '../../network/tunnel/mtu.ts';
 import { planPluginList } from './plugin-list.ts';
 import { firstAddress } from './ranges.ts';
@@ -32,6 +32,8 @@ export async function preparePodNetwork(
   const ranges = (node.spec?.podCIDRs ?? []).map((pods) => ({ pods, node: firstAddress(pods) }));
   if (ranges.length === 0) throw new Error('this node has no addresses for its pods yet');
   const lines = ranges.map(({ node: address }) => `address replace ${address} dev lo`);
+  // With this scope, the kernel does not choose the ingress's address for other programs' connections.
+  for (const { pods } of ranges) lines.push(`address replace ${ingressSourceOf(pods)} dev lo scope host`);
   // The DNS server needs its address at once, and the tunnel may take a while.
   lines.push(`address replace ${dnsListener} dev lo scope host`);
   await ask({ operation: 'ip', input: `${lines.join('\n')}\n` });

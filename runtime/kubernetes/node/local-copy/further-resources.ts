@@ -1,0 +1,133 @@
+/** Follows resources for addons and network policies, each under a name of its own in the local copy. */
+import { type Clock, pause } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import type { Typed } from '../../api/objects/object-bytes.ts';
+import { ApiError } from '../../api/status.ts';
+import type { ApiClient, Listed } from '../../client/api-client.ts';
+import { type Informer, openInformer } from '../../client/machinery/informer.ts';
+import { type Resource, resources } from '../../client/object-ref.ts';
+import type { LocalCopy } from './local-copy.ts';
+import type { Quorum } from './quorum.ts';
+
+export interface FollowOptions<Type> {
+  readonly fieldSelector?: string;
+  /**
+   * Returns the fields that the caller needs. The others then cost no memory, and their changes are not
+   * written to disk. Kind, name, namespace, UID and resource version always stay.
+   */
+  readonly trim?: (object: Typed<Type>) => Partial<Typed<Type>>;
+}
+
+export interface FurtherResources {
+  /**
+   * Opens an informer for all namespaces, until the signal aborts. Without a quorum, it syncs with the
+   * objects that were last recorded under `name`; these have no resource version. A custom resource without a
+   * definition counts as empty.
+   * @param name unique among the open informers, such as `ingress-secrets`
+   */
+  readonly follow: <Type>(
+    name: string,
+    resource: Resource<Type>,
+    options: FollowOptions<Type>,
+    signal: AbortSignal,
+  ) => Informer<Type>;
+  /** Removes the records of this name. Stop its informer first. */
+  readonly forget: (name: string) => void;
+}
+
+export interface FurtherResourcesOptions {
+  /** A client that may read everything. */
+  readonly client: ApiClient;
+  readonly copy: LocalCopy;
+  readonly quorum: Pick<Quorum, 'isLost'>;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+/** A resource that does not exist is listed again at this interval. */
+const missingMilliseconds = 3_000;
+const pollMilliseconds = 200;
+
+export function furtherResources(options: FurtherResourcesOptions): FurtherResources {
+  const { copy, clock, log } = options;
+  return {
+    follow: <Type>(name: string, resource: Resource<Type>, part: FollowOptions<Type>, own: AbortSignal) => {
+      const signal = AbortSignal.any([own, options.signal]);
+      const { trim = (object) => object, ...selection } = part;
+      const client = trimming(missingAsEmpty(options.client, clock), trim);
+      const of = { ...resource, namespace: '', ...selection };
+      const source = openInformer({ client, of, clock, random: Math.random, log, signal }) as Informer<Type>;
+      const isLate = untilApiIsLate({ ...options, signal }, source);
+      return copy.follow(recordName(name), source, { isLate, signal });
+    },
+    forget: (name) => copy.forget(recordName(name)),
+  };
+}
+
+/** The prefix keeps these records apart from those of the node's pods. */
+function recordName(name: string): string {
+  return `+${encodeURIComponent(name)}`;
+}
+
+/** Also resolves when the informer has synced or stopped. */
+async function untilApiIsLate(
+  { copy, quorum, clock, signal }: FurtherResourcesOptions,
+  { hasSynced }: Pick<Informer, 'hasSynced'>,
+): Promise<void> {
+  const isLate = () => copy.state === 'inUse' || (copy.state === 'confirmed' && quorum.isLost);
+  while (!signal.aborted && !hasSynced() && !isLate()) await pause(clock, pollMilliseconds, signal);
+}
+
+/** An empty resource version makes the informer list again after its watch. */
+function missingAsEmpty(client: ApiClient, clock: Clock): ApiClient {
+  const isMissing = (error: unknown) => error instanceof ApiError && error.code === 404;
+  return {
+    ...client,
+    list: (of, options) =>
+      client.list(of, options).catch(async (error: unknown) => {
+        if (!isMissing(error) || (await isDefined(client, of))) throw error;
+        return { items: [], continue: '', remaining: 0, resourceVersion: '' };
+      }),
+    watch: async (of, options, onEvent, signal) => {
+      if (options.resourceVersion === '') return await pause(clock, missingMilliseconds, signal);
+      await client.watch(of, options, onEvent, signal).catch((error: unknown) => {
+        throw isMissing(error) ? new ApiError('Expired', 'the resource was removed') : error;
+      });
+    },
+  };
+}
+
+/** An API server that has just started may not serve a stored definition yet. */
+async function isDefined(client: ApiClient, { group, version, resource }: Listed): Promise<boolean> {
+  const ref = { ...resources.customResourceDefinitions, namespace: '', name: `${resource}.${group}` };
+  const definition = await client.find(ref);
+  const { conditions = [] } = definition?.status ?? {};
+  if (!conditions?.some(({ type, status }) => type === 'Established' && status === 'True')) return false;
+  return definition?.spec?.versions?.some(({ name, served }) => name === version && served) === true;
+}
+
+function trimming<Type>(client: ApiClient, trim: (object: Typed<Type>) => Partial<Typed<Type>>): ApiClient {
+  const trimmed = <Whole extends Typed<unknown>>(object: Whole): Whole => {
+    const part = trim(object as unknown as Typed<Type>);
+    const kept = Object.entries(object.metadata).filter(([field]) => identity.has(field));
+    const metadata = { ...part.metadata, ...Object.fromEntries(kept) };
+    return { kind: object.kind, apiVersion: object.apiVersion, ...part, metadata } as unknown as Whole;
+  };
+  return {
+    ...client,
+    list: async (of, options) => {
+      const list = await client.list(of, options);
+      return { ...list, items: list.items.map(trimmed) };
+    },
+    watch: (of, options, onEvent, signal) =>
+      client.watch(
+        of,
+        options,
+        (event) => onEvent(event.type === 'BOOKMARK' ? event : { ...event, object: trimmed(event.object) }),
+        signal,
+      ),
+  };
+}
+
+const identity = new Set(['name', 'namespace', 'uid', 'resourceVersion']);
