@@ -33,6 +33,7 @@ const filesOf: Readonly<Record<string, readonly string[]>> = {
   iproute2: ['usr/bin/ip'],
   nftables: ['usr/sbin/nft'],
   'wireguard-tools': ['usr/bin/wg'],
+  haproxy: ['usr/sbin/haproxy'],
   // For machines whose kernel has no WireGuard
   'wireguard-go': ['usr/bin/wireguard-go'],
   slirp4netns: ['usr/bin/slirp4netns'],

@@ -1,8 +1,10 @@
 /** The descriptions of all addons, in the order of the help. Their code is in `runtime/components/`. */
 import { certificates } from './certificates.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
+import { ingress } from './ingress.ts';
 
 const all = {
+  ingress,
   certificates,
 };
 

@@ -1,0 +1,27 @@
+/** The description of the addon `ingress`. */
+import { isIPv4 } from 'node:net';
+import type { AddonDescription } from './description.ts';
+
+export const ingress = {
+  summary: 'Serve Ingresses, Gateways and HTTPRoutes on ports 80 and 443 of every node',
+  example: 'trivet enable ingress --set address=192.0.2.200',
+  settings: {
+    address: {
+      default: '',
+      meaning:
+        'The floating address to request from the addon `load-balancer`. Without it, that addon chooses one.',
+      validate: (text: string) =>
+        text === '' || isIPv4(text) ? null : 'must be an IPv4 address, such as 192.0.2.200',
+    },
+    maxConnections: {
+      default: 1000,
+      range: [10, 100_000],
+      meaning: 'How many connections of visitors a node serves at a time. Further visitors wait.',
+    },
+    timeoutSeconds: {
+      default: 60,
+      range: [1, 86_400],
+      meaning: 'How long an application or a visitor may stay silent during a request.',
+    },
+  },
+} satisfies AddonDescription;
