@@ -149,7 +149,11 @@ export async function installUpdate(
  */
 export async function untilRestartOrRefusal(machine: Machine): Promise<void> {
   const refused = waitUntil(
-    { what: 'the update is refused', limitSeconds: installLimitMilliseconds / 1000, pauseMilliseconds: 2000 },
+    {
+      what: 'the update is refused',
+      limitSeconds: installLimitMilliseconds / 1000,
+      pauseMilliseconds: 10_000,
+    },
     async () => {
       if (!machine.isRunning) return '';
       const { lastUpdate } = (await machine.request('update.status')) as SystemStatus;

@@ -9,11 +9,19 @@ import t from 'tap';
 import { askInfo, putKey, waitForHa } from '../../image/qemu/lab/observe.ts';
 import { makeUpdateDisk } from '../../image/qemu/lab/update-disk.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import type { BootImage } from '../../image/qemu/machine/image.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
 import type { SystemStatus } from '../../runtime/admin/protocol.ts';
 import { untilRestartOrRefusal } from '../rollback/subject.ts';
 import { buildRecipe, readBuildReport } from '../trivet-command.ts';
-import { formingLimitSeconds, readKey, stageDirectory, stageImage, stageLab } from './testing/stage.ts';
+import {
+  formingLimitSeconds,
+  readKey,
+  stageDirectory,
+  stageImage,
+  stageLab,
+  waitForConsole,
+} from './testing/stage.ts';
 
 t.setTimeout(2_400_000);
 
@@ -21,10 +29,16 @@ const recipe = 'qemu-tests/scenarios/testing/small.yaml';
 const image = await stageImage(recipe);
 const updateDisk = await buildUpdateDisk(stageDirectory(t));
 // The first boot skips the firmware. The second one needs it, because the boot loader chooses the slot.
-const lab = stageLab(t, image, { direct: true });
+const lab = stageLab(t, withoutApiAtDirectBoot(image), { direct: true, memoryMebibytes: 1024 });
 const add = (): Promise<Machine> => lab.addMachine({ endsAtRestart: true, hasHotPlugSlot: true });
 const machines = [await add(), await add(), await add()] as const;
 let ids: readonly string[] = [];
+
+/** The start of Kubernetes would delay the installation by minutes. So only the new version runs it. */
+function withoutApiAtDirectBoot({ direct, ...image }: BootImage): BootImage {
+  const option = `systemd.set_credential_binary=trivet.config:${btoa('api: { enabled: false }')}`;
+  return { ...image, direct: direct && { ...direct, commandLine: `${direct.commandLine} ${option}` } };
+}
 
 async function buildUpdateDisk(directory: string): Promise<string> {
   const newer = path.join(directory, 'newer.yaml');
@@ -78,5 +92,6 @@ await t.test('the new version passes its trial, and keeps the data', { skip: !t.
     t.equal(await readKey(machine, 'after'), 'written by version 2');
     t.has(await waitForGoodSystem(machine), { version: '2', slot: 'b', other: { state: 'good' } });
     t.ok(machine.console.lines.some((line) => line.includes('Version 2 in slot b is on trial')));
+    await t.resolves(waitForConsole(machine, /the Kubernetes API listens/, formingLimitSeconds));
   }
 });

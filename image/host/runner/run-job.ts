@@ -52,13 +52,17 @@ function runNode(words: readonly string[], niceness: number, options: JobOptions
     env: { ...process.env, TAP_TIMEOUT: String(testLimitSeconds), ...options.environment },
     stdio: ['ignore', 'pipe', 'pipe'],
     timeout: words[0]?.endsWith('.long.test.ts') ? limitMilliseconds.long : limitMilliseconds.usual,
-    signal: options.signal,
+    // tap handles SIGTERM, which therefore does not end an endless loop.
+    killSignal: 'SIGKILL',
   });
+  const stop = (): void => void child.kill('SIGTERM');
+  options.signal.addEventListener('abort', stop);
   const result = { output: '', errors: '', processorSeconds: 0 };
   child.stdout.setEncoding('utf8').on('data', (text: string) => (result.output += text));
   child.stderr.setEncoding('utf8').on('data', (text: string) => (result.errors += text));
   child.on('error', (error) => (result.errors += `${error.message}\n`));
   child.on('exit', () => {
+    options.signal.removeEventListener('abort', stop);
     result.processorSeconds = takeProcessorSeconds();
     // A program that the test has left behind may keep the pipes open.
     for (const pipe of [child.stdout, child.stderr]) setTimeout(() => pipe.destroy(), 5_000).unref();

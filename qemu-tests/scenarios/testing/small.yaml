@@ -1,6 +1,9 @@
-# The image for update.test.ts. It has only what a cluster needs, because emulated machines are slow.
+# The image for update.test.ts. An update is installed only while the machine is otherwise idle, and an emulated machine
+# with the usual settings hardly ever is.
 extends: ../../../recipes/cloud-x86_64.yaml
 name: small
 version: "1"
 node: { containers: off }
-kernel: { commandLine: mitigations=off }
+agent:
+  datastore: { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 }
+kernel: { commandLine: systemd.mask=trivet-console.service }

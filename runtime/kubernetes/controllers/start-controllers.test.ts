@@ -1,10 +1,10 @@
 import t from 'tap';
-import { until } from '../../testing/until.ts';
 import { resources } from '../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers } from './testing/open-cluster.ts';
+import { namespaceOf, runControllers } from './testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';
 
 t.test('startControllers creates the default objects of a new cluster', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client, faults } = cluster;
   const { warnings } = runControllers(t, cluster);
   for (const namespace of ['default', 'kube-system', 'kube-public', 'kube-node-lease']) {
@@ -44,7 +44,7 @@ t.test('startControllers creates the default objects of a new cluster', async (t
 });
 
 t.test('startControllers fills a new namespace, and restores deleted or changed objects', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   await until('the namespace default exists', () =>
@@ -68,7 +68,7 @@ t.test('startControllers fills a new namespace, and restores deleted or changed 
 });
 
 t.test('startControllers runs the controllers on one node at a time', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   const one = runControllers(t, cluster, { identity: 'one' });
   const two = runControllers(t, cluster, { identity: 'two' });
@@ -89,7 +89,7 @@ t.test('startControllers runs the controllers on one node at a time', async (t) 
 });
 
 t.test('startControllers ends its last writes before it releases the lease', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const order: string[] = [];
   const { promise: permission, resolve: permit } = Promise.withResolvers<void>();
   const handleAs: typeof cluster.server.handleAs = async (user, request) => {
@@ -105,17 +105,18 @@ t.test('startControllers ends its last writes before it releases the lease', asy
     if (isLease && !holderIdentity) order.push('released');
     return answer;
   };
-  const { stop } = runControllers(t, { server: { ...cluster.server, handleAs } });
+  const { stop } = runControllers(t, { clock, server: { ...cluster.server, handleAs } });
   await until('the controllers write', async () => order.includes('begins'));
   const stopped = stop();
-  setTimeout(permit, 300);
+  await clock.advance(300);
+  permit();
   await stopped;
   t.same(new Set(order.slice(0, -1)), new Set(['begins', 'ends']));
   t.equal(order.at(-1), 'released');
 });
 
 t.test('a new leader marks a lost node before it has checked the default objects', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   const first = runControllers(t, cluster);
   const last = { ...resources.flowSchemas, namespace: '', name: 'catch-all' };
@@ -131,9 +132,10 @@ t.test('a new leader marks a lost node before it has checked the default objects
       ? never
       : cluster.server.handleAs(user, request);
   const members = () => [{ id: 'x', name: 'lost', isOnline: false }];
-  runControllers(t, { server: { ...cluster.server, handleAs } }, { members });
+  const { stop } = runControllers(t, { clock, server: { ...cluster.server, handleAs } }, { members });
   await until('the lost node is marked', async () => {
     const { status } = await client.get({ ...resources.nodes, namespace: '', name: 'lost' });
     return JSON.stringify(status ?? {}).includes('NodeStatus');
   });
+  await t.resolves(Promise.all([stop(), clock.advance(30_000)]), 'it stops although a request hangs');
 });

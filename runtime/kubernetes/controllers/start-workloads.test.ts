@@ -1,14 +1,13 @@
 import t from 'tap';
-import { realClock } from '../../base/clock.ts';
-import { until } from '../../testing/until.ts';
 import { resources } from '../client/object-ref.ts';
 import { fakeClaims } from './testing/fake-claims.ts';
-import { openCluster, runControllers, runWorkloads } from './testing/open-cluster.ts';
+import { runControllers, runWorkloads } from './testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from './testing/virtual-time.ts';
 
 t.test('startWorkloads runs the controllers and `runMore` on one node at a time', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   runControllers(t, cluster, { identity: 'old' });
-  const claimOf = fakeClaims(realClock);
+  const claimOf = fakeClaims(clock);
   const running = new Set<string>();
   const nodes = ['one', 'two'].map((identity) => {
     const claim = claimOf(identity);

@@ -1,10 +1,10 @@
 import { createHmac } from 'node:crypto';
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { objectAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
-import { openCluster, runControllers } from '../testing/open-cluster.ts';
+import { runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { planSignatures, planTokenRemoval, tokenExpiresIn } from './plan-tokens.ts';
 
 const nowMilliseconds = Date.parse('2026-01-01T00:00:00Z');
@@ -60,7 +60,7 @@ t.test('planSignatures signs with every valid token, and removes signatures of d
 });
 
 t.test('startControllers signs cluster-info with a bootstrap token until the token expires', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   const { warnings } = runControllers(t, cluster);
   await until('the namespace kube-public exists', () =>

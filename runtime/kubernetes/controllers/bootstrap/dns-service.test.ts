@@ -1,10 +1,10 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import { resources } from '../../client/object-ref.ts';
-import { openCluster, runControllers } from '../testing/open-cluster.ts';
+import { runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 t.test('every cluster has the Service kube-dns', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   runControllers(t, cluster);
   const ref = { ...resources.services, namespace: 'kube-system', name: 'kube-dns' };
   const service = await until('the service exists', () => cluster.client.find(ref), 20);

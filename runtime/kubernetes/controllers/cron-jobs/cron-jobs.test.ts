@@ -1,9 +1,9 @@
 import t from 'tap';
-import { type Clock, realClock } from '../../../base/clock.ts';
-import { until } from '../../../testing/until.ts';
+import type { Clock } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { nextStartInMilliseconds, planCronJob } from './plan-cron-job.ts';
 
 t.setTimeout(120_000);
@@ -91,12 +91,12 @@ t.test('planCronJob keeps only the newest finished jobs', async (t) => {
 });
 
 t.test('a cron job starts a job in the cluster, and lists it as active', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   // The controllers' clock is one minute ahead, so a full minute has passed since the cron job was created.
-  const wallNow = (): number => Date.now() + 60_000;
-  runWorkloads(t, cluster, { clock: { ...realClock, wallNow } });
+  const wallNow = (): number => clock.wallNow() + 60_000;
+  runWorkloads(t, cluster, { clock: { ...clock, wallNow } });
   await client.create(resources.namespaces, namespaceOf('d'));
   const { metadata, spec } = cronJob();
   const { name, namespace } = metadata;
@@ -117,24 +117,24 @@ t.test('a cron job starts a job in the cluster, and lists it as active', async (
 });
 
 t.test('a daily cron job starts when the clock is set past its time', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   const hourMilliseconds = 3_600_000;
   let stepMilliseconds = 0;
-  const clock: Clock = {
-    ...realClock,
-    wallNow: () => Date.now() + stepMilliseconds,
+  const stepping: Clock = {
+    ...clock,
+    wallNow: () => clock.wallNow() + stepMilliseconds,
     after: (ms, run) => {
       // Set the clock as soon as the controller waits for the start time.
       if (ms > 3 * hourMilliseconds && ms <= 5 * hourMilliseconds) stepMilliseconds = 6 * hourMilliseconds;
-      return realClock.after(ms, run);
+      return clock.after(ms, run);
     },
   };
-  runWorkloads(t, cluster, { clock });
+  runWorkloads(t, cluster, { clock: stepping });
   runControllers(t, cluster);
   await client.create(resources.namespaces, namespaceOf('d'));
   const template = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
-  const schedule = `0 ${(new Date().getUTCHours() + 5) % 24} * * *`;
+  const schedule = `0 ${(new Date(clock.wallNow()).getUTCHours() + 5) % 24} * * *`;
   const daily = cronJob({ schedule, timeZone: 'UTC', jobTemplate: { spec: { template } } });
   await client.create(resources.cronJobs, { ...daily, metadata: { name: 'n', namespace: 'd' } });
   const jobs = async () => (await client.list({ ...resources.jobs, namespace: 'd' })).items;

@@ -1,11 +1,11 @@
 import t from 'tap';
 import { timeOf } from '../../../base/clock.ts';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { runFakeNodes } from '../testing/fake-nodes.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { nodeOf } from './daemon-pod.ts';
 
 const ref = { ...resources.daemonSets, namespace: 'd', name: 'agent' };
@@ -27,7 +27,7 @@ function daemonSet(image: string): ApiObject {
  */
 async function addNode(client: ApiClient, name: string): Promise<void> {
   await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name }, spec: {} });
-  const now = timeOf(Date.now());
+  const now = timeOf(clock.wallNow());
   const ready = { type: 'Ready', status: 'True', lastHeartbeatTime: now, lastTransitionTime: now };
   const status = { ...resources.nodes, namespace: '', name, subresource: 'status' };
   await client.patch(status, { kind: 'strategic', body: { status: { conditions: [ready] } } });
@@ -46,7 +46,7 @@ async function runsOn(client: ApiClient, image: string, names: readonly string[]
 }
 
 t.test('a DaemonSet gets one pod for each node, and replaces them one after the other', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client, faults } = cluster;
   const { warnings } = runControllers(t, cluster);
   const workloads = runWorkloads(t, cluster);

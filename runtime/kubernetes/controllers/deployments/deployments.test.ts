@@ -1,5 +1,4 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { numberAt, stringAt } from '../../api/objects/read-path.ts';
 import type { Deployment } from '../../api/schemas/generated/types/api-apps-v1.ts';
@@ -7,7 +6,8 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { isReady } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
 import { runFakeNodes } from '../testing/fake-nodes.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 const ref = { ...resources.deployments, namespace: 'd', name: 'web' };
 
@@ -22,8 +22,8 @@ function deployment(replicas: number, spec: object = {}): ApiObject {
   };
 }
 
-async function openTest(t: Parameters<typeof openCluster>[0]) {
-  const cluster = await openCluster(t);
+async function openTest(t: Parameters<typeof openVirtualCluster>[0]) {
+  const cluster = await openVirtualCluster(t);
   const controllers = runControllers(t, cluster);
   const workloads = runWorkloads(t, cluster);
   await cluster.client.create(resources.namespaces, namespaceOf('d'));

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { planBudget } from './plan-budget.ts';
 
 const nowMilliseconds = Date.parse('2026-01-01T00:00:00Z');
@@ -48,7 +48,7 @@ t.test('planBudget computes the allowed disruptions', async (t) => {
 });
 
 t.test('a budget protects the last ready pods of a Deployment from evictions', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   runWorkloads(t, cluster);

@@ -1,10 +1,10 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { EndpointSlice } from '../../api/schemas/generated/types/api-discovery-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { markReady } from '../testing/fake-nodes.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 const labels = { app: 'web' };
 
@@ -19,7 +19,7 @@ function pod(name: string, port: number): ApiObject {
 }
 
 t.test('a Service gets the EndpointSlices and Endpoints of its pods', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client, faults } = cluster;
   const { warnings } = runControllers(t, cluster);
   const workloads = runWorkloads(t, cluster);

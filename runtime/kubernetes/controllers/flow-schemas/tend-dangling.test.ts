@@ -1,9 +1,9 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
-import { openCluster, runControllers } from '../testing/open-cluster.ts';
+import { runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { planDangling } from './tend-dangling.ts';
 
 const now = '2026-01-01T00:00:00Z';
@@ -35,7 +35,7 @@ t.test(
 );
 
 t.test('startControllers sets the condition Dangling of default FlowSchemas in a new cluster', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   runControllers(t, cluster);
   const statusOf = async (name: string) => {
     const schema = await cluster.client.find({ ...resources.flowSchemas, namespace: '', name });

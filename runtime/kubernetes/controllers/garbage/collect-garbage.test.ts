@@ -1,14 +1,14 @@
 import t, { type Test } from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 type Owner = Readonly<Record<string, unknown>>;
 
 async function open(t: Test) {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   const { warnings } = runControllers(t, cluster);
   await client.create(resources.namespaces, namespaceOf('d'));

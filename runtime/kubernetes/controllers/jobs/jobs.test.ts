@@ -1,17 +1,17 @@
 /** Tests jobs with a real API server. The test acts as the nodes: it writes how pods end. */
 import t, { type Test } from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { JobSpec, JobStatus } from '../../api/schemas/generated/types/api-batch-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { indexOf, isTracked } from './job-pod.ts';
 
 t.setTimeout(60_000);
 
 async function start(t: Test) {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   runControllers(t, cluster);
   const { warnings } = runWorkloads(t, cluster);
   await cluster.client.create(resources.namespaces, namespaceOf('d'));
@@ -40,7 +40,7 @@ async function podsOf(client: ApiClient, name: string): Promise<readonly ApiObje
 
 /** Ends a pod as its node would. */
 async function end(client: ApiClient, pod: ApiObject, exitCode = 0, agoMilliseconds = 60_000): Promise<void> {
-  const finishedAt = new Date(Date.now() - agoMilliseconds).toISOString();
+  const finishedAt = new Date(clock.wallNow() - agoMilliseconds).toISOString();
   const status = {
     phase: exitCode === 0 ? 'Succeeded' : 'Failed',
     containerStatuses: [

@@ -1,13 +1,13 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import { listAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 const ref = { ...resources.namespaces, namespace: '', name: 'gone' };
 
 t.test('startControllers deletes all objects in a namespace, and then the namespace itself', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client, faults } = cluster;
   const { warnings } = runControllers(t, cluster);
   await client.create(resources.namespaces, namespaceOf('gone'));

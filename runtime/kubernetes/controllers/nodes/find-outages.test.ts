@@ -1,9 +1,8 @@
 import t from 'tap';
-import { fakeClock } from '../../../testing/fake-clock.ts';
-import { until } from '../../../testing/until.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
-import { openCluster, runControllers } from '../testing/open-cluster.ts';
+import { runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { findOutages } from './find-outages.ts';
 
 /** @param zones a text for each zone, with `x` for a lost node and `o` for a healthy node */
@@ -23,19 +22,17 @@ t.test('findOutages finds the zones in which most nodes are lost', async (t) => 
 });
 
 t.test('lost nodes keep their pods during an outage, and an event says why', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
-  const clock = fakeClock();
   const names = ['a', 'b', 'c', 'd', 'e'];
   let offline = ['a'];
   const members = () => names.map((name) => ({ id: name, name, isOnline: !offline.includes(name) }));
-  runControllers(t, cluster, { clock, members });
+  runControllers(t, cluster, { members });
   const status = { conditions: [{ type: 'Ready', status: 'True' }] };
   for (const name of names)
     await client.create(resources.nodes, { kind: 'Node', apiVersion: 'v1', metadata: { name }, status });
   const tainted = (expected: Readonly<Record<string, string>>) =>
     until(`the taints are ${JSON.stringify(expected)}`, async () => {
-      await clock.advance(1000);
       const { items } = await client.list({ ...resources.nodes, namespace: '' });
       return items.every((node) => {
         const effects = listAt(node, 'spec', 'taints').map((taint) => stringAt(taint, 'effect'));
@@ -50,12 +47,15 @@ t.test('lost nodes keep their pods during an outage, and an event says why', asy
     return items.filter(({ reason }) => reason === 'EvictionPaused');
   };
   const explained = () =>
-    until('each lost node has an event', async () => {
-      await clock.advance(5_000);
-      return (
-        new Set((await readEvents()).map((event) => stringAt(event, 'involvedObject', 'name'))).size === 3
-      );
-    });
+    until(
+      'each lost node has an event',
+      async () => {
+        return (
+          new Set((await readEvents()).map((event) => stringAt(event, 'involvedObject', 'name'))).size === 3
+        );
+      },
+      3_600,
+    );
   await explained();
   // The events return after they have expired.
   for (const { metadata } of await readEvents()) await client.remove(refIn(resources.events, metadata));

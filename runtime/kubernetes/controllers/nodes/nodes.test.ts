@@ -1,11 +1,11 @@
 import t from 'tap';
 import { createLog } from '../../../base/logging/log.ts';
 import { empty } from '../../../testing/empty.ts';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt } from '../../api/objects/read-path.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { type NodeObservation, newNode } from './node-object.ts';
 import { startNodeAgentApi } from './own-node.ts';
 import { planNodeHealth } from './plan-node-health.ts';
@@ -153,13 +153,14 @@ t.test('planNodeHealth taints a node by its conditions, and keeps all other tain
 t.test(
   'a Node gets a taint while its member is offline, and is deleted when the member has left the cluster',
   async (t) => {
-    const cluster = await openCluster(t);
+    const cluster = await openVirtualCluster(t);
     const { client } = cluster;
     let isOnline = true;
     let hasLeft = false;
     const members = () => (hasLeft ? [] : [{ id: 'id-1', name: 'pi-1', isOnline }]);
     const { warnings } = runControllers(t, cluster, { members });
     const agent = startNodeAgentApi({
+      clock,
       server: cluster.server,
       log: createLog(() => {}),
       observe: () => observation,
@@ -181,6 +182,7 @@ t.test(
     );
     isOnline = true;
     const again = startNodeAgentApi({
+      clock,
       server: cluster.server,
       log: createLog(() => {}),
       observe: () => observation,
@@ -197,14 +199,19 @@ t.test(
 t.test(
   'a machine registers its Node a second after it has become a member, and soon reports that it is ready',
   async (t) => {
-    const cluster = await openCluster(t);
+    const cluster = await openVirtualCluster(t);
     const [condition] = observation.conditions;
     const of = (holds: boolean) => ({
       ...observation,
       conditions: [{ ...condition!, type: 'Ready' as const, holds }],
     });
     let now: NodeObservation | null = null;
-    const agent = startNodeAgentApi({ server: cluster.server, log: createLog(() => {}), observe: () => now });
+    const agent = startNodeAgentApi({
+      clock,
+      server: cluster.server,
+      log: createLog(() => {}),
+      observe: () => now,
+    });
     t.teardown(() => agent.stop());
     const ref = { ...resources.nodes, namespace: '', name: 'pi-1' };
     t.equal(await cluster.client.find(ref), null);
@@ -218,12 +225,13 @@ t.test(
 );
 
 t.test('a node applies changes of its settings and devices, and keeps the changes of others', async (t) => {
-  const { server, client } = await openCluster(t);
+  const { server, client } = await openVirtualCluster(t);
   await client.create(resources.namespaces, namespaceOf('kube-node-lease'));
   const ref = { ...resources.nodes, namespace: '', name: 'pi-1' };
   const report = async (more: Partial<NodeObservation>): Promise<ApiObject> => {
     // `stop` waits for the first report.
     await startNodeAgentApi({
+      clock,
       server,
       log: createLog(() => {}),
       observe: () => ({ ...observation, ...more }),
@@ -254,7 +262,7 @@ t.test('a node applies changes of its settings and devices, and keeps the change
     planOwnNode({
       observation: { ...observation, ...changed },
       node: second,
-      nowMilliseconds: Date.now(),
+      nowMilliseconds: clock.wallNow(),
       now,
     }),
     [],

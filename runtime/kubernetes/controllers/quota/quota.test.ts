@@ -1,13 +1,13 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 t.test(
   'startControllers updates the usage of a quota when its limits or the counted objects change',
   async (t) => {
-    const cluster = await openCluster(t);
+    const cluster = await openVirtualCluster(t);
     const { client, faults } = cluster;
     const { warnings } = runControllers(t, cluster);
     await client.create(resources.namespaces, namespaceOf('d'));

@@ -1,13 +1,12 @@
 /** Tests the controller with lagging informers, and with a server that refuses pods. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { numberAt, objectAt } from '../../api/objects/read-path.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 type Server = Pick<ApiServer, 'handleAs'>;
 
@@ -36,7 +35,7 @@ function withLateEvents(server: Server, milliseconds: number): Server {
         body: async (send, signal) => {
           let last: Promise<unknown> = Promise.resolve();
           await body((bytes) => {
-            const due = sleep(milliseconds);
+            const due = new Promise<void>((resolve) => clock.after(milliseconds, resolve));
             last = last.then(() => due).then(() => send(bytes));
           }, signal);
           await last;
@@ -47,10 +46,10 @@ function withLateEvents(server: Server, milliseconds: number): Server {
 }
 
 t.test('a ReplicaSet creates no pod twice if the informers are late', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client, server } = cluster;
   runControllers(t, cluster);
-  const { warnings } = runWorkloads(t, { server: withLateEvents(server, 300) });
+  const { warnings } = runWorkloads(t, { clock, server: withLateEvents(server, 300) });
   await client.create(resources.namespaces, namespaceOf('d'));
   await client.create(resources.replicaSets, replicaSet(40));
   const seen = new Set<string>();
@@ -78,7 +77,7 @@ t.test('a ReplicaSet creates no pod twice if the informers are late', async (t) 
 t.test(
   'a ReplicaSet sends only a few create requests if the server refuses its pods, and reports the reason',
   async (t) => {
-    const cluster = await openCluster(t);
+    const cluster = await openVirtualCluster(t);
     const { client, server } = cluster;
     runControllers(t, cluster);
     let refused: number | null = 0;
@@ -91,7 +90,7 @@ t.test(
         return { code: 403, headers: {}, body: [Buffer.from(JSON.stringify(status))] };
       },
     };
-    runWorkloads(t, { server: strict });
+    runWorkloads(t, { clock, server: strict });
     await client.create(resources.namespaces, namespaceOf('d'));
     await client.create(resources.replicaSets, replicaSet(100));
     const failed = await until('the status has the reason', async () => {
@@ -114,10 +113,10 @@ t.test(
 t.test(
   'a ReplicationController adopts a matching pod, creates the missing pods, and replaces a relabelled pod',
   async (t) => {
-    const cluster = await openCluster(t);
+    const cluster = await openVirtualCluster(t);
     const { client, server } = cluster;
     runControllers(t, cluster);
-    const { warnings } = runWorkloads(t, { server });
+    const { warnings } = runWorkloads(t, { clock, server });
     await client.create(resources.namespaces, namespaceOf('d'));
     const { spec } = replicaSet(3);
     const { selector, template } = spec as {

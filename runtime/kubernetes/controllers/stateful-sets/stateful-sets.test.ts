@@ -1,11 +1,11 @@
 /** Tests StatefulSets with a real API server. The test stands in for the nodes: it makes pods ready. */
 import t, { type Test } from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { listAt, stringAt } from '../../api/objects/read-path.ts';
 import type { StatefulSetStatus } from '../../api/schemas/generated/types/api-apps-v1.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 t.setTimeout(60_000);
 
@@ -13,7 +13,7 @@ const labels = { app: 'db' };
 const ref = { ...resources.statefulSets, namespace: 'd', name: 'db' };
 
 async function start(t: Test, more: object = {}) {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   const { warnings } = runWorkloads(t, cluster);

@@ -1,34 +1,22 @@
 import t, { type Test } from 'tap';
-import { fakeClock } from '../../../testing/fake-clock.ts';
-import { until } from '../../../testing/until.ts';
 import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
 import { isReady } from '../../client/machinery/pod-state.ts';
 import { resources } from '../../client/object-ref.ts';
 import { markReady } from '../testing/fake-nodes.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 
 t.setTimeout(600_000);
 
 /** Starts the controllers, with the ready nodes `n` and `other`. The test changes the member `n`. */
 async function startSite(t: Test) {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
-  const clock = fakeClock();
   const member = { id: 'm', name: 'n', isOnline: true, isRestarting: false };
   const members = () => [member, { id: 'o', name: 'other', isOnline: true }];
-  runControllers(t, cluster, { clock, members });
-  runWorkloads(t, cluster, { clock, members });
-  /** Advances the clock until `check` succeeds. */
-  const later = <T>(what: string, check: () => Promise<T | null | false>) =>
-    until(
-      what,
-      async () => {
-        await clock.advance(2000);
-        return await check();
-      },
-      300,
-    );
-  await later('kube-system exists', () =>
+  runControllers(t, cluster, { members });
+  runWorkloads(t, cluster, { members });
+  await until('kube-system exists', () =>
     client.find({ ...resources.namespaces, namespace: '', name: 'kube-system' }),
   );
   await client.create(resources.namespaces, namespaceOf('d'));
@@ -65,7 +53,7 @@ async function startSite(t: Test) {
         template: { metadata: { labels: { app } }, spec },
       },
     });
-    await later('the pod is adopted', async () =>
+    await until('the pod is adopted', async () =>
       (await pods()).every(({ metadata }) => isSet(metadata, 'ownerReferences')),
     );
   };
@@ -73,13 +61,13 @@ async function startSite(t: Test) {
     (await pods())
       .filter(({ metadata }) => isSet(metadata, 'deletionTimestamp'))
       .map(({ metadata }) => metadata.labels?.app);
-  return { client, clock, member, later, pods, run, evicted };
+  return { client, member, pods, run, evicted };
 }
 
 const node = { ...resources.nodes, namespace: '', name: 'n' };
 
 t.test('a pod of a dead machine is replaced after its toleration, if another node can run it', async (t) => {
-  const { client, clock, member, later, pods, run, evicted } = await startSite(t);
+  const { client, member, pods, run, evicted } = await startSite(t);
   const [accessModes, size] = [['ReadWriteOnce'], { storage: '1Mi' }];
   const nodeSelectorTerms = [{ matchExpressions: [{ key: 'name', operator: 'In', values: ['n'] }] }];
   await client.create(resources.persistentVolumes, {
@@ -105,8 +93,8 @@ t.test('a pod of a dead machine is replaced after its toleration, if another nod
   await run('web');
   member.isOnline = false;
   const beganMilliseconds = clock.now();
-  await later('no pod is ready', async () => !(await pods()).some(isReady));
-  await later('there is another pod', async () => (await pods()).length > 4);
+  await until('no pod is ready', async () => !(await pods()).some(isReady));
+  await until('there is another pod', async () => (await pods()).length > 4, 120);
   t.ok(clock.now() - beganMilliseconds >= 60_000);
   t.same(await evicted(), ['web']);
 
@@ -115,29 +103,29 @@ t.test('a pod of a dead machine is replaced after its toleration, if another nod
     body: [{ op: 'add', path: '/spec/taints/-', value: { key: 'repair', effect: 'NoExecute' } }],
   });
   await t.resolves(
-    later('a taint of the user evicts any pod', async () => (await evicted()).includes('claim')),
+    until('a taint of the user evicts any pod', async () => (await evicted()).includes('claim')),
   );
 });
 
 t.test('the pods of a restarting agent stay ready, and its node gets no new pods', async (t) => {
-  const { client, clock, member, later, pods, run } = await startSite(t);
+  const { client, member, pods, run } = await startSite(t);
   await run('web');
   Object.assign(member, { isOnline: false, isRestarting: true });
   const effects = async () =>
     listAt(await client.get(node), 'spec', 'taints').map((one) => stringAt(one, 'effect'));
-  await later('the node has a taint', async () => (await effects()).length > 0);
+  await until('the node has a taint', async () => (await effects()).length > 0);
   await clock.advance(70_000);
   t.same(await effects(), ['NoSchedule']);
   t.same((await pods()).map(isReady), [true]);
 });
 
 t.test('a machine that has returned gets five minutes to become ready', async (t) => {
-  const { clock, member, later, pods, run, evicted } = await startSite(t);
+  const { member, pods, run, evicted } = await startSite(t);
   await run('web');
   member.isOnline = false;
-  await later('the pod is not ready', async () => !(await pods()).some(isReady));
+  await until('the pod is not ready', async () => !(await pods()).some(isReady));
   member.isOnline = true;
   const beganMilliseconds = clock.now();
-  await later('the pod is evicted', async () => (await evicted()).length > 0);
+  await until('the pod is evicted', async () => (await evicted()).length > 0, 600);
   t.ok(clock.now() - beganMilliseconds >= 300_000);
 });

@@ -1,12 +1,12 @@
 /** Replaces the nodes in tests: makes new pods ready, and completes the deletion of pods. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Test } from 'tap';
-import { timeOf } from '../../../base/clock.ts';
+import { pause, timeOf } from '../../../base/clock.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet } from '../../api/objects/read-path.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { isReady } from '../../client/machinery/pod-state.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
+import { clock } from './virtual-time.ts';
 
 export interface FakeNodesOptions {
   /** Whether the pod becomes ready. Default: every pod does. */
@@ -15,7 +15,7 @@ export interface FakeNodesOptions {
   readonly onPods?: (pods: readonly ApiObject[]) => void;
 }
 
-const everyMilliseconds = 10;
+const everyMilliseconds = 100;
 
 export function runFakeNodes(
   t: Test,
@@ -40,7 +40,7 @@ export function runFakeNodes(
   const run = async (): Promise<void> => {
     while (!stop.signal.aborted) {
       await look().catch(() => {});
-      await sleep(everyMilliseconds);
+      await pause(clock, everyMilliseconds, stop.signal);
     }
   };
   const done = run();
@@ -52,7 +52,7 @@ export function runFakeNodes(
 
 export async function markReady(client: ApiClient, { metadata }: ApiObject, podIP: string): Promise<void> {
   const ref = { ...refIn(resources.pods, metadata), subresource: 'status' };
-  const ready = { type: 'Ready', status: 'True', lastTransitionTime: timeOf(Date.now()) };
+  const ready = { type: 'Ready', status: 'True', lastTransitionTime: timeOf(clock.wallNow()) };
   const status = { phase: 'Running', podIP, podIPs: [{ ip: podIP }], conditions: [ready] };
   await client.patch(ref, { kind: 'strategic', body: { status } });
 }

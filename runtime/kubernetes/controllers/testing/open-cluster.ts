@@ -1,5 +1,6 @@
 /** An API server with a real store and real access rules, and the controllers as they run in a cluster. */
 import type { Test } from 'tap';
+import { realClock } from '../../../base/clock.ts';
 import { usualRanges } from '../../../base/cluster-network.ts';
 import { createLog } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -13,6 +14,7 @@ import { rbacAuthorizer } from '../../apiserver/authorization/rbac.ts';
 import { createRbacIndex, type RbacKind, type RbacReader } from '../../apiserver/authorization/rbac-index.ts';
 import { noAdmission } from '../../apiserver/handlers/admission.ts';
 import type { SpecialHandler } from '../../apiserver/handlers/special.ts';
+import type { ApiServerOptions } from '../../apiserver/http/api-server.ts';
 import { openServer } from '../../apiserver/http/testing/open-server.ts';
 import { mirrorObjects } from '../../apiserver/storage/mirror.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
@@ -27,11 +29,12 @@ export const root = {
 };
 
 /** Opens a server whose access rules come from the roles stored in it. */
-export async function openCluster(t: Test) {
+export async function openCluster(t: Test, more: Partial<ApiServerOptions> = {}) {
   let authorizer: Promise<Authorizer> | null = null;
   const index = createRbacIndex();
   const currentAuthorizer = () => authorizer ?? Promise.resolve(allowMasters);
   const opened = await openServer(t, {
+    ...more,
     special: { 'authorization.k8s.io/subjectaccessreviews': reviewsOf(currentAuthorizer, index) },
     access: {
       authenticate: async () => ({ kind: 'user', user: root, audiences: [] }),
@@ -88,12 +91,13 @@ export const testService = {
 /** Runs all controllers on one node until the test ends. `warnings` has their log, without debug lines. */
 export function runControllers(
   t: Test,
-  { server }: Pick<Awaited<ReturnType<typeof openCluster>>, 'server'>,
+  { server, clock = realClock }: Pick<ControllersOptions, 'server' | 'clock'>,
   more: Partial<ControllersOptions> = {},
 ) {
   const warnings: string[] = [];
   const controllers = startControllers({
     server,
+    clock,
     log: createLog((line) => void (line.includes('debug:') || warnings.push(line)), 'info'),
     identity: 'node-1_a',
     kubernetesService: () => testService,
@@ -110,13 +114,14 @@ export function runControllers(
  */
 export function runWorkloads(
   t: Test,
-  { server }: Pick<WorkloadsOptions, 'server'>,
+  { server, clock = realClock }: Pick<WorkloadsOptions, 'server' | 'clock'>,
   more: Partial<WorkloadsOptions> = {},
 ) {
   const warnings: string[] = [];
   const log = createLog((line) => void (line.includes('debug:') || warnings.push(line)), 'info');
   const workloads = startWorkloads({
     server,
+    clock,
     log,
     identity: 'node-1_a',
     podRange: () => usualRanges.pods,

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
-import { namespaceOf, openCluster, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { namespaceOf, runControllers, runWorkloads } from '../testing/open-cluster.ts';
+import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { noProvisioner } from './find-volume.ts';
 import { directoryFinalizer, localClass } from './local-class.ts';
 import { planBinding, planVolumePhase } from './plan-binding.ts';
@@ -10,7 +10,7 @@ import { planBinding, planVolumePhase } from './plan-binding.ts';
 t.setTimeout(60_000);
 
 t.test('a claim gets a local volume on the node of its first pod, until the claim is deleted', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   const { warnings } = runWorkloads(t, cluster);
@@ -63,7 +63,7 @@ t.test('a claim gets a local volume on the node of its first pod, until the clai
 });
 
 t.test('a claim without a class gets the smallest volume that fits, or waits for one', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   runWorkloads(t, cluster);
@@ -113,7 +113,7 @@ t.test('a claim without a class gets the smallest volume that fits, or waits for
 });
 
 t.test('a pod gets claims for its ephemeral volumes, which are deleted with the pod', async (t) => {
-  const cluster = await openCluster(t);
+  const cluster = await openVirtualCluster(t);
   const { client } = cluster;
   runControllers(t, cluster);
   const { warnings } = runWorkloads(t, cluster);

@@ -5,6 +5,7 @@
 import { type Clock, timeOf } from '../../../base/clock.ts';
 import type { StoreClock } from '../../../datastore/clock.ts';
 import type { Store } from '../../../datastore/store.ts';
+import { openVirtualStore, VirtualCore } from '../../../datastore/testing/virtual-core.ts';
 import { readGenerated, typesFile } from '../../../kubernetes/api/schemas/generated-files.ts';
 import { Registry } from '../../../kubernetes/api/schemas/registry.ts';
 import type { Authorizer } from '../../../kubernetes/apiserver/authorization/authorizer.ts';
@@ -19,7 +20,6 @@ import { type ApiClient, apiClient } from '../../../kubernetes/client/api-client
 import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { Random } from '../../../raft/testing/seeded-random.ts';
 import { Scheduler } from '../scheduler.ts';
-import { openVirtualStore, VirtualCore } from './virtual-core.ts';
 
 export interface World {
   readonly time: Scheduler;

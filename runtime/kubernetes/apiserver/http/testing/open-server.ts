@@ -54,7 +54,7 @@ export async function openServer(
   more: Partial<ApiServerOptions> = {},
   withStore: (store: Store) => Partial<ApiServerOptions> = () => ({}),
 ) {
-  const { store } = await openSoloStore(t, t.testdir(), { compactEvery: 1_000_000 });
+  const store = more.store ?? (await openSoloStore(t, t.testdir(), { compactEvery: 1_000_000 })).store;
   const faults: unknown[] = [];
   const builtIn = openKinds({
     registry,

@@ -3,25 +3,19 @@
  * once. Time is virtual.
  */
 
-import type { StoreClock } from '../../../datastore/clock.ts';
-import { Commands } from '../../../datastore/commands-in-flight.ts';
-import { EmbeddedStore } from '../../../datastore/embedded-store.ts';
-import { Leases } from '../../../datastore/leases.ts';
-import { LiveStream } from '../../../datastore/live-stream.ts';
-import { encodeBody } from '../../../datastore/state-machine/command-codec.ts';
-import type { CommandBody, CommandResult } from '../../../datastore/state-machine/commands.ts';
-import type { KeyRange } from '../../../datastore/state-machine/model.ts';
-import type { ChangesPage } from '../../../datastore/state-machine/reading.ts';
-import { openStateMachine, type StateMachine } from '../../../datastore/state-machine/state-machine.ts';
-import { type LeaseInfo, type Store, StoreError } from '../../../datastore/store.ts';
-import type {
-  CorePage,
-  CorePageQuery,
-  LiveChanges,
-  OpenedSnapshot,
-  StoreCore,
-} from '../../../datastore/store-core.ts';
-import type { LogIndex, Term } from '../../../raft/types.ts';
+import type { LogIndex, Term } from '../../raft/types.ts';
+import type { StoreClock } from '../clock.ts';
+import { Commands } from '../commands-in-flight.ts';
+import { EmbeddedStore } from '../embedded-store.ts';
+import { Leases } from '../leases.ts';
+import { LiveStream } from '../live-stream.ts';
+import { encodeBody } from '../state-machine/command-codec.ts';
+import type { CommandBody, CommandResult } from '../state-machine/commands.ts';
+import type { KeyRange } from '../state-machine/model.ts';
+import type { ChangesPage } from '../state-machine/reading.ts';
+import { openStateMachine, type StateMachine } from '../state-machine/state-machine.ts';
+import { type LeaseInfo, type Store, StoreError } from '../store.ts';
+import type { CorePage, CorePageQuery, LiveChanges, OpenedSnapshot, StoreCore } from '../store-core.ts';
 
 const term = 1 as Term;
 const revisionsAtOnce = 500;
