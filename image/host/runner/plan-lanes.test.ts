@@ -13,9 +13,9 @@ t.test('planLanes gives failover the highest priority, and groups the plain file
     planLanes(files).flatMap(({ jobs }) => jobs),
     [
       { files: ['runtime/tests/integration/failover'], niceness: 0 },
-      { files: ['runtime/base/a', 'runtime/base/files/c'], niceness: 5 },
-      { files: ['runtime/base/b'], niceness: 5 },
-      { files: ['runtime/peers/d'], niceness: 5 },
+      { files: ['runtime/base/a', 'runtime/base/files/c'], niceness: 4 },
+      { files: ['runtime/base/b'], niceness: 4 },
+      { files: ['runtime/peers/d'], niceness: 4 },
     ],
   );
 });

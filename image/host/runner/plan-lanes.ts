@@ -18,14 +18,19 @@ export interface Lane {
   readonly width: number;
   /** Whether a lane that has finished may take jobs from this one. */
   readonly takesHelp: boolean;
+  /**
+   * `late` lanes begin when the `first` ones have ended, and `any` lanes run beside both. Virtual machines
+   * would starve tests that have timers: Linux ignores `nice` between sessions, and each QEMU has its own.
+   */
+  readonly phase: 'first' | 'late' | 'any';
 }
 
 const kinds = {
-  failover: { niceness: 0, width: 1, takesHelp: false },
-  cluster: { niceness: 5, width: 2, takesHelp: true },
-  unit: { niceness: 5, width: 1, takesHelp: true },
-  scenario: { niceness: 5, width: 1, takesHelp: false },
-  computing: { niceness: 8, width: 1, takesHelp: true },
+  scenario: { phase: 'first', niceness: 0, width: 1, takesHelp: false },
+  failover: { phase: 'late', niceness: 0, width: 1, takesHelp: false },
+  cluster: { phase: 'late', niceness: 4, width: 2, takesHelp: true },
+  unit: { phase: 'late', niceness: 4, width: 1, takesHelp: true },
+  computing: { phase: 'any', niceness: 7, width: 1, takesHelp: true },
 } as const;
 
 /** Limits the memory of a process, and keeps jobs short enough to be spread over the lanes. */
@@ -45,7 +50,14 @@ export function planLanes(files: readonly SourceFile[]): Lane[] {
 
 /** A long test has the machine to itself. */
 export function planLongLanes(files: readonly SourceFile[]): Lane[] {
-  return [{ jobs: files.map(({ path }) => ({ files: [path], niceness: 0 })), width: 1, takesHelp: false }];
+  return [
+    {
+      jobs: files.map(({ path }) => ({ files: [path], niceness: 0 })),
+      width: 1,
+      takesHelp: false,
+      phase: 'any',
+    },
+  ];
 }
 
 function kindOf(path: string): keyof typeof kinds {

@@ -18,7 +18,12 @@ async function run(t: Test, bodies: Readonly<Record<string, string>>): Promise<s
   const options = { directory: t.testdir(files), environment: {}, signal };
   const lines: string[] = [];
   const report = new Report((line) => lines.push(line));
-  const lane = { jobs: [{ files: Object.keys(files), niceness: 0 }], width: 1, takesHelp: false };
+  const lane = {
+    jobs: [{ files: Object.keys(files), niceness: 0 }],
+    width: 1,
+    takesHelp: false,
+    phase: 'any',
+  } as const;
   await runLanes([lane], { run: (job) => runJob(job, options), report, signal });
   report.end(0);
   return lines.join('\n');
@@ -52,4 +57,34 @@ t.test('runLanes finds the file that makes a shared process fail after its tests
   });
   t.match(report, /^FAILED +late.mjs$/m);
   t.match(report, /\n2 passed, 1 failed$/);
+});
+
+t.test('runLanes starts late lanes after the first ones, and repeats a file after all others', async (t) => {
+  const events: string[] = [];
+  const lanes = (['late', 'first', 'any'] as const).map((phase) => ({
+    phase,
+    jobs: [{ files: [phase], niceness: 0 }],
+    width: 1,
+    takesHelp: true,
+  }));
+  await runLanes(lanes, {
+    report: new Report(() => {}),
+    signal: new AbortController().signal,
+    run: async ({ files: [file = ''] }) => {
+      events.push(`+${file}`);
+      for (let turn = 0; turn < file.length; turn += 1) await new Promise(setImmediate);
+      events.push(`-${file}`);
+      return [
+        {
+          file,
+          output: '',
+          errors: '',
+          seconds: 0,
+          processorSeconds: 0,
+          failure: file === 'any' ? 'wrong' : null,
+        },
+      ];
+    },
+  });
+  t.equal(events.join(' '), '+first +any -any -first +late -late +any -any');
 });

@@ -14,9 +14,9 @@ export async function runLanes(lanes: readonly Lane[], { run, report, signal }: 
   const queues = lanes.map((lane) => ({ ...lane, jobs: [...lane.jobs] }));
   const shared = queues.filter(({ takesHelp }) => takesHelp).map(({ jobs }) => jobs);
   const failed: FileResult[] = [];
-  const work = async (own: Job[]): Promise<void> => {
+  const work = async (own: Job[], others: readonly Job[][]): Promise<void> => {
     while (!signal.aborted) {
-      const job = own.shift() ?? shared.toSorted((a, b) => b.length - a.length)[0]?.shift();
+      const job = own.shift() ?? others.toSorted((a, b) => b.length - a.length)[0]?.shift();
       if (job === undefined) return;
       const results = await run(job);
       for (const result of results) report.firstRun(result);
@@ -24,8 +24,17 @@ export async function runLanes(lanes: readonly Lane[], { run, report, signal }: 
       if (results.length < job.files.length) own.unshift({ ...job, files: job.files.slice(results.length) });
     }
   };
-  const busy = queues.filter(({ jobs }) => jobs.length > 0);
-  await Promise.all(busy.flatMap(({ jobs, width }) => Array.from({ length: width }, () => work(jobs))));
+  const workers = queues.flatMap((queue) => Array.from({ length: queue.width }, () => queue));
+  const firstPhase = Promise.all(
+    workers.filter(({ phase }) => phase === 'first').map(({ jobs }) => work(jobs, [])),
+  );
+  await Promise.all(
+    workers.map(async ({ phase, jobs }) => {
+      if (phase === 'any') await work(jobs, []);
+      await firstPhase;
+      if (phase !== 'first') await work(jobs, shared);
+    }),
+  );
   for (const first of failed) {
     signal.throwIfAborted();
     for (const second of await run({ files: [first.file], niceness: 0 })) report.secondRun(second, first);

@@ -6,4 +6,3 @@ version: "1"
 node: { containers: off }
 agent:
   datastore: { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 }
-kernel: { commandLine: systemd.mask=trivet-console.service }

@@ -18,9 +18,11 @@ import net from 'node:net';
 import path from 'node:path';
 import t from 'tap';
 import { until } from '../../testing/until.ts';
-import { makeNodes, TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { makeNodes, shareCluster, TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(300_000);
+
+const useCluster = await shareCluster(t);
 
 async function startSingle(node: TestNode): Promise<void> {
   node.start();
@@ -119,9 +121,7 @@ t.test('an agent reports an invalid configuration with file, line and field', as
 });
 
 t.test('an agent drops invalid data on the peer port, and the cluster continues', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  for (const node of nodes) node.start();
-  const status = await untilHighlyAvailable(nodes);
+  const { nodes, status } = await useCluster();
   for (const member of status.nodes) {
     const [host, port] = member.address.split(':') as [string, string];
     for (const bytes of [
@@ -181,9 +181,7 @@ t.test(
 );
 
 t.test('a member with a damaged key returns as a new member after a restart', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  for (const node of nodes) node.start();
-  await untilHighlyAvailable(nodes);
+  const { nodes } = await useCluster();
   const [victim, other] = nodes as [TestNode, TestNode];
   await other.put('kept', 'yes');
   await victim.stop('SIGKILL');

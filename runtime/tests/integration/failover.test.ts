@@ -6,9 +6,11 @@ import t, { type Test } from 'tap';
 import { connectAdmin } from '../../admin/client.ts';
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import { until } from '../../testing/until.ts';
-import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
+import { makeNodes, shareCluster, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
+
+const useCluster = await shareCluster(t);
 
 async function start(nodes: readonly TestNode[]): Promise<ClusterStatus> {
   for (const node of nodes) node.start();
@@ -47,8 +49,7 @@ async function backUp(t: Test, node: TestNode): Promise<void> {
 }
 
 t.test('a killed leader is replaced, and no acknowledged write is lost', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  const before = await start(nodes);
+  const { nodes, status: before } = await useCluster();
   const leader = await find(nodes, before.leader);
   for (let i = 0; i < 20; i += 1) await leader.put(`key-${i}`, `value-${i}`);
   await leader.stop('SIGKILL');
@@ -76,8 +77,7 @@ t.test('a killed leader is replaced, and no acknowledged write is lost', async (
 });
 
 t.test('nodes that were all killed at the same time return with every acknowledged write', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  await start(nodes);
+  const { nodes } = await useCluster();
   const confirmed: string[] = [];
   let writing = true;
   const writers = nodes.map(async (node, n) => {
@@ -172,8 +172,7 @@ t.test('a node gets a snapshot if the leader’s log no longer has the entries t
 });
 
 t.test('a watch continues without missing or repeated events when the leader is killed', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  const before = await start(nodes);
+  const { nodes, status: before } = await useCluster();
   const leader = await find(nodes, before.leader);
   const [watcher, writer] = nodes.filter((node) => node !== leader) as [TestNode, TestNode];
   const first = await writer.put('count/0', '0');
@@ -204,13 +203,13 @@ t.test('a watch continues without missing or repeated events when the leader is 
 });
 
 t.test('a leader transfers its leadership before it stops', async (t) => {
-  const nodes = await makeNodes(t, { size: 3 });
-  const before = await start(nodes);
+  const { nodes, status: before } = await useCluster();
   const leader = await find(nodes, before.leader);
+  const logged = leader.output.length;
   await leader.stop('SIGTERM');
   const other = nodes.find((node) => node.running) as TestNode;
   await until('the leader’s log reports the transfer', async () =>
-    /leadership handed over/.test(leader.output),
+    /leadership handed over/.test(leader.output.slice(logged)),
   );
   // A follower does not know the new leader until it gets that leader's first message.
   const after = await until('a remaining node knows the new leader', async () => {

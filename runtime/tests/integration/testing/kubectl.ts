@@ -58,7 +58,12 @@ export function makeOperator(t: Test, directory: string, network: number | null 
   const home = path.join(directory, 'operator');
   mkdirSync(home, { recursive: true });
   const { publicKey } = provideOperatorKey(path.join(home, 'trivet'));
-  const environment = { PATH: process.env.PATH, HOME: home, XDG_CONFIG_HOME: home };
+  const environment = {
+    PATH: process.env.PATH,
+    NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
+    HOME: home,
+    XDG_CONFIG_HOME: home,
+  };
   const files = new Map<TestNode, Promise<string>>();
   const kubeconfig = (node: TestNode): Promise<string> => {
     const known = files.get(node);

@@ -16,7 +16,12 @@ export function trivet(home: string, ...words: readonly string[]): Promise<Ended
   const child = spawn(process.execPath, [mainFile, ...words], {
     stdio: ['ignore', 'pipe', 'pipe'],
     cwd: home,
-    env: { PATH: process.env.PATH, HOME: home, XDG_CONFIG_HOME: home },
+    env: {
+      PATH: process.env.PATH,
+      NODE_COMPILE_CACHE: process.env.NODE_COMPILE_CACHE,
+      HOME: home,
+      XDG_CONFIG_HOME: home,
+    },
   });
   const texts = { out: '', err: '' };
   child.stdout.on('data', (chunk: Buffer) => (texts.out += chunk.toString()));

@@ -254,6 +254,24 @@ export async function makeNodes(
   return nodes;
 }
 
+/**
+ * Lets the tests of a file share a cluster of three nodes, with its data. Each call of the returned function
+ * starts the nodes that do not run, and waits until all report high availability under the same leader.
+ */
+export async function shareCluster(
+  t: Test,
+): Promise<() => Promise<{ nodes: TestNode[]; status: ClusterStatus }>> {
+  const nodes = await makeNodes(t, { size: 3 });
+  return () => {
+    for (const node of nodes) if (!node.running) node.start();
+    return until('the shared cluster is whole', async () => {
+      const all = await Promise.all(nodes.map((node) => node.status()));
+      const status = all[0]!;
+      return all.every((one) => one.highAvailability && one.leader === status.leader) && { nodes, status };
+    });
+  };
+}
+
 function shiftedClock(milliseconds: number): Record<string, string> {
   const file = path.join(import.meta.dirname, 'shifted-clock.cjs');
   const { NODE_OPTIONS = '' } = unitEnvironment();
