@@ -82,6 +82,8 @@ export type HelperRequest =
    * line of `input` has the address and port of a frontend, and optionally those of an endpoint.
    */
   | { readonly operation: 'forgetStaleConnections'; readonly input: string }
+  /** Makes the kernel forget all connections from and to this address. */
+  | { readonly operation: 'forgetAddress'; readonly address: string }
   /** `input` has the lines for `ip -batch -`, or the rules for `nft -f -`. */
   | { readonly operation: 'ip' | 'nft'; readonly input: string }
   /** `input` has the settings for `wg syncconf`. */

@@ -152,6 +152,8 @@ t.test('a removal deletes the addresses and tables of the node, and restores set
   t.notOk(machine.list().some((file) => /cni|netns/.test(file)));
   for (const command of [
     'nft delete table ip trivet-services',
+    'nft delete table inet trivet-policies',
+    'ip address delete 10.42.3.0/32 dev lo',
     'ip address delete 10.42.3.1/32 dev lo',
     'ip -4 route delete unreachable 10.42.3.0/24',
     'umount --lazy /run/trivet/containerd/a',

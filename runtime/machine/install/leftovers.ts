@@ -15,7 +15,7 @@ import type { InstallationRecord } from './record.ts';
 const groups = '/sys/fs/cgroup';
 /** The control groups of the pods and of containerd's shims. Shims continue to run when containerd stops. */
 const ownGroups = [`${groups}/kubepods`, `${groups}/system.slice/${engineUnit}`];
-const tables = ['ip trivet-services', 'ip6 trivet-services', 'inet trivet-blocked'];
+const tables = ['ip trivet-services', 'ip6 trivet-services', 'inet trivet-blocked', 'inet trivet-policies'];
 /** The address of the cluster's DNS server on every node. */
 const dnsAddress = '169.254.0.53';
 /**
@@ -133,7 +133,9 @@ function removeNetwork(machine: Machine): void {
   for (const { pods, node } of readRanges(machine)) {
     const isIPv6 = node.includes(':');
     machine.run('ip', [isIPv6 ? '-6' : '-4', 'route', 'delete', 'unreachable', pods]);
-    machine.run('ip', ['address', 'delete', `${node}/${isIPv6 ? 128 : 32}`, 'dev', 'lo']);
+    // The range begins with the source address of the ingress.
+    for (const address of [pods.split('/')[0], node])
+      machine.run('ip', ['address', 'delete', `${address}/${isIPv6 ? 128 : 32}`, 'dev', 'lo']);
   }
 }
 

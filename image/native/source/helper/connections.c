@@ -1,5 +1,5 @@
 /*
- * Deletes the conntrack entries of UDP connections that lead to the wrong place. Each packet renews its
+ * Deletes the conntrack entries of connections that lead to the wrong place. Each packet renews its
  * entry, so a client that always uses the same port would otherwise never follow a change of the rules.
  */
 #include <arpa/inet.h>
@@ -132,6 +132,27 @@ bool forget_connections(const struct json *request, struct problem *problem) {
   if (inet_pton(endpoint.family, address, endpoint.address) != 1)
     return fail(problem, EINVAL, "forgetConnections: \"address\" must be an IP address, not \"%.60s\"", address);
   return forget_matching(endpoint.family, leads_to, &endpoint, problem);
+}
+
+/* The sources of both directions are the real ends of a connection, whatever NAT has changed. */
+static bool has_end(const struct nlmsghdr *entry, const void *context) {
+  const struct endpoint *end = context;
+  const bool is_ipv4 = end->family == AF_INET;
+  for (int type = CTA_TUPLE_ORIG; type <= CTA_TUPLE_REPLY; type += 1) {
+    const struct nlattr *tuple = find((const char *)entry + fixed_size, entry->nlmsg_len - fixed_size, type);
+    const struct nlattr *addresses = find_in(tuple, CTA_TUPLE_IP);
+    if (holds(find_in(addresses, is_ipv4 ? CTA_IP_V4_SRC : CTA_IP_V6_SRC), end->address, is_ipv4 ? 4 : 16))
+      return true;
+  }
+  return false;
+}
+
+bool forget_address(const struct json *request, struct problem *problem) {
+  const char *address = json_member(request, "address")->string;
+  struct endpoint end = {.family = strchr(address, ':') == NULL ? AF_INET : AF_INET6};
+  if (inet_pton(end.family, address, end.address) != 1)
+    return fail(problem, EINVAL, "forgetAddress: \"address\" must be an IP address, not \"%.60s\"", address);
+  return forget_matching(end.family, has_end, &end, problem);
 }
 
 /* Reads the destination or the source of a tuple. Returns false if the tuple is not one of UDP. */

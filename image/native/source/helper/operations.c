@@ -38,6 +38,7 @@ static const struct operation operations[] = {
     {"nft", run_nft, {{"input", TEXT}}},
     {"wg", run_wg, {{"interface", TEXT}, {"input", TEXT}}},
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
+    {"forgetAddress", forget_address, {{"address", TEXT}}},
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
 };
 

@@ -34,4 +34,5 @@ bool run_ip(const struct json *request, struct problem *problem);
 bool run_nft(const struct json *request, struct problem *problem);
 bool run_wg(const struct json *request, struct problem *problem);
 bool forget_connections(const struct json *request, struct problem *problem);
+bool forget_address(const struct json *request, struct problem *problem);
 bool forget_stale_connections(const struct json *request, struct problem *problem);
