@@ -29,7 +29,7 @@ const recipe = 'qemu-tests/scenarios/testing/small.yaml';
 const image = await stageImage(recipe);
 const updateDisk = await buildUpdateDisk(stageDirectory(t));
 // The first boot skips the firmware. The second one needs it, because the boot loader chooses the slot.
-const lab = stageLab(t, withoutApiAtDirectBoot(image), { direct: true, memoryMebibytes: 1024 });
+const lab = stageLab(t, withoutApiAtDirectBoot(image), { direct: true });
 const add = (): Promise<Machine> => lab.addMachine({ endsAtRestart: true, hasHotPlugSlot: true });
 const machines = [await add(), await add(), await add()] as const;
 let ids: readonly string[] = [];

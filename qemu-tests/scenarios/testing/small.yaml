@@ -6,3 +6,10 @@ version: "1"
 node: { containers: off }
 agent:
   datastore: { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 }
+# The emulator computes SHA-256 twice as fast if OpenSSL does not use SSSE3.
+kernel: { commandLine: "mitigations=off systemd.setenv=OPENSSL_ia32cap=~0x20000000000" }
+files:
+  - path: /usr/lib/systemd/system/trivet-console.service.d/off.conf
+    content: |
+      [Unit]
+      ConditionPathExists=!/

@@ -92,7 +92,9 @@ export class UpdateFile {
     const hash = createHash('sha256');
     let size = 0;
     for await (const frame of this.#stored(part)) {
-      const piece = await unpack(frame, { maxOutputLength: frameBytes }).catch((cause: unknown) => {
+      // With the default chunks of 16 KiB, each frame would pass between two threads 256 times.
+      const options = { maxOutputLength: frameBytes, chunkSize: frameBytes };
+      const piece = await unpack(frame, options).catch((cause: unknown) => {
         throw damaged(part, cause);
       });
       size += piece.length;
