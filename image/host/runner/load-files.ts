@@ -8,16 +8,19 @@ import { pathToFileURL } from 'node:url';
 import t from 'tap';
 
 const files = process.argv.splice(2);
+const urls = files.map((file) => pathToFileURL(file).href);
 
 registerHooks({
   resolve(specifier, context, next) {
-    if (specifier !== 'tap') return next(specifier, context);
+    // Test support is loaded once for all files, so it gets the real root test.
+    if (specifier !== 'tap' || !urls.includes(context.parentURL ?? '')) return next(specifier, context);
     // The comment makes it a different module for each file.
     const source = `export default globalThis.testOfFile; // ${context.parentURL}`;
     return { url: `data:text/javascript,${encodeURIComponent(source)}`, shortCircuit: true };
   },
 });
 
+t.testdirName = path.resolve('.tap/fixtures', `shared-${process.pid}`);
 t.setTimeout(0);
 t.plan(files.length);
 for (const file of files) {

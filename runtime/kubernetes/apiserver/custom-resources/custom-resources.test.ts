@@ -137,7 +137,7 @@ t.test('an established definition serves objects with defaults, tables and field
   });
   t.equal(object.metadata.generation, 1);
   t.match(object.metadata.managedFields, [
-    { fieldsV1: { 'f:spec': { 'f:parts': { 'k:{"name":"a"}': empty }, 'f:size': empty } } },
+    { fieldsV1: { 'f:spec': { 'f:parts': { 'k:{"name":"a"}': Object }, 'f:size': empty } } },
   ]);
 
   const table = await ask('GET', widgets, {

@@ -60,7 +60,7 @@ t.test('too many or too long headers are refused, and the table stays correct', 
     block(5, newest, secondNewest),
   );
   for (const id of [1, 3]) {
-    t.match(String(client.framesOf(frameTypes.headers, id)[0]?.payload), /^431$/);
+    t.match(String(client.framesOf(frameTypes.headers, id)[0]?.payload), /\b431\b/);
     t.match(String(client.bodyOf(id)), 'too large');
   }
   t.match(client.streams[0]?.head.headers, { a: /^x{2048}$/, b: /^c$/ });

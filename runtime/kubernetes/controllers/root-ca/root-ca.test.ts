@@ -1,5 +1,4 @@
 import t from 'tap';
-import { empty } from '../../../testing/empty.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { planDefaultAccount } from '../service-accounts/default-accounts.ts';
 import { planRootCa } from './root-ca.ts';
@@ -30,7 +29,7 @@ t.test('planRootCa creates or repairs the ConfigMap, but only in an active names
     configMap({ 'ca.crt': 'CA' }, {}),
   ]) {
     const [write] = plan(found);
-    t.match(write, { kind: 'update', object: { metadata: { annotations: empty } } });
+    t.match(write, { kind: 'update', object: { metadata: { annotations: { 'kubernetes.io/description': /CA bundle/ } } } });
     t.same((write as { object: ApiObject }).object.data, { 'ca.crt': 'CA' });
   }
   t.same(planRootCa({ namespace: null, configMap: null, certificate: 'CA' }), []);
