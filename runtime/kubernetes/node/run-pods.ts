@@ -35,6 +35,7 @@ import type { LocalCopy } from './local-copy/local-copy.ts';
 import { linkLogs } from './logs/log-links.ts';
 import type { LogLimits } from './logs/plan-rotation.ts';
 import { rotateLogs } from './logs/rotate-logs.ts';
+import type { PolicyGate } from './network/policy-gate.ts';
 import type { ObservedPod } from './plan/observed.ts';
 import { isFinal } from './plan/phase.ts';
 import { planPod } from './plan/plan-pod.ts';
@@ -93,6 +94,7 @@ export interface RunPodsOptions {
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds?: () => readonly string[];
   readonly pulls?: PullSupport;
+  readonly policyGate?: PolicyGate;
   readonly grantDevices?: GrantDevices;
   /** The sysctls that pods may set besides the safe ones: names, or prefixes such as `net.core.*`. */
   readonly allowedSysctls?: readonly string[];
@@ -222,6 +224,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     exits,
     startHooks,
     images,
+    policyGate: options.policyGate,
     grantDevices: options.grantDevices,
     shims: new ShimGroups(engine, allPods),
     stopLimit: new Semaphore(stopsAtOnce),

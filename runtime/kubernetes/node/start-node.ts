@@ -18,6 +18,7 @@ import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { CountedResources } from '../controllers/nodes/node-object.ts';
 import { inheritedSockets } from '../network/dns/inherited-sockets.ts';
 import type { Members } from '../network/members.ts';
+import { Policies } from '../network/policies/run-policies.ts';
 import { type NetworkOptions, runNetwork } from '../network/run-network.ts';
 import type { LocalPods } from './connections/local-pods.ts';
 import type { Machine } from './container/resources.ts';
@@ -29,8 +30,10 @@ import { followObjects } from './local-copy/follow-objects.ts';
 import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
 import { Quorum, type QuorumSource } from './local-copy/quorum.ts';
+import { sandboxLister } from './network/list-sandboxes.ts';
 import type { NodeNetwork } from './network/node-network.ts';
 import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
+import { policyGate } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
@@ -205,6 +208,7 @@ export function startNode(options: NodeOptions): RunningNode {
           ...kept.warnings(),
           ...(pods?.warnings() ?? []),
           ...(state.connected?.network.blocking.warnings() ?? []),
+          ...(state.connected?.policies.warnings() ?? []),
         ];
       return [`This node is not ready: ${state.problem}`];
     },
@@ -243,13 +247,13 @@ async function start(
   const { paths, observe, registries, machine, clock, log } = options;
   // Running pods need Services and DNS even while the engine is down. At boot, the network must wait, because
   // the engine's unit prepares the kernel.
-  if (hasPodNetwork(paths.network)) state.connected ??= await connect(options, state, signal);
+  if (hasPodNetwork(paths.network)) state.connected ??= await connect(options, engine, state, signal);
   await state.guard.usable();
   signal.throwIfAborted();
   const { runtimeName, runtimeVersion } = await engine.version({});
   makeKubeletDirectories(paths.kubelet);
-  state.connected ??= await connect(options, state, signal);
-  const { own, api, volumes, master, ask, objects, network, dnsAddress } = state.connected;
+  state.connected ??= await connect(options, engine, state, signal);
+  const { own, api, volumes, master, ask, objects, network, policies, dnsAddress } = state.connected;
   await network.blocking.written;
   void removeDeletedClaims({ volumes, podsDirectory: paths.pods, ask, clock, log, signal });
   state.devices = new NodeDevices({
@@ -274,6 +278,7 @@ async function start(
     engine,
     ask,
     directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
+    policyGate: policyGate(policies),
     grantDevices: state.devices.grant,
     allowedSysctls: options.allowedSysctls,
     tokenKeyIds: options.tokenKeyIds,
@@ -297,6 +302,7 @@ async function start(
 /** Begins to follow the node's objects, and starts its network. */
 async function connect(
   options: NodeOptions,
+  engine: CriClient,
   state: Pick<NodeState, 'copy' | 'quorum' | 'network'>,
   signal: AbortSignal,
 ) {
@@ -338,16 +344,27 @@ async function connect(
     log,
     signal,
   });
-  state.network.resolve({
+  const shared = {
     ...network.shared,
     ...objects.forNetwork,
     nodeName: own.name,
     podRanges,
     ask,
     quorum,
+  };
+  const listSandboxes = sandboxLister(engine);
+  const policies = new Policies({
+    ...shared,
+    serviceRanges: [services],
+    api: master,
+    listSandboxes,
+    clock,
+    log,
+    signal,
   });
+  state.network.resolve(shared);
   const dnsAddress = addressIn(services, serviceNumbers.dns);
-  return { own, api, volumes, master, ask, objects, network, dnsAddress };
+  return { own, api, volumes, master, ask, objects, network, policies, dnsAddress };
 }
 
 /** A node without a replica learns its own name and addresses only from the leader. */

@@ -6,34 +6,9 @@ import { ApiError } from '../../api/status.ts';
 import type { ApiClient, Listed } from '../../client/api-client.ts';
 import { type Informer, openInformer } from '../../client/machinery/informer.ts';
 import { type Resource, resources } from '../../client/object-ref.ts';
+import type { FollowOptions, FurtherResources } from '../../network/follow.ts';
 import type { LocalCopy } from './local-copy.ts';
 import type { Quorum } from './quorum.ts';
-
-export interface FollowOptions<Type> {
-  readonly fieldSelector?: string;
-  /**
-   * Returns the fields that the caller needs. The others then cost no memory, and their changes are not
-   * written to disk. Kind, name, namespace, UID and resource version always stay.
-   */
-  readonly trim?: (object: Typed<Type>) => Partial<Typed<Type>>;
-}
-
-export interface FurtherResources {
-  /**
-   * Opens an informer for all namespaces, until the signal aborts. Without a quorum, it syncs with the
-   * objects that were last recorded under `name`; these have no resource version. A custom resource without a
-   * definition counts as empty.
-   * @param name unique among the open informers, such as `ingress-secrets`
-   */
-  readonly follow: <Type>(
-    name: string,
-    resource: Resource<Type>,
-    options: FollowOptions<Type>,
-    signal: AbortSignal,
-  ) => Informer<Type>;
-  /** Removes the records of this name. Stop its informer first. */
-  readonly forget: (name: string) => void;
-}
 
 export interface FurtherResourcesOptions {
   /** A client that may read everything. */
@@ -54,13 +29,14 @@ export function furtherResources(options: FurtherResourcesOptions): FurtherResou
   return {
     follow: <Type>(name: string, resource: Resource<Type>, part: FollowOptions<Type>, own: AbortSignal) => {
       const signal = AbortSignal.any([own, options.signal]);
-      const { trim = (object) => object, ...selection } = part;
+      const { trim = (object) => object, needsRecords = false, isSelective = false, ...selection } = part;
       const client = trimming(missingAsEmpty(options.client, clock), trim);
       const of = { ...resource, namespace: '', ...selection };
       const source = openInformer({ client, of, clock, random: Math.random, log, signal }) as Informer<Type>;
       const isLate = untilApiIsLate({ ...options, signal }, source);
-      return copy.follow(recordName(name), source, { isLate, signal });
+      return copy.follow(recordName(name), source, { isLate, needsRecords, isSelective, signal });
     },
+    select: (name, keys) => copy.select(recordName(name), keys),
     forget: (name) => copy.forget(recordName(name)),
   };
 }

@@ -7,12 +7,26 @@ import type { ApiObject, Typed } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
-import type { ObjectRef } from '../../client/object-ref.ts';
+import { keyOf, type ObjectRef, splitKey } from '../../client/object-ref.ts';
+import type { FollowOptions } from '../../network/follow.ts';
 import { isOutage } from '../status/status-writer.ts';
 import { informerView } from './informer-view.ts';
-import { podResources, type Records, recordKey, recordOf, resourceOf, unneededKeys } from './records.ts';
+import {
+  listedKey,
+  podResources,
+  type Records,
+  recordKey,
+  recordOf,
+  resourceOf,
+  unneededKeys,
+} from './records.ts';
 
-interface FollowLimits {
+interface Selection {
+  keys: ReadonlySet<string>;
+  readonly record: (key: string) => void;
+}
+
+interface FollowLimits extends Pick<FollowOptions<unknown>, 'needsRecords' | 'isSelective'> {
   /** Resolves when the saved objects should be shown. Default: when `use` is called. */
   readonly isLate?: Promise<void>;
   /** Ends the recording. */
@@ -22,6 +36,7 @@ interface FollowLimits {
 export class LocalCopy {
   readonly #records: Map<string, unknown>;
   readonly #listeners: (() => void)[] = [];
+  readonly #selections = new Map<string, Selection>();
   readonly #use = Promise.withResolvers<void>();
   readonly #confirmation = Promise.withResolvers<void>();
   #state: 'waiting' | 'inUse' | 'confirmed' = 'waiting';
@@ -80,26 +95,41 @@ export class LocalCopy {
 
   /** Removes all records of a resource. */
   forget(resource: string): void {
-    for (const key of this.#records.keys()) if (resourceOf(key) === resource) this.put(key, undefined);
+    for (const [key] of this.#recordsOf(resource)) this.put(key, undefined);
+    this.put(listedKey(resource), undefined);
+    this.#selections.delete(resource);
   }
 
-  /** Records all objects of an informer. Returns the informer that the node must use in its place. */
+  /** Sets the keys of the objects that are recorded for a selective resource. */
+  select(resource: string, keys: ReadonlySet<string>): void {
+    const selection = this.#selections.get(resource);
+    if (selection === undefined) return;
+    const before = selection.keys;
+    selection.keys = keys;
+    for (const key of [...before, ...keys]) if (before.has(key) !== keys.has(key)) selection.record(key);
+  }
+
+  /** Records the objects of an informer. Returns the informer that the node must use in its place. */
   follow<Type>(resource: string, source: Informer<Type>, options: FollowLimits = {}): Informer<Type> {
-    const { isLate = this.#use.promise, signal } = options;
+    const { isLate = this.#use.promise, needsRecords, isSelective, signal } = options;
     const view = informerView(source);
-    const saved = () => [...this.#records].filter(([key]) => resourceOf(key) === resource);
+    const saved = () => this.#recordsOf(resource).map(([, object]) => object as ApiObject);
+    const record = (key: string): void => {
+      if (signal?.aborted || !source.hasSynced()) return;
+      const object =
+        this.#selections.get(resource)?.keys.has(key) === false ? null : source.lister.byKey(key);
+      this.put(recordKey(resource, splitKey(key)), (object && recordOf(resource, object)) ?? undefined);
+    };
+    if (isSelective) this.#selections.set(resource, { keys: new Set(saved().map(keyOf)), record });
     void isLate.then(() => {
-      if (!source.hasSynced() && !signal?.aborted)
-        view.show(saved().map(([, object]) => object as ApiObject));
+      if (needsRecords && !this.#records.has(listedKey(resource))) return;
+      if (!source.hasSynced() && !signal?.aborted) view.show(saved());
     });
     void source.synced.then(() => {
       if (signal?.aborted) return;
-      this.forget(resource);
-      source.listen(({ old, next }) => {
-        if (signal?.aborted) return;
-        const { metadata } = (next ?? old) as ApiObject;
-        this.put(recordKey(resource, metadata), (next && recordOf(resource, next)) ?? undefined);
-      });
+      for (const [key] of this.#recordsOf(resource)) this.put(key, undefined);
+      source.listen(({ old, next }) => record(keyOf((next ?? old) as ApiObject)));
+      if (needsRecords) this.put(listedKey(resource), true);
       view.show(null);
       if (resource !== 'pods') return;
       this.#state = 'confirmed';
@@ -134,5 +164,9 @@ export class LocalCopy {
       get: (ref) => client.get(ref).catch((error) => saved(ref, error) ?? Promise.reject(error)),
       find: (ref) => client.find(ref).catch((error) => saved(ref, error)),
     };
+  }
+
+  #recordsOf(resource: string): readonly [string, unknown][] {
+    return [...this.#records].filter(([key]) => resourceOf(key) === resource);
   }
 }

@@ -32,6 +32,11 @@ export function resourceOf(key: string): string {
   return key.slice(0, key.indexOf('/'));
 }
 
+/** This record tells a resource without objects from one that the node has never listed. */
+export function listedKey(resource: string): string {
+  return `listed//${resource}`;
+}
+
 export function tokenKey({ metadata }: Pod, { audience = '', path }: TokenProjection): string {
   return `tokens/${metadata?.uid}/${audience}\0${path}`;
 }

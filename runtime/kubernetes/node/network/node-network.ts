@@ -3,8 +3,8 @@ import type { AskHelper } from '../../../base/helper.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { Informer } from '../../client/machinery/informer.ts';
 import type { Informers } from '../../client/machinery/informers.ts';
+import type { FurtherResources } from '../../network/follow.ts';
 import type { SharedNetwork } from '../../network/run-network.ts';
-import type { FurtherResources } from '../local-copy/further-resources.ts';
 import type { Quorum } from '../local-copy/quorum.ts';
 
 /** These objects outlive an addon, so wrap each listener with `context.guard`. */

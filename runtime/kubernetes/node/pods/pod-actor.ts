@@ -28,6 +28,7 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
     case 'startSandbox':
       return await startSandbox(parts, pod, action.attempt);
     case 'startContainer':
+      await parts.policyGate?.(seen, action.sandboxId);
       return await startContainer(parts, seen, action);
     case 'endContainer':
       return endContainer(parts, seen, action);

@@ -87,7 +87,11 @@ function ifMissing<T>(value: T): (error: unknown) => T {
   };
 }
 
-async function sandboxOf(client: CriClient, podSandboxId: string): Promise<readonly ObservedSandbox[]> {
+/** Returns an empty list if the sandbox is gone. */
+export async function sandboxOf(
+  client: CriClient,
+  podSandboxId: string,
+): Promise<readonly ObservedSandbox[]> {
   const { status } = await client.podSandboxStatus({ podSandboxId }).catch(ifMissing({ status: null }));
   if (status === null) return [];
   const { ip = '', additionalIps = [] } = status.network ?? {};

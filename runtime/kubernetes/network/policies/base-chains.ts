@@ -1,0 +1,41 @@
+/**
+ * The chains that lead new connections to the maps `egress` and `ingress`. Each direction has base chains of
+ * its own, so a packet that the sender's policies accept still meets those of the receiver. Pure.
+ */
+import type { Address } from '../addresses.ts';
+import { dnsListener, dnsPort } from '../node-network.ts';
+import type { Chain } from './ruleset.ts';
+
+export interface NodeFacts {
+  /** The IPv4 address to which pods send DNS questions. */
+  readonly dnsAddress: string | null;
+  /** The addresses of this node's ingress, one for each family of its pods. */
+  readonly ingressSources: readonly Address[];
+}
+
+const known = 'ct state established,related accept';
+const hairpin = 'iifname . oifname @hairpins accept';
+const egress = 'iifname vmap @egress';
+const ingress = 'oifname vmap @ingress';
+
+export function baseChains({ dnsAddress, ingressSources }: NodeFacts): Readonly<Record<string, Chain>> {
+  const ifDns = (rule: string) => (dnsAddress === null ? [] : [`meta l4proto { tcp, udp } ${rule}`]);
+  const toBackup = ifDns(`ct original ip daddr ${dnsAddress} ct original proto-dst 53 accept`);
+  const toServer = ifDns(`ip daddr ${dnsListener} th dport ${dnsPort} accept`);
+  return {
+    // Questions are checked before `dns-rules.ts` replaces their destination, and not again afterwards.
+    'to-dns': {
+      hook: 'prerouting priority -310',
+      rules: ifDns(`ip daddr ${dnsAddress} th dport 53 ${egress}`),
+    },
+    'to-node': { hook: 'input priority 0', rules: [known, ...toServer, egress] },
+    'from-pod': { hook: 'forward priority 0', rules: [known, hairpin, ...toBackup, egress] },
+    'to-pod': { hook: 'forward priority 1', rules: [known, hairpin, ingress] },
+    // The node's other connections, such as probes, always pass. The hook `output` would not know the link of
+    // a connection through a Service.
+    'from-ingress': {
+      hook: 'postrouting priority 0',
+      rules: [known, ...ingressSources.map(({ family, text }) => `${family} saddr ${text} ${ingress}`)],
+    },
+  };
+}
