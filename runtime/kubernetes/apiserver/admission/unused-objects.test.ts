@@ -10,11 +10,12 @@ t.test('a new object gets a warning unless the cluster has a controller for it',
     return found.join();
   };
   const [policies, ingresses] = ['networkpolicies.networking.k8s.io', 'ingresses.networking.k8s.io'];
-  t.match(await warned(policies, {}), /does not enforce/);
-  t.equal(await warned(policies, {}, {}, { operation: 'UPDATE' }), '');
-  t.equal(await warned(policies, {}, {}, { resource: { group: 'ex.io', kind: 'NetworkPolicy' } }), '');
+  t.equal(await warned(policies, {}), '');
+  const drivers = 'csidrivers.storage.k8s.io';
+  t.equal(await warned(drivers, {}, {}, { operation: 'UPDATE' }), '');
+  t.equal(await warned(drivers, {}, {}, { resource: { group: 'ex.io', kind: 'CSIDriver' } }), '');
   t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
-  t.match(await warned('csidrivers.storage.k8s.io', {}), /CSI/);
+  t.match(await warned(drivers, {}), /CSI/);
   const listener = { 'ingressClasses door': {} };
   t.match(await warned(ingresses, {}), /no IngressClass/);
   t.match(await warned(ingresses, { spec: { ingressClassName: 'gate' } }, listener), /no IngressClass/);

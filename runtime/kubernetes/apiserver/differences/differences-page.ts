@@ -51,6 +51,7 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 - A node admits a critical pod that does not fit, and evicts no other pod for it.
 - A node that is short of memory or disk space evicts pods, but does not reject new pods that name it in \`nodeName\`.
 - Ports with the protocol SCTP need the kernel module \`sctp\`. Add it to \`kernel.modules\` in the recipe.
+- NetworkPolicies also check a pod's connections to its own node, and [see DNS and the ingress as pods](network-policies.md).
 - Node ports and host ports do not answer at 127.0.0.1.
 - The cluster's DNS server is part of each node's agent. There is no CoreDNS, so its ConfigMap has no effect.
 `;

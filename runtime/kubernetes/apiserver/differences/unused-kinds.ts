@@ -23,10 +23,6 @@ interface Cluster {
 
 export const unusedKinds: readonly UnusedKind[] = [
   {
-    kinds: ['NetworkPolicy'],
-    text: 'Trivet does not enforce NetworkPolicies: this policy blocks no traffic, unless you have installed a program that enforces it',
-  },
-  {
     kinds: ['HorizontalPodAutoscaler'],
     text: "Trivet has no autoscaler: this object scales nothing, unless you run Kubernetes' controller for it; set the replicas yourself",
   },

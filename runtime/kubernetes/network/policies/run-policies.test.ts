@@ -104,9 +104,16 @@ t.test('Policies follows, records and writes only what the policies need', async
   t.match(withCopy.state.asked[0], '{ 10.42.2.2 }', 'the first write without a quorum is complete');
   t.strictSame(withoutCopy.state.asked, [], 'a node that knows no policies keeps its rules');
 
+  const status = { nodeInfo: { kubeletVersion: 'v1.32.3+trivet.0.2.0' } };
+  await client.create(resources.nodes, object('Node', 'old', { status }));
+  t.match(
+    await until('a warning appears', () => policies.warnings()[0]),
+    /not enforced for the pods on old,/,
+  );
+
   await client.remove({ ...networkPolicies, namespace: 'default', name: 'db' });
   await until('the table is deleted', () => state.asked.at(-1) === deletion);
-  t.strictSame(recorded(), []);
+  t.strictSame([...recorded(), ...policies.warnings()], []);
 });
 
 t.test('remotePeers leaves out ended pods, hostNetwork and disputed addresses', async (t) => {

@@ -1,8 +1,10 @@
 /** Keeps the kernel's rules in step with the NetworkPolicies, and holds new pods back until they are. */
 import { type Clock, pause } from '../../../base/clock.ts';
 import { messageOf } from '../../../base/message-of.ts';
+import type { Node } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import { openWorkQueue, type WorkQueue } from '../../client/machinery/work-queue.ts';
+import { resources } from '../../client/object-ref.ts';
 import type { NetworkContext } from '../context.ts';
 import { networkPolicies, type ObserverOptions, PolicyObserver } from './observe-policies.ts';
 import { identityOf, linkOf, type Sandbox } from './peers.ts';
@@ -55,14 +57,13 @@ export class Policies {
     this.#queue.add('write');
   }
 
-  get exist(): boolean {
-    return this.#observer.policies.lister.all().length > 0;
-  }
-
   /** Returns full sentences for `trivet status`. */
   warnings(): readonly string[] {
-    if (this.#problem === '') return [];
+    const { lister } = this.#options.informers.of(resources.nodes);
+    const outdated = this.#hasPolicies() ? outdatedWarnings(lister.all()) : [];
+    if (this.#problem === '') return outdated;
     return [
+      ...outdated,
       `This node cannot update its rules for NetworkPolicies (${this.#problem}). Its previous rules stay, and new pods that a policy selects wait. If this lasts, restart the machine.`,
     ];
   }
@@ -75,10 +76,14 @@ export class Policies {
     const pod = identityOf(sandbox.pod);
     this.#observer.expireSandboxes();
     await this.#catchUp(pod.namespace);
-    if (!this.exist) return;
+    if (!this.#hasPolicies()) return;
     await within(this.#options.clock, admitMilliseconds, this.#cover(sandbox)).catch((error: unknown) => {
       if (this.#observer.policies.lister.all().some((policy) => isolates(policy, pod))) throw error;
     });
+  }
+
+  #hasPolicies(): boolean {
+    return this.#observer.policies.lister.all().length > 0;
   }
 
   /** Pods and policies arrive by separate watches. So a policy that is older than the pod may still be due. */
@@ -127,6 +132,17 @@ export class Policies {
     await this.#table.write(plan ?? noRules);
     return observed?.local.flatMap(({ links }) => links) ?? [];
   }
+}
+
+/** Version 0.2.0 is the only one that runs pods without enforcing policies. */
+function outdatedWarnings(nodes: readonly Node[]): readonly string[] {
+  const names = nodes
+    .filter(({ status }) => status?.nodeInfo?.kubeletVersion?.endsWith('trivet.0.2.0'))
+    .map(({ metadata }) => metadata?.name);
+  if (names.length === 0) return [];
+  return [
+    `NetworkPolicies are not enforced for the pods on ${names.sort().join(', ')}, because Trivet 0.2.0 runs there. Update these machines.`,
+  ];
 }
 
 function within<Result>(clock: Clock, milliseconds: number, work: Promise<Result>): Promise<Result> {

@@ -156,7 +156,6 @@ export const describing: Transcript = {
       command: 'apply -f -',
       input: inNamespace,
       says: [/limitrange\/limits created/, /event\/heard.1 created/],
-      warns: /does not enforce NetworkPolicies/,
     },
     {
       command: 'describe namespace {ns}',
