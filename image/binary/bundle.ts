@@ -54,6 +54,7 @@ export const runtimeEntryPoints: EntryPoints = {
   'core-thread': 'runtime/agent/core/core-thread.ts',
   'watchdog-thread': 'runtime/agent/watchdog-thread.ts',
   certificates: 'runtime/cluster/certificates/certificates.ts',
+  signing: 'runtime/components/certificates/signing.ts',
   manifests: 'runtime/components/manifests/fetch/fetch-source.ts',
   ...libraries,
 };

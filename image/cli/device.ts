@@ -2,6 +2,7 @@
  * Makes a device's commands available in a checkout: starts the runtime from its sources, in a separate
  * process.
  */
+
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 import { deviceCommands } from '../../runtime/cli/commands/device-commands.ts';
@@ -9,6 +10,7 @@ import { openCache } from '../cache/cache.ts';
 import { checkout, version } from '../checkout.ts';
 import { Progress } from '../progress.ts';
 import { hostArchitecture } from '../tools/tools.ts';
+import { withLocalCluster } from '../up/default-cluster.ts';
 
 /**
  * Whether the runtime handles this command line. The runtime also handles `--version`, which prints its
@@ -27,9 +29,10 @@ export async function runDeviceCommand(words: readonly string[]): Promise<number
   // The command `licenses` needs the executable, because the licences are collected during its build.
   const needsExecutable = words[0] === 'licenses' && !words.includes('--help') && !words.includes('-h');
   if (needsExecutable) return await run(await provideExecutable(), words);
+  const all = withLocalCluster(words, (text) => process.stderr.write(`trivet: ${text}\n`));
   // Pass on this process's Node options, because they let Node load the TypeScript files of an installed npm
   // package.
-  return await run(process.execPath, [...process.execArgv, path.join(checkout, 'runtime/main.ts'), ...words]);
+  return await run(process.execPath, [...process.execArgv, path.join(checkout, 'runtime/main.ts'), ...all]);
 }
 
 /** Builds the executable for this machine, unless the builder's cache has it. Returns its path. */

@@ -1,4 +1,5 @@
 /** `trivet up`: starts a throw-away cluster on this computer, and says how to use it. */
+import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
 import { findRecipe } from '../recipe/find-recipe.ts';
@@ -67,7 +68,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
     limitSeconds: options.limitSeconds,
     onStep: say,
   });
-  const { keys, logs } = pathsOf(directory);
+  const { keys, logs, server } = pathsOf(directory);
   const report: UpReport = {
     name,
     apiOnly: isApiOnly,
@@ -85,6 +86,7 @@ export async function upCommand(options: UpOptions): Promise<void> {
     logs,
     skipped: [...cluster.skipped, ...(isApiOnly ? optionsForNodes(options) : [ofEveryImage])],
   };
+  writeFileSync(server, report.nodes[0]?.server ?? '');
   process.stdout.write(`${options.json ? JSON.stringify(report, null, 2) : formatReport(report)}\n`);
 }
 

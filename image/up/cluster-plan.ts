@@ -52,6 +52,8 @@ export function pathsOf(directory: string) {
     disks: path.join(directory, 'disks'),
     logs: path.join(directory, 'logs'),
     keys: path.join(directory, 'keys'),
+    /** The address of the first node, for `--server`. */
+    server: path.join(directory, 'server'),
     kubeconfig: path.join(directory, 'kubeconfig'),
   } as const;
 }

@@ -11,4 +11,16 @@ export const components: readonly Component[] = [
     load: () => import('./rollout/start.ts'),
   },
   { name: 'manifests', lease: 'workloads', load: () => import('./manifests/start.ts') },
+  {
+    name: 'certificates',
+    // It also runs with the ingress, so that HTTPS needs no further command.
+    isEnabled: ({ addons }) => (addons.certificates ?? addons.ingress)?.enabled === true,
+    methods: ['certificates.ca'],
+    load: () => import('./certificates/start.ts'),
+  },
+  {
+    name: 'local-names',
+    isEnabled: ({ addons, cluster }) => addons.ingress?.enabled === true || cluster.address !== undefined,
+    load: () => import('./local-names/start.ts'),
+  },
 ];

@@ -131,6 +131,12 @@ export const clusterFields = z.strictObject({
     .describe(
       'The addresses and ports that pods may not reach. Default: `[metadata, peers]`, but none in clusters created by version 0.2.0 or earlier.',
     ),
+  address: z
+    .ipv4('must be an IPv4 address, such as 192.0.2.100')
+    .optional()
+    .describe(
+      'A free address of the site’s network, at which one node serves the Kubernetes API and `--server`.',
+    ),
   network: rangesSchema
     .prefault({})
     .describe(

@@ -23,6 +23,11 @@ const roles: Readonly<Record<string, (port: MessagePort) => Promise<void>>> = {
     const { runJobs } = await import('../../base/threads/jobs.ts');
     runJobs(port, () => import('../../components/manifests/fetch/fetch-source.ts'));
   },
+  siteCertificates: async (port) => {
+    resetPriority();
+    const { runJobs } = await import('../../base/threads/jobs.ts');
+    runJobs(port, () => import('../../components/certificates/signing.ts'));
+  },
   core: async (port) => {
     raisePriority();
     const { runCore } = await import('./run-core.ts');

@@ -1,4 +1,5 @@
 /** The commands for addons. Their help comes from the descriptions of the addons. */
+import { askAgent } from '../../admin/client.ts';
 import { addons } from '../../config/addons/list.ts';
 import type { Command } from '../words/command.ts';
 import { agentOf, nodeOptions } from './reach-node.ts';
@@ -46,5 +47,14 @@ export const addonCommands: readonly Command[] = [
     examples: ['trivet disable certificates --server 192.0.2.11'],
     place: 'node',
     run: async (input) => (await import('../addons.ts')).disableCommand(agentOf(input), input),
+  },
+  {
+    name: 'site-ca',
+    summary: 'Print the CA of the site, which devices must trust for HTTPS',
+    options: nodeOptions,
+    examples: ['trivet site-ca --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) =>
+      process.stdout.write((await askAgent(agentOf(input), 'certificates.ca')).certificate),
   },
 ];

@@ -22,8 +22,16 @@ const maxPacketsPerSecond = 200;
  */
 const maxPacketsPerSender = 40;
 
+export interface SocketOptions extends Pick<Link, 'family' | 'multicastInterface'> {
+  /** Whether to accept questions of plain DNS clients, which come from other ports. Default: false. */
+  readonly answersOneShot?: boolean;
+}
+
+/** @param reply sends to a plain DNS client alone; null for other senders */
+type OnPacket = (bytes: Uint8Array, sender: string, reply: ((bytes: Uint8Array) => void) | null) => void;
+
 export class MdnsSocket {
-  readonly #link: Link;
+  readonly #link: SocketOptions;
   readonly #socket: Socket;
   #bound = false;
   #closed = false;
@@ -36,14 +44,16 @@ export class MdnsSocket {
    * @param onReady called when the socket can send
    * @param onPacket gets each accepted packet with its sender's address; an IPv6 address includes the zone
    */
-  constructor(link: Link, onReady: () => void, onPacket: (bytes: Uint8Array, sender: string) => void) {
+  constructor(link: SocketOptions, onReady: () => void, onPacket: OnPacket) {
     this.#link = link;
     const v6 = link.family === 'IPv6';
     this.#socket = createSocket({ type: v6 ? 'udp6' : 'udp4', reuseAddr: true, ipv6Only: v6 });
     // An error is expected when a link goes away: `mdns.ts` then closes this socket.
     this.#socket.on('error', () => {});
     this.#socket.on('message', (bytes, from) => {
-      if (!this.#closed && this.#takes(bytes, from)) onPacket(bytes, from.address);
+      const reply = (answer: Uint8Array) => this.#socket.send(answer, from.port, from.address, () => {});
+      if (!this.#closed && this.#takes(bytes, from))
+        onPacket(bytes, from.address, from.port === port ? null : reply);
     });
     this.#socket.bind(port, v6 ? '::' : '0.0.0.0', () => {
       this.#bound = true;
@@ -82,7 +92,8 @@ export class MdnsSocket {
   }
 
   #takes(bytes: Uint8Array, from: RemoteInfo): boolean {
-    if (bytes.length > packetLimitBytes || from.port !== port) return false;
+    if (bytes.length > packetLimitBytes || from.port === 0) return false;
+    if (from.port !== port && !this.#link.answersOneShot) return false;
     // Accept IPv6 packets only from link-local addresses. Routers do not forward such packets, so the sender
     // is on one of this machine's links.
     if (this.#link.family === 'IPv6' && !isLinkLocal(from.address)) return false;

@@ -101,7 +101,7 @@ export class ComponentRunner {
   async answer(name: string, call: AdminCall): Promise<unknown> {
     const supervisor = this.#named(name);
     if (!supervisor?.isEnabled)
-      throw new AdminRefusal('disabled', `"${name}" is not enabled in this cluster.`);
+      throw new AdminRefusal('disabled', `"${name}" is not enabled. To switch it on: trivet enable ${name}`);
     const run = supervisor.current.value;
     const answer = run?.scope.run(() => dispatch(run.running.methods ?? {}, call));
     if (answer) return await answer;

@@ -32,6 +32,15 @@ export const certificates = {
           ? null
           : 'must be a certificate in PEM, without a key; --set acmeCa=@FILE reads it from a file',
     },
+    domains: {
+      default: [],
+      meaning:
+        'Certificates are issued only for these domains and their subdomains. Without it, for all names.',
+      validate: (all: readonly string[]) =>
+        all.every((one) => /^[a-z0-9-]+(\.[a-z0-9-]+)*$/.test(one))
+          ? null
+          : 'must be domains in lower case, such as example.net,local',
+    },
     days: {
       default: 365,
       range: [1, 800],

@@ -1,0 +1,21 @@
+/** Provides programs from Debian's packages for tests, without installing them. */
+import { mkdir } from 'node:fs/promises';
+import path from 'node:path';
+import { cached, cacheKey, openCache } from '../../cache/cache.ts';
+import { packageFile } from '../../packages/fetch.ts';
+import { run } from '../../process/run.ts';
+import { hostArchitecture } from '../../tools/tools.ts';
+import { providePackages } from '../node-programs.ts';
+
+/** Returns a function that gives the command line for a program, such as `usr/bin/pebble`. */
+export async function debianPrograms(...packages: readonly string[]): Promise<(file: string) => string[]> {
+  const cache = openCache();
+  const root = await cached(cache, 'test-programs', cacheKey(packages), async (output) => {
+    await mkdir(output, { recursive: true });
+    for (const item of await providePackages(cache, [...packages, 'libc6']))
+      await run('dpkg-deb', ['--extract', packageFile(cache, item), output]);
+  });
+  const libraries = path.join(root, 'usr/lib', hostArchitecture.multiarch);
+  const loader = path.join(libraries, path.basename(hostArchitecture.loader));
+  return (file) => [loader, '--library-path', libraries, path.join(root, file)];
+}

@@ -1,0 +1,66 @@
+/**
+ * The objects of the addon in `kube-system`: the CA of the site, the ACME account, challenges and problems.
+ */
+import { createPrivateKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { type ObjectRef, refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { perform, removalOf } from '../../kubernetes/client/writes.ts';
+import { challengesName } from './names.ts';
+import { readSecret, tlsType } from './tls-secret.ts';
+
+const namespace = 'kube-system';
+export const authorityName = { namespace, name: 'trivet-site-ca' } as const;
+export const authorityRef = refIn(resources.secrets, authorityName);
+export const challengesRef = refIn(resources.configMaps, challengesName);
+export const problemsRef = refIn(resources.configMaps, { namespace, name: 'trivet-certificates' });
+const accountRef = refIn(resources.secrets, { namespace, name: 'trivet-acme-account' });
+export const onlyTls = { fieldSelector: `type=${tlsType}` } as const;
+
+/** Replaces the data of a ConfigMap. */
+export async function writeData(
+  client: ApiClient,
+  ref: ObjectRef,
+  data: Readonly<Record<string, string>>,
+): Promise<void> {
+  await client.patch(ref, { kind: 'apply', force: true, body: objectOf('ConfigMap', ref, data) });
+}
+
+export async function readProblems(client: ApiClient): Promise<readonly string[]> {
+  return stringAt(await client.find(problemsRef), 'data', 'problems')
+    .split('\n')
+    .filter((line) => line !== '');
+}
+
+/** Makes the key at the first call. */
+export async function accountKey(client: ApiClient): Promise<KeyObject> {
+  const encoding = { format: 'der', type: 'pkcs8' } as const;
+  const make = () =>
+    generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey.export(encoding).toString('base64');
+  const secret =
+    (await client.find(accountRef)) ??
+    (await client.create(accountRef, objectOf('Secret', accountRef, { key: make() })));
+  try {
+    return createPrivateKey({ ...encoding, key: Buffer.from(stringAt(secret, 'data', 'key'), 'base64') });
+  } catch {
+    throw new Error(
+      `The Secret ${namespace}/${accountRef.name} is damaged: delete it to get a new ACME account.`,
+    );
+  }
+}
+
+/** Never deletes a certificate or CA that a user has supplied. */
+export async function removeOwnObjects(client: ApiClient, withData: boolean): Promise<void> {
+  for (const ref of [challengesRef, problemsRef, ...(withData ? [accountRef] : [])])
+    await perform(client, { kind: 'remove', ref });
+  if (!withData) return;
+  const { items } = await client.list({ ...resources.secrets, namespace: '', ...onlyTls });
+  for (const secret of items)
+    if (readSecret(secret).owner === 'addon') await perform(client, removalOf(resources.secrets, secret));
+}
+
+function objectOf(kind: string, { name }: ObjectRef, data: object): ApiObject {
+  const metadata = { namespace, name, labels: { 'app.kubernetes.io/managed-by': 'trivet' } };
+  return { apiVersion: 'v1', kind, metadata, data } as ApiObject;
+}

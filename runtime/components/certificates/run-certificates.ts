@@ -1,0 +1,63 @@
+/** Follows Ingresses, Gateways and TLS Secrets on the leading node, and keeps their certificates valid. */
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { runController } from '../../kubernetes/client/machinery/controller.ts';
+import { eventRecorder } from '../../kubernetes/client/machinery/record-events.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { ingressResources, isOwnGateway, isOwnIngress } from '../ingress/classes.ts';
+import { gatewayResources } from '../ingress/gateway-api.ts';
+import { CertificateKeeper, type KeeperOptions } from './certificate-keeper.ts';
+import { onlyTls } from './own-objects.ts';
+import { wantedSecrets } from './wanted-secrets.ts';
+
+export interface CertificatesOptions
+  extends Pick<KeeperOptions, 'client' | 'thread' | 'clusterName' | 'settings' | 'isClockSet'> {
+  readonly isTimeAgreed: () => boolean;
+}
+
+/** All certificates are checked at this interval. A timer for each would miss a step of the clock. */
+const everyMilliseconds = 10_000;
+const key = 'all';
+
+/** Runs until `context.signal` aborts. Returns a function that starts a check at once. */
+export function runCertificates(context: ControllerContext, options: CertificatesOptions): () => void {
+  const { informers, clock, log, signal } = context;
+  const secrets = informers.of(resources.secrets, onlyTls);
+  const ingresses = informers.of(ingressResources.ingresses);
+  const classes = informers.of(ingressResources.ingressClasses);
+  const definitions = informers.of(resources.customResourceDefinitions, { metadataOnly: true });
+  const isDefined = (name: string): boolean => definitions.lister.byKey(name) !== null;
+  const wake = (): void => queue.add(key);
+  let followsGateways = false;
+  const ownGateways = () => {
+    if (!isDefined(`gateways.${gatewayResources.gateways.group}`)) return [];
+    const [all, ofGateways] = [
+      informers.of(gatewayResources.gateways),
+      informers.of(gatewayResources.gatewayClasses),
+    ];
+    if (!followsGateways) for (const informer of [all, ofGateways]) informer.listen(wake);
+    followsGateways = true;
+    return all.lister.all().filter((gateway) => isOwnGateway(gateway, ofGateways.lister.all()));
+  };
+  const tell = eventRecorder({ client: options.client, component: 'trivet-certificates', clock, log });
+  const keeper = new CertificateKeeper({ ...options, secrets, tell, wake, clock, signal });
+  const queue = runController(
+    {
+      name: 'site-certificates',
+      sources: [secrets, ingresses, classes, definitions].map((informer) => ({
+        informer,
+        keysOf: () => [key],
+      })),
+      regularly: { keys: () => [key], everyMilliseconds },
+      isCurrent: options.isTimeAgreed,
+      observe: () => ({
+        ingresses: ingresses.lister.all().filter((ingress) => isOwnIngress(ingress, classes.lister.all())),
+        gateways: ownGateways(),
+        hasCertManager: isDefined('certificates.cert-manager.io'),
+      }),
+      plan: (users) => [wantedSecrets(users)],
+      act: (wanted) => keeper.keep(wanted),
+    },
+    context,
+  );
+  return wake;
+}

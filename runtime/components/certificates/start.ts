@@ -1,0 +1,80 @@
+/** Starts the addon `certificates`. Its work is done on one node. */
+import { existsSync } from 'node:fs';
+import { AdminRefusal } from '../../admin/server.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { JobThread } from '../../base/threads/job-thread.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { authorityRef, readProblems, removeOwnObjects } from './own-objects.ts';
+import { runCertificates } from './run-certificates.ts';
+import type * as signing from './signing.ts';
+import { pairIn } from './tls-secret.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'certificates.ca': { params: Empty; result: { certificate: string } };
+  }
+}
+
+/** systemd-timesyncd creates this file when a time server has answered. */
+const clockIsSetFile = '/run/systemd/timesync/synchronized';
+const onlyDefaults = 'only for Ingresses that name no Secret; for all: trivet enable certificates';
+
+export function start({ config, server, members, startThread }: ComponentContext): RunningComponent {
+  const settings = () => addonSettings(config(), 'certificates');
+  const thread = new JobThread<typeof signing>({
+    title: 'the thread that signs certificates',
+    start: () => startThread('siteCertificates'),
+    restMilliseconds: 10_000,
+  });
+  let wake: (() => void) | null = null;
+  return {
+    lead: (context, tracked) => {
+      wake = runCertificates(context, {
+        client: clientOf(tracked),
+        thread,
+        settings,
+        clusterName: config().cluster.name,
+        isTimeAgreed: members.isTimeAgreed,
+        isClockSet: () => existsSync(clockIsSetFile),
+      });
+      context.signal.addEventListener('abort', () => {
+        wake = null;
+      });
+    },
+    onConfig: () => wake?.(),
+    details: () => (settings().enabled ? [] : [onlyDefaults]),
+    clusterWarnings: () => readProblems(clientOf(server)),
+    methods: { 'certificates.ca': () => exportAuthority(clientOf(server)) },
+    stop: () => thread.close(),
+  };
+}
+
+export function cleanUp(
+  { server }: NodeServices,
+  { deleteData }: { readonly deleteData: boolean },
+): Promise<void> {
+  return removeOwnObjects(clientOf(server), deleteData);
+}
+
+async function exportAuthority(client: ApiClient): Promise<{ certificate: string }> {
+  const secret = await client.find(authorityRef).catch((error: unknown) => {
+    throw new AdminRefusal(
+      'unavailable',
+      `The CA of the site cannot be read now (${messageOf(error)}): try again.`,
+    );
+  });
+  // A user's own file may have the key beside the certificates.
+  const found = pairIn(secret).chain.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+  if (found !== null) return { certificate: `${found.join('\n')}\n` };
+  throw new AdminRefusal(
+    'unavailable',
+    'The site has no CA yet: try again in a few seconds, or see trivet addons.',
+  );
+}
+
+function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: 'trivet-certificates/1' }, masterUser);
+}

@@ -1,0 +1,78 @@
+import { decode, encode, type StringAnswer } from 'dns-packet';
+import t from 'tap';
+import { fakeClock } from '../../testing/fake-clock.ts';
+import { planNames } from './plan-names.ts';
+import { Responder } from './responder.ts';
+
+const names = new Map([['shop.local', { addresses: ['192.0.2.200'], isShared: false }]]);
+const question = encode({ id: 7, questions: [{ name: 'Shop.local', type: 'A' }] });
+
+function describe(bytes: Uint8Array): string {
+  const { type, id, answers } = decode(Buffer.from(bytes));
+  return [type, id, ...(answers as StringAnswer[]).map(({ data, ttl }) => `${data} ${ttl}`)].join(' ');
+}
+
+function open() {
+  const [clock, sent] = [fakeClock(), [] as string[]];
+  const send = (bytes: Uint8Array): void => void sent.push(describe(bytes));
+  const responder = new Responder(send, clock);
+  const run = async (seconds: number): Promise<string[]> => {
+    for (let second = 0; second < seconds; second += 1) {
+      responder.tick(names);
+      await clock.advance(1_000);
+    }
+    return sent.splice(0);
+  };
+  return { responder, run, send };
+}
+
+t.test('planNames gives floating addresses on every node, and a node address only on its node', async (t) => {
+  const ingress = (host: string, ...all: string[]) => ({
+    spec: { rules: [{ host }] },
+    status: { loadBalancer: { ingress: all.map((ip) => ({ ip })) } },
+  });
+  const planned = planNames({
+    cluster: { name: 'edge', address: '192.0.2.100' },
+    ingresses: [
+      ...['shop.local', 'edge.local', '*.shop.local', 'shop.example.net'].map((host) =>
+        ingress(host, '192.0.2.200'),
+      ),
+      ingress('till.local', '192.0.2.1', '192.0.2.2'),
+      ingress('pending.local'),
+    ],
+    nodeAddresses: new Set(['192.0.2.1', '192.0.2.2']),
+    ownAddresses: ['192.0.2.2'],
+  });
+  t.strictSame(Object.fromEntries(planned), {
+    'shop.local': { addresses: ['192.0.2.200'], isShared: false },
+    'edge.local': { addresses: ['192.0.2.100'], isShared: false },
+    'till.local': { addresses: ['192.0.2.2'], isShared: true },
+  });
+});
+
+t.test('Responder probes, announces, answers once a second, and withdraws', async (t) => {
+  const { responder, run, send } = open();
+  const answer = 'response 0 192.0.2.200 120';
+  t.strictSame(await run(9), ['query 0', 'query 0', answer, answer]);
+  for (const bytes of [question.subarray(0, 15), question, question]) responder.receive(bytes, false, null);
+  responder.receive(question, false, send);
+  responder.tick(new Map());
+  t.strictSame(await run(0), [answer, 'response 7 192.0.2.200 10', 'response 0 192.0.2.200 0']);
+});
+
+t.test('Responder leaves a name to another device, until that device is gone', async (t) => {
+  const { responder, run } = open();
+  const other = encode({
+    type: 'response',
+    answers: [{ name: 'shop.local', type: 'A', ttl: 120, data: '192.0.2.9' }],
+  });
+  await run(1);
+  responder.receive(other, true, null);
+  t.strictSame(responder.warnings(), [], 'a member is no rival');
+  responder.receive(other, false, null);
+  responder.receive(question, false, null);
+  t.strictSame(await run(60), []);
+  t.match(responder.warnings(), [/shop\.local belongs to the device at 192\.0\.2\.9/]);
+  t.equal((await run(3)).at(-1), 'response 0 192.0.2.200 120');
+  t.strictSame(responder.warnings(), []);
+});

@@ -1,0 +1,36 @@
+/** Decides which `.local` names this node answers, and with which addresses. Pure. */
+import { isIPv4 } from 'node:net';
+import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
+
+export interface LocalName {
+  readonly addresses: readonly string[];
+  /** Whether other nodes answer with other addresses. */
+  readonly isShared: boolean;
+}
+
+export interface ObservedNames {
+  readonly cluster: { readonly name: string; readonly address?: string | undefined };
+  readonly ingresses: readonly Ingress[];
+  readonly nodeAddresses: ReadonlySet<string>;
+  readonly ownAddresses: readonly string[];
+}
+
+/** Only a node itself announces its own address, so that a lost node drops out even without a quorum. */
+export function planNames({
+  cluster,
+  ingresses,
+  nodeAddresses,
+  ownAddresses,
+}: ObservedNames): ReadonlyMap<string, LocalName> {
+  const names = new Map<string, LocalName>();
+  for (const { spec, status } of ingresses) {
+    const all = (status?.loadBalancer?.ingress ?? []).flatMap(({ ip = '' }) => (isIPv4(ip) ? ip : []));
+    const addresses = all.filter((address) => ownAddresses.includes(address) || !nodeAddresses.has(address));
+    const isShared = all.some((address) => nodeAddresses.has(address));
+    for (const { host = '' } of spec?.rules ?? [])
+      if (addresses.length > 0 && /^([a-z0-9-]{1,63}\.)+local$/.test(host))
+        names.set(host, { addresses, isShared });
+  }
+  if (cluster.address) names.set(`${cluster.name}.local`, { addresses: [cluster.address], isShared: false });
+  return names;
+}

@@ -1,0 +1,64 @@
+/** Announces `.local` names for the cluster's address and for Ingress hosts. Every node answers. */
+import { pause } from '../../base/clock.ts';
+import type { Node } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { Ingress } from '../../kubernetes/api/schemas/generated/types/api-networking-v1.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { ingressResources } from '../ingress/classes.ts';
+import { Links } from './links.ts';
+import { type ObservedNames, planNames } from './plan-names.ts';
+
+const recordName = 'local-names';
+
+export function start({ config, use, clock, signal }: ComponentContext): RunningComponent {
+  let network: NodeNetwork | undefined;
+  // A node without containers has no network, and answers only for the cluster's address.
+  let observe = (): Omit<ObservedNames, 'cluster'> => ({
+    ingresses: [],
+    nodeAddresses: new Set(),
+    ownAddresses: [],
+  });
+  let observed = observe();
+  const links = new Links((address) => observed.nodeAddresses.has(address), clock);
+  void use('containers').then(async ({ node }) => {
+    network = await node?.network;
+    if (network !== undefined && !signal.aborted) observe = follow(network, signal);
+  });
+  void (async () => {
+    while (!signal.aborted) {
+      observed = observe();
+      links.tick(planNames({ ...observed, cluster: config().cluster }));
+      await pause(clock, 1_000, signal);
+    }
+  })();
+  return {
+    warnings: () => links.warnings(),
+    stop: (reason) => {
+      if (reason === 'disabled') {
+        links.tick(new Map());
+        network?.forget(recordName);
+      }
+      links.close();
+    },
+  };
+}
+
+function follow(network: NodeNetwork, signal: AbortSignal): () => Omit<ObservedNames, 'cluster'> {
+  const ingresses = network.follow(recordName, ingressResources.ingresses, { trim: localPart }, signal);
+  const nodes = network.informers.of(resources.nodes).lister;
+  return () => ({
+    ingresses: ingresses.lister.all(),
+    nodeAddresses: new Set(nodes.all().flatMap(addressesOf)),
+    ownAddresses: addressesOf(nodes.byKey(network.nodeName)),
+  });
+}
+
+function localPart({ spec, status = {} }: Ingress): Pick<Ingress, 'spec' | 'status'> {
+  const rules = (spec?.rules ?? []).flatMap(({ host }) => (host?.endsWith('.local') ? { host } : []));
+  return rules.length === 0 ? {} : { spec: { rules }, status };
+}
+
+function addressesOf(node: Node | null): readonly string[] {
+  return (node?.status?.addresses ?? []).map(({ address }) => address);
+}

@@ -1,0 +1,165 @@
+/** Runs the addon `certificates` in this process, with a real API, OpenSSL and Pebble. */
+import { execFileSync } from 'node:child_process';
+import { X509Certificate } from 'node:crypto';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import t, { type Test } from 'tap';
+import { type Clock, realClock } from '../../base/clock.ts';
+import { createLog } from '../../base/logging/log.ts';
+import {
+  authorityRef,
+  challengesRef,
+  readProblems,
+  removeOwnObjects,
+} from '../../components/certificates/own-objects.ts';
+import { type CertificatesOptions, runCertificates } from '../../components/certificates/run-certificates.ts';
+import { createAuthority, createRequest, issue } from '../../components/certificates/signing.ts';
+import { pairIn } from '../../components/certificates/tls-secret.ts';
+import { ingressResources } from '../../components/ingress/classes.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { openServer } from '../../kubernetes/apiserver/http/testing/open-server.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser, openContext } from '../../kubernetes/client/open-context.ts';
+import { until } from '../../testing/until.ts';
+import { startPebble } from './testing/pebble.ts';
+
+t.setTimeout(600_000);
+
+const signing = { createAuthority, createRequest, issue };
+const run = (name: keyof typeof signing, ...words: unknown[]) => Reflect.apply(signing[name], null, words);
+const secretRef = (name: string) => ({ ...resources.secrets, namespace: 'default', name });
+
+async function openSite(t: Test) {
+  const { server } = await openServer(t);
+  const client = clientAs({ server }, masterUser);
+  const settings = { ...addonSettings({ addons: {} }, 'certificates'), enabled: true };
+  const time = { aheadMinutes: 0 };
+  const clock: Clock = {
+    now: realClock.now,
+    wallNow: () => Date.now() + time.aheadMinutes * 60_000,
+    after: (milliseconds, work) => realClock.after(milliseconds / 20, work),
+  };
+  const stopping = new AbortController();
+  t.teardown(() => stopping.abort());
+  const context = openContext({
+    server,
+    clock,
+    random: Math.random,
+    log: createLog(t.comment.bind(t)),
+    signal: stopping.signal,
+  });
+  const thread = { run } as CertificatesOptions['thread'];
+  runCertificates(context, {
+    client,
+    thread,
+    clusterName: 'edge',
+    settings: () => settings,
+    isClockSet: () => true,
+    isTimeAgreed: () => true,
+  });
+  const addIngress = (name: string) =>
+    client.create(ingressResources.ingresses, {
+      apiVersion: 'networking.k8s.io/v1',
+      kind: 'Ingress',
+      metadata: { namespace: 'default', name },
+      spec: {
+        ingressClassName: 'trivet',
+        rules: [{ host: `${name}.example.net` }],
+        tls: [{ secretName: name }],
+      },
+    });
+  const issued = (name: string, issuer: RegExp, unlike = '') =>
+    until(`${name} is issued`, async () => {
+      const { chain } = pairIn(await client.find(secretRef(name)));
+      return (
+        (chain !== unlike && issuer.test(new X509Certificate(chain).issuer) && chain) ||
+        Promise.reject(await readProblems(client))
+      );
+    });
+  const reported = (text: RegExp) =>
+    until(`${text} is reported`, async () => (await readProblems(client)).find((one) => text.test(one)));
+  return { client, settings, time, addIngress, issued, reported, stop: () => stopping.abort() };
+}
+
+t.test('the CA of the site fills Secrets, and leaves those of users alone', async (t) => {
+  const { client, addIngress, issued, reported, stop } = await openSite(t);
+  await client.create(resources.secrets, {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: 'default', name: 'opaque' },
+  });
+  for (const name of ['opaque', 'shop', 'own']) await addIngress(name);
+  const input = await issued('shop', /Trivet site CA/);
+  const cwd = t.testdirName;
+  writeFileSync(`${cwd}/ca.pem`, pairIn(await client.get(authorityRef)).chain);
+  const openssl = (words: string) =>
+    execFileSync('openssl', words.split(' '), { cwd, input, stdio: 'pipe' }).toString();
+  t.equal(
+    openssl('verify -x509_strict -purpose sslserver -verify_hostname shop.example.net -CAfile ca.pem'),
+    'stdin: OK\n',
+  );
+  await reported(/default\/opaque: It has other content/);
+
+  openssl('req -x509 -newkey rsa:2048 -nodes -subj /CN=Company -days 999 -out tls.crt -keyout tls.key');
+  const data = Object.fromEntries(
+    ['tls.crt', 'tls.key'].map((name) => [name, readFileSync(`${cwd}/${name}`, 'base64')]),
+  );
+  await issued('own', /Trivet site CA/);
+  for (const ref of [secretRef('own'), authorityRef])
+    await client.patch(ref, { kind: 'merge', body: { data } });
+  const leaf = new X509Certificate(await issued('shop', /Company/));
+  t.ok(leaf.verify(new X509Certificate(readFileSync(`${cwd}/tls.crt`)).publicKey), 'the user’s own CA signs');
+  t.same((await client.get(secretRef('own'))).data, data);
+
+  stop();
+  const left = async (withData: boolean) => {
+    await removeOwnObjects(client, withData);
+    return (await client.list({ ...resources.secrets, namespace: '' })).items.map(
+      ({ metadata }) => metadata.name,
+    );
+  };
+  t.strictSame(await left(false), ['opaque', 'own', 'shop', 'trivet-site-ca']);
+  t.strictSame(await left(true), ['opaque', 'own', 'trivet-site-ca']);
+});
+
+t.test('Pebble issues and renews a certificate, and its refusals are reported', async (t) => {
+  const { client, settings, time, addIngress, issued, reported } = await openSite(t);
+  const ingress = createServer(({ url = '', headers }, response) => {
+    const token = headers.host?.startsWith('elsewhere') ? '' : (url.split('/').at(-1) ?? '');
+    void client.get(challengesRef).then(({ data }) => response.end(data?.[token]));
+  });
+  await once(ingress.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => void ingress.close());
+  const pebble = await startPebble(t, {
+    address: '127.0.0.1',
+    target: ingress.address() as AddressInfo,
+    validSeconds: 6 * 3_600,
+  });
+  Object.assign(settings, { acmeServer: pebble.url, acmeEmail: 'admin@example.net' });
+  for (const name of ['blocked', 'elsewhere', 'shop']) await addIngress(name);
+  await reported(/shop: The ACME server cannot be reached .* the setting acmeCa/);
+  await issued('shop', /Trivet site CA/);
+
+  settings.acmeCa = readFileSync(pebble.caFile, 'utf8');
+  const first = await issued('shop', /Pebble/);
+  await reported(/blocked: The ACME server refuses .* Correct the host name/);
+  await reported(/elsewhere: The ACME server refuses .* port 80 of the ingress/);
+  time.aheadMinutes = 100_000;
+  await reported(/shop: .* clock is ahead of the ACME server/);
+  t.equal(await issued('shop', /Pebble/), first, 'a wrong clock orders nothing');
+
+  time.aheadMinutes = 0;
+  await t.test('with a short lifetime', async (t) => {
+    const short = await startPebble(t, {
+      address: '127.0.0.1',
+      target: ingress.address() as AddressInfo,
+      validSeconds: 5,
+    });
+    Object.assign(settings, { acmeServer: short.url, acmeCa: readFileSync(short.caFile, 'utf8') });
+    const before = await issued('shop', /Pebble/, first);
+    const renewed = new X509Certificate(await issued('shop', /Pebble/, before));
+    t.ok(renewed.validToDate > new X509Certificate(before).validToDate);
+  });
+});
