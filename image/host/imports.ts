@@ -54,6 +54,7 @@ function validateImport(file: string, target: string): string | null {
   if (from === null) return `${file} is in no layer: add its folder to image/host/imports.ts`;
   if (isTestCode(target) && !isTestCode(file)) return `${file} imports ${target}: only tests may import it`;
   if (to === null || from.folder === to.folder || to.row < from.row) return null;
+  if (isTestCode(file) && to.folder === 'runtime/testing') return null;
   // The parts of Kubernetes are tested together with their neighbours.
   if (isTestCode(file) && [file, target].every((name) => name.startsWith('runtime/kubernetes/'))) return null;
   return `${file} imports ${target}: ${to.folder} is not a lower layer than ${from.folder}`;

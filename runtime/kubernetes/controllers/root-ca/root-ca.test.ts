@@ -29,7 +29,10 @@ t.test('planRootCa creates or repairs the ConfigMap, but only in an active names
     configMap({ 'ca.crt': 'CA' }, {}),
   ]) {
     const [write] = plan(found);
-    t.match(write, { kind: 'update', object: { metadata: { annotations: { 'kubernetes.io/description': /CA bundle/ } } } });
+    t.match(write, {
+      kind: 'update',
+      object: { metadata: { annotations: { 'kubernetes.io/description': /CA bundle/ } } },
+    });
     t.same((write as { object: ApiObject }).object.data, { 'ca.crt': 'CA' });
   }
   t.same(planRootCa({ namespace: null, configMap: null, certificate: 'CA' }), []);
