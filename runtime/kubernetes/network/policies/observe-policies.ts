@@ -116,9 +116,11 @@ export class PolicyObserver {
   async #readSandboxes(): Promise<readonly Sandbox[]> {
     if (this.#sandboxes !== null && !this.#areSandboxesDue) return this.#sandboxes;
     this.#areSandboxesDue = false;
+    const last = this.#sandboxes;
     this.#sandboxes = await this.#options.listSandboxes().catch((error: unknown) => {
       this.expireSandboxes();
-      return this.#sandboxes ?? Promise.reject(error);
+      if (last === null) throw error;
+      return last;
     });
     return this.#sandboxes;
   }

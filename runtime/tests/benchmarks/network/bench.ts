@@ -54,11 +54,17 @@ export async function openBench({ rounds, directory, teardown }: BenchOptions): 
   const commandOf = await debianPrograms('nginx', 'wrk');
   const program: Bench['program'] = (name) => commandOf(files[name]);
   // The lab uses only these two methods of a test.
-  const { client, machines, outside } = await startLab({ teardown, testdir: () => directory } as unknown as Test);
+  const { client, machines, outside } = await startLab({
+    teardown,
+    testdir: () => directory,
+  } as unknown as Test);
   const [node] = machines;
   const backend = `${(await node.startPod('backend'))[0]}:80`;
   const file = path.join(directory, 'backend.conf');
-  writeFileSync(file, nginxConfiguration(directory, 'server { listen 80; listen 81; listen 82; return 200 $server_port; }'));
+  writeFileSync(
+    file,
+    nginxConfiguration(directory, 'server { listen 80; listen 81; listen 82; return 200 $server_port; }'),
+  );
   await node.runInPod('backend', holder, [...program('nginx'), '-e', 'stderr', '-c', file]);
   await until('nginx answers', async () => (await node.get(backend)) === '80');
   const compare: Bench['compare'] = async (targets) => {
@@ -74,12 +80,18 @@ export async function openBench({ rounds, directory, teardown }: BenchOptions): 
 
 /** Configures a single process that writes only into `directory`. */
 export function nginxConfiguration(directory: string, servers: string): string {
-  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((name) => `${name}_temp_path "${directory}/${name}";`);
+  const paths = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    (name) => `${name}_temp_path "${directory}/${name}";`,
+  );
   return `daemon off; master_process off; pid "${directory}/nginx.pid"; events {}
     http { access_log off; keepalive_requests 1000000; ${paths.join(' ')} ${servers} }\n`;
 }
 
-async function requestRate(node: Machine, [wrk = '', ...words]: string[], { url, host, closes }: Target): Promise<number> {
+async function requestRate(
+  node: Machine,
+  [wrk = '', ...words]: string[],
+  { url, host, closes }: Target,
+): Promise<number> {
   const headers = [...(host ? ['-H', `Host: ${host}`] : []), ...(closes ? ['-H', 'Connection: close'] : [])];
   const child = node.spawnInNetwork(wrk, [...words, '-t1', '-c32', '-d1s', ...headers, url]);
   const [output] = await Promise.all([text(child.stdout!), once(child, 'exit')]);

@@ -16,7 +16,8 @@ function readOptions() {
   const { rounds, only } = parseArgs({
     options: { rounds: { type: 'string', default: '15' }, only: { type: 'string' } },
   }).values;
-  if (!/^[1-9]\d?$/.test(rounds)) throw new Error(`--rounds ${rounds}: it must be a whole number from 1 to 99`);
+  if (!/^[1-9]\d?$/.test(rounds))
+    throw new Error(`--rounds ${rounds}: it must be a whole number from 1 to 99`);
   const chosen = Object.entries(parts).filter(([name]) => name === (only ?? name));
   if (chosen.length === 0) throw new Error(`--only ${only}: choose ${Object.keys(parts).join(' or ')}`);
   const obstacle = whyNoMachines();
@@ -36,7 +37,11 @@ async function main(): Promise<void> {
     process.stderr.write(`measuring: ${name}\n`);
     rows.push(...(await measure(bench)));
   }
-  const cells = rows.map(({ name, value, goal, isMet }) => [name, value, goal ? `${goal}: ${isMet ? 'met' : 'missed'}` : '']);
+  const cells = rows.map(({ name, value, goal, isMet }) => [
+    name,
+    value,
+    goal ? `${goal}: ${isMet ? 'met' : 'missed'}` : '',
+  ]);
   process.stdout.write(formatTable([['Measurement', 'Result', 'Goal'], ...cells]));
 }
 

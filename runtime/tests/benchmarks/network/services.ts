@@ -20,12 +20,16 @@ const poller = `process.on('message', async (port) => {
 export async function measureServices(bench: Bench): Promise<readonly Row[]> {
   const address = await createService(bench, 'measured', bench.backend.split(':').slice(0, 1));
   await until('the Service answers', async () => (await bench.node.get(address)) === '81');
-  const rows = [await compareWithDirect(bench, address, false), await compareWithDirect(bench, address, true)];
+  const rows = [
+    await compareWithDirect(bench, address, false),
+    await compareWithDirect(bench, address, true),
+  ];
   const change = await openChanger(bench, address);
   let count = 1;
   for (const wanted of [1_000, 10_000]) {
     const fill = async (): Promise<void> => {
-      while (count < wanted) await createService(bench, `other-${count++}`, ['10.42.2.2', '10.42.2.3', '10.42.2.4']);
+      while (count < wanted)
+        await createService(bench, `other-${count++}`, ['10.42.2.2', '10.42.2.3', '10.42.2.4']);
     };
     await Promise.all(Array.from({ length: creationsAtOnce }, fill));
     // This change waits until the node has written all new Services.
@@ -40,7 +44,11 @@ export async function measureServices(bench: Bench): Promise<readonly Row[]> {
   return rows;
 }
 
-async function compareWithDirect({ compare, backend }: Bench, address: string, closes: boolean): Promise<Row> {
+async function compareWithDirect(
+  { compare, backend }: Bench,
+  address: string,
+  closes: boolean,
+): Promise<Row> {
   const rates = await compare([address, backend].map((host) => ({ url: `http://${host}/`, closes })));
   const [service = 0, direct = 0] = rates;
   const shown = rates.map((rate) => Math.round(rate).toLocaleString('en')).join(' / ');
@@ -70,7 +78,10 @@ async function openChanger({ node, client }: Bench, address: string): Promise<()
 
 /** Leads to another port than direct connections, so that the two never compete for source ports. */
 async function createService({ client }: Bench, name: string, addresses: readonly string[]): Promise<string> {
-  const service = await client.create(resources.services, object('Service', name, { spec: { ports: [{ port: 80 }] } }));
+  const service = await client.create(
+    resources.services,
+    object('Service', name, { spec: { ports: [{ port: 80 }] } }),
+  );
   const slice = object('EndpointSlice', name, {
     metadata: { name, namespace: 'default', labels: { 'kubernetes.io/service-name': name } },
     addressType: 'IPv4',

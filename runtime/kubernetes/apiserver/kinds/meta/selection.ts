@@ -60,7 +60,7 @@ function isValid(selector: LabelSelector): boolean {
   return checkLabelSelector(selector as JsonObject, '').length === 0;
 }
 
-function requirementsOf({ matchLabels, matchExpressions }: LabelSelector): Requirement[] {
+export function requirementsOf({ matchLabels, matchExpressions }: LabelSelector): Requirement[] {
   return [
     ...Object.entries(matchLabels ?? {}).map(
       ([key, value]) => ({ key, operator: 'in', values: [value] }) as const,
