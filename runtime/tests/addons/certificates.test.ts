@@ -44,7 +44,8 @@ async function openSite(t: Test) {
   const stopping = new AbortController();
   t.teardown(() => stopping.abort());
   const context = openContext({
-    server,
+    // This server has no roles.
+    server: { handleAs: (_, request) => server.handleAs(masterUser, request) },
     clock,
     random: Math.random,
     log: createLog(t.comment.bind(t)),
