@@ -5,7 +5,7 @@ export interface AddonStatus {
   /** `degraded`: it runs, and has problems. `waiting`: it cannot work yet on at least one node. */
   readonly state: 'disabled' | 'starting' | 'waiting' | 'running' | 'degraded' | 'stopping';
   readonly settings: Readonly<Record<string, unknown>>;
-  /** What the addon waits for, and what is wrong, in full sentences. */
+  /** Full sentences that say what the addon waits for, and what is wrong. */
   readonly problems: readonly string[];
   /** Facts such as the addresses in use, one line each. */
   readonly details: readonly string[];

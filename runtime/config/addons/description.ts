@@ -23,7 +23,7 @@ export interface AddonDescription {
   /** One line without a full stop. It begins with a verb. */
   readonly summary: string;
   readonly settings: Readonly<Record<string, AddonSetting>>;
-  /** What `disable --delete-data` deletes, as a noun phrase. Default: the addon keeps no data. */
+  /** The data that `disable --delete-data` deletes, as a noun phrase. Default: none. */
   readonly data?: string;
   /** A whole command line. */
   readonly example: string;
