@@ -7,7 +7,7 @@
  * kubectl get a start script that chooses their loader (see `startScript`). Such a script does not work for
  * containerd and its runtimes, because they re-execute their own binary by its path.
  *
- *   node image/host/reference-tools.ts     makes out/reference-tools/{etcd,etcdctl,kubectl,containers/},
+ *   node image/host/reference-tools.ts     makes out/reference-tools/{etcd,etcdctl,kubectl,haproxy,containers/},
  *                                          and prints their paths
  */
 import { chmod, copyFile, mkdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
@@ -29,7 +29,12 @@ const containerDirectory = 'containers';
 /** The packages of the programs. */
 const programPackages: readonly string[] = ['etcd-server', 'etcd-client', 'kubectl'];
 const loader = path.basename(hostArchitecture.loader);
-const results = [...programs, containerDirectory];
+/** HAProxy reloads by running its first argument again, so that must be this script. */
+const haproxyScript = `#!/bin/sh
+usr=$(dirname "$(readlink -f "$0")")/${containerDirectory}/usr
+exec "$usr${hostArchitecture.loader}" --library-path "$usr/lib/${hostArchitecture.multiarch}" --argv0 "$0" "$usr/sbin/haproxy" "$@"
+`;
+const results = [...programs, 'haproxy', containerDirectory];
 
 /**
  * Makes `directory` a link to the programs in the cache, and fetches them first if the cache lacks them.
@@ -40,7 +45,7 @@ async function provideTools(directory: string): Promise<void> {
   const tree = await cached(
     cache,
     'reference-tools',
-    cacheKey([programPackages, nodePrograms]),
+    cacheKey([programPackages, haproxyScript, nodePrograms]),
     async (output) => unpack(cache, await choosePackages(cache), nodePrograms, output),
   );
   await mkdir(path.dirname(directory), { recursive: true });
@@ -85,6 +90,7 @@ async function unpack(
     await writeFile(path.join(output, name), startScript(name));
     await chmod(path.join(output, name), 0o755);
   }
+  await writeFile(path.join(output, 'haproxy'), haproxyScript, { mode: 0o755 });
   await placeNodePrograms(path.join(output, containerDirectory), nodePrograms);
 }
 

@@ -33,6 +33,8 @@ export function basePackages(
     'iptables',
     'iproute2',
     'wireguard-tools',
+    // For the addon `ingress`.
+    'haproxy',
     architecture.kernelPackages[flavour],
     ...target.bootPackages,
     ...(encryptsData ? encryptionPackages : []),

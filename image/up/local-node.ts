@@ -1,4 +1,4 @@
-/** One node of a local cluster: a private host that runs the helper, containerd and the agent. */
+/** One node of a local cluster: a private host that runs the helper, containerd, HAProxy and the agent. */
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import {
@@ -32,6 +32,8 @@ const commands = {
     'rm -f /run/trivet/helper.sock; exec /usr/lib/trivet/helper --directory /var/lib/trivet/pods --kubelet /var/lib/kubelet --listen /run/trivet/helper.sock',
   // Containers inherit the limit of open files. The machine may not allow as many as the image has.
   containerd: `${joinEngineGroup}; ulimit -n 1048576 2>/dev/null || ulimit -n $(ulimit -Hn); exec /usr/lib/trivet/run-engine /usr/bin/containerd /usr/lib/trivet/containerd.toml`,
+  ingress:
+    'at=/run/trivet/ingress; until [ -e $at/haproxy.cfg ]; do sleep 1; done; umask 077; exec /usr/bin/setpriv --bounding-set=-all,+net_bind_service,+setuid,+setgid,+sys_chroot,+kill --no-new-privs /usr/sbin/haproxy -W -db -S $at/master.sock,mode,600 -f $at/haproxy.cfg',
   // The agent has no capabilities, as in the image.
   agent: `umask 077; exec /usr/bin/setpriv --bounding-set=-all --no-new-privs node /${agentDirectory}/trivet.cjs agent --config /var/trivet.json`,
 } as const;

@@ -23,4 +23,9 @@ export const components: readonly Component[] = [
     isEnabled: ({ addons, cluster }) => addons.ingress?.enabled === true || cluster.address !== undefined,
     load: () => import('./local-names/start.ts'),
   },
+  {
+    name: 'ingress',
+    isEnabled: ({ addons }) => addons.ingress?.enabled === true,
+    load: () => import('./ingress/start.ts'),
+  },
 ];

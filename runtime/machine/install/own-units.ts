@@ -32,6 +32,8 @@ type Change = readonly [pattern: string | RegExp, replacement: string];
 
 /** The unit for the container engine. The distribution may have its own `containerd.service`. */
 export const engineUnit = 'trivet-containerd.service';
+/** Runs the distribution's HAProxy, but shares no file or socket with its `haproxy.service`. */
+export const ingressUnit = 'trivet-ingress.service';
 
 const changesOfAll: readonly Change[] = [
   [/\/usr\/lib\/trivet\//g, `${installPaths.library}/`],
@@ -68,6 +70,18 @@ export function ownUnit(name: UnitName, text: string, engine: Engine | null): Ow
     case 'trivet-helper.socket':
     case 'trivet-dns.socket':
       return make(name, text, [], 'sockets.target');
+    case 'trivet-ingress.path':
+      return make(name, text, [], 'multi-user.target');
+    case ingressUnit:
+      return make(
+        name,
+        text,
+        [
+          ['/usr/bin/busybox test', '/usr/bin/test'],
+          [' -/efi', ''],
+        ],
+        null,
+      );
     case 'trivet-helper.service':
       return make(name, text, [], null);
   }

@@ -23,6 +23,8 @@ export const unitNames = [
   'trivet-helper.socket',
   'trivet-helper.service',
   'trivet-dns.socket',
+  'trivet-ingress.path',
+  'trivet-ingress.service',
 ] as const;
 export type UnitName = (typeof unitNames)[number];
 

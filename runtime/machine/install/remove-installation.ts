@@ -45,7 +45,7 @@ export function removeInstallation(
  * would print a long explanation for them.
  */
 function isEnabled(unit: string): boolean {
-  return !['trivet-containerd.service', 'trivet-helper.service'].includes(unit);
+  return !['trivet-containerd.service', 'trivet-helper.service', 'trivet-ingress.service'].includes(unit);
 }
 
 function remove(machine: Machine, file: string): readonly string[] {

@@ -18,6 +18,7 @@ import { unpackEngine } from './engine.ts';
 import { InstallError } from './install-error.ts';
 import type { Machine } from './machine.ts';
 import { observeTunnel } from './observe-tunnel.ts';
+import { ingressUnit } from './own-units.ts';
 import { installPaths } from './paths.ts';
 import type { InstallationPlan, PlannedFile, PlannedLink } from './plan-files.ts';
 import { type InstallationRecord, readRecord, writeRecord } from './record.ts';
@@ -114,7 +115,10 @@ export function startUnits(machine: Machine, { units }: InstallationPlan, hasCha
     control(machine, ['stop', 'trivet-dns.socket', 'trivet.service']);
   control(machine, ['start', ...others]);
   // Restart the container engine and the helper if something has changed. Pods continue to run meanwhile.
-  const started = units.filter((unit) => unit.wantedBy === null).map((unit) => unit.name);
+  // HAProxy keeps running too, because a restart would cut the connections of visitors.
+  const started = units
+    .filter((unit) => unit.wantedBy === null && unit.name !== ingressUnit)
+    .map((unit) => unit.name);
   if (hasChanged && started.length > 0) control(machine, ['try-restart', ...started]);
   // The agent reports when it is ready, which can take minutes on a slow machine. So do not wait here.
   control(machine, [hasChanged ? 'restart' : 'start', '--no-block', 'trivet.service']);

@@ -78,7 +78,7 @@ export function chooseLocal(candidates: readonly Candidate[]): readonly Candidat
 }
 
 /** Endpoints that are terminating get connections only if no endpoint is ready. */
-function chooseServing(candidates: readonly Candidate[]): readonly Candidate[] {
+export function chooseServing(candidates: readonly Candidate[]): readonly Candidate[] {
   const ready = candidates.filter(({ isReady }) => isReady);
   return ready.length > 0 ? ready : candidates.filter(({ isLeaving }) => isLeaving);
 }

@@ -1,0 +1,158 @@
+/** Follows the objects of the ingress through the node's local copy, and keeps their plan. */
+import type { ApiObject, Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Lister } from '../../kubernetes/client/machinery/object-index.ts';
+import { keyOf, type Resource, resources } from '../../kubernetes/client/object-ref.ts';
+import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
+import { challengesName } from '../certificates/names.ts';
+import type { ComponentContext } from '../component.ts';
+import { controllerName, ingressResources } from './classes.ts';
+import { gatewayResources } from './gateway-api.ts';
+import type { Objects } from './routes/objects.ts';
+import { planRoutes, type RoutePlan } from './routes/plan-routes.ts';
+
+export interface Planned {
+  readonly objects: Objects;
+  readonly plan: RoutePlan;
+}
+
+export interface FollowedRoutes {
+  /** Null until all objects are known, because a part of them would remove routes from a running HAProxy. */
+  readonly current: () => Planned | null;
+  /** Leaves these objects out until their content changes. */
+  readonly refuse: (objects: ReadonlyMap<ApiObject, string>) => void;
+  /** Removes the objects from the local copy. */
+  readonly forget: () => void;
+}
+
+type Network = Pick<NodeNetwork, 'follow' | 'forget' | 'services' | 'quorum'>;
+
+/** @param onChange is also called when the endpoints of a route have changed */
+export function followRoutes(
+  network: Network,
+  { signal, guard }: Pick<ComponentContext, 'signal' | 'guard'>,
+  onChange: () => void,
+): FollowedRoutes {
+  const names: string[] = [];
+  const refusals = new WeakMap<ApiObject, string>();
+  /** The Services that the plan has asked for, as they were then. */
+  const services = new Map<string, unknown>();
+  let planned: Planned | null = null;
+  let unsynced = 0;
+  const invalidate = (): void => {
+    planned = null;
+    onChange();
+  };
+  const waitFor = async (synced: Promise<unknown>): Promise<void> => {
+    unsynced += 1;
+    await synced;
+    unsynced -= 1;
+    invalidate();
+  };
+  const follow: Follow = (kind, resource, fieldSelector) => {
+    const name = `ingress-${resource.resource}`;
+    const informer = network.follow(
+      name,
+      resource,
+      { ...(fieldSelector && { fieldSelector }), trim: (object) => trim(kind, resource, object) },
+      signal,
+    );
+    names.push(name);
+    informer.listen(
+      guard(({ old, next }) => {
+        const refusal = old && refusals.get(old);
+        if (refusal && next && contentOf(old) === contentOf(next)) refusals.set(next, refusal);
+        invalidate();
+      }),
+    );
+    void waitFor(informer.synced);
+    return informer.lister;
+  };
+  const listObjects = openObjects(follow);
+  void waitFor(network.services.synced);
+  network.services.listen(
+    guard((key) => {
+      if (!services.has(key)) return;
+      if (services.get(key) === network.services.service(key)) onChange();
+      else invalidate();
+    }),
+  );
+  const service: Objects['service'] = (key) => {
+    const found = network.services.service(key);
+    services.set(key, found);
+    return found;
+  };
+  return {
+    current: () => {
+      if (planned !== null) return planned;
+      const objects: Objects = { ...listObjects(), service, refusalOf: (object) => refusals.get(object) };
+      // A node without a local copy sees no objects at all while there is no quorum.
+      if (unsynced > 0 || (network.quorum.isLost && objects.ingressClasses.length === 0)) return null;
+      services.clear();
+      planned = { objects, plan: planRoutes(objects) };
+      return planned;
+    },
+    refuse: (objects) => {
+      for (const [object, complaint] of objects) refusals.set(object, complaint);
+      invalidate();
+    },
+    forget: () => {
+      for (const name of names) network.forget(name);
+    },
+  };
+}
+
+type Follow = <Type>(kind: string, resource: Resource<Type>, fieldSelector?: string) => Lister<Type>;
+
+function openObjects(follow: Follow): () => Omit<Objects, 'service' | 'refusalOf'> {
+  const ingressClasses = follow('IngressClass', ingressResources.ingressClasses);
+  const ingresses = follow('Ingress', ingressResources.ingresses);
+  const secrets = follow('Secret', resources.secrets, 'type=kubernetes.io/tls');
+  const configMaps = follow(
+    'ConfigMap',
+    resources.configMaps,
+    `metadata.namespace=${challengesName.namespace},metadata.name=${challengesName.name}`,
+  );
+  const gatewayClasses = follow('GatewayClass', gatewayResources.gatewayClasses);
+  const followGateways = () => ({
+    gateways: follow('Gateway', gatewayResources.gateways),
+    routes: follow('HTTPRoute', gatewayResources.httpRoutes),
+    grants: follow('ReferenceGrant', gatewayResources.referenceGrants),
+    namespaces: follow('Namespace', resources.namespaces),
+  });
+  let more: ReturnType<typeof followGateways> | undefined;
+  return () => {
+    // Most clusters have no Gateway API, and a missing resource must be polled.
+    if (gatewayClasses.all().some(({ spec }) => spec?.controllerName === controllerName))
+      more ??= followGateways();
+    return {
+      ingressClasses: ingressClasses.all(),
+      ingresses: ingresses.all(),
+      secret: secrets.byKey,
+      challenges: configMaps.byKey(keyOf({ metadata: challengesName })),
+      gatewayClasses: gatewayClasses.all(),
+      gateways: more?.gateways.all() ?? [],
+      httpRoutes: more?.routes.all() ?? [],
+      referenceGrants: more?.grants.all() ?? [],
+      namespace: (name) => more?.namespaces.byKey(name) ?? null,
+    };
+  };
+}
+
+/** Also sets the kind, which the items of a list may lack. */
+function trim<Type>(kind: string, { group, version }: Resource<Type>, object: Typed<Type>): Typed<Type> {
+  const { managedFields, annotations = {}, ...metadata } = object.metadata;
+  const { 'kubectl.kubernetes.io/last-applied-configuration': _, ...kept } = annotations as Record<
+    string,
+    string
+  >;
+  return {
+    ...object,
+    kind,
+    apiVersion: group ? `${group}/${version}` : version,
+    metadata: { ...metadata, annotations: kept },
+  };
+}
+
+function contentOf({ metadata, spec, data }: ApiObject): string {
+  return JSON.stringify([metadata.annotations, spec, data]);
+}

@@ -1,0 +1,101 @@
+/**
+ * Writes the lines of a frontend that choose the backend. Most hosts have only plain paths, and are found by
+ * one search in a tree. The routes of the other hosts are tried in their order. Pure.
+ */
+import type { Match, PathMatch, Route, Target, ValueMatch } from '../routes/route.ts';
+import { escapeRegex } from '../routes/values.ts';
+import { hostSample } from './filter-lines.ts';
+import { regex, word } from './words.ts';
+
+export interface Definitions {
+  /** Defines a backend, and returns its name. */
+  readonly backend: (target: Target) => string;
+  /** Adds a file, and returns its path. */
+  readonly file: (extension: string, content: string) => string;
+}
+
+/**
+ * The key of a request is `HOST:PATH/?`. A host has no colon and a path no question mark, so each of these
+ * kinds of match is a prefix of the key.
+ */
+const keyEndings: Partial<Record<PathMatch['kind'], string>> = { exact: '/?', prefix: '/', start: '' };
+
+/** HAProxy wants all `actions` before the first of the `choices`. */
+export function routingLines(routes: readonly Route[], define: Definitions) {
+  const listedHosts = new Set(routes.filter((route) => !fitsTree(route)).map(({ match }) => match.host));
+  const listed = routes.filter(({ match }) => listedHosts.has(match.host));
+  const entries = routes
+    .filter(({ match }) => !listedHosts.has(match.host))
+    .map(
+      ({ match: { host, path }, targets }) =>
+        `${host}:${path.value}${keyEndings[path.kind]} ${define.backend(targets[0]!)}\n`,
+    );
+  const search = `${hostSample},concat(:,req.path,/?),map_beg(${define.file('map', entries.join(''))})`;
+  const actions = ['http-request set-var(req.path) path'];
+  if (listed.length === 0) return { actions, choices: [`use_backend %[${search}]`] };
+  return {
+    actions: [
+      ...actions,
+      `http-request set-var(req.backend) ${search}`,
+      `http-request set-var(req.host) ${hostSample}`,
+    ],
+    choices: [
+      'use_backend %[var(req.backend)] if { var(req.backend) -m found }',
+      ...listed.flatMap((route, index) => listedLines(`route${index}`, route, define)),
+    ],
+  };
+}
+
+function fitsTree({ match: { host, path, method, headers, query }, targets }: Route): boolean {
+  if (method || headers || query || targets.length > 1 || !(path.kind in keyEndings)) return false;
+  // The key of `/a` also begins with `/a/`.
+  if (path.kind === 'start' && path.value.endsWith('/')) return false;
+  return /^\w[\w.-]*$/.test(host) && /^[\w./~%-]*$/.test(path.value);
+}
+
+function listedLines(name: string, { match, targets }: Route, define: Definitions): readonly string[] {
+  const tests = testsOf(match);
+  const condition = tests.map((_, index) => `${name}.${index}`).join(' ');
+  return [
+    ...tests.map((test, index) => `acl ${name}.${index} ${test}`),
+    ...targets.map((target, index) => {
+      const remaining = targets.slice(index).reduce((sum, { weight }) => sum + weight, 0);
+      const chance = remaining === target.weight ? '' : ` { rand(${remaining}) lt ${target.weight} }`;
+      return `use_backend ${define.backend(target)} if ${condition}${chance}`;
+    }),
+  ];
+}
+
+function testsOf({ host, path, method, headers = [], query = [] }: Match): readonly string[] {
+  return [
+    ...(host === '' ? [] : [`var(req.host) ${hostTest(host)}`]),
+    pathTest(path),
+    ...(method ? [`method -- ${word(method)}`] : []),
+    ...headers.map((one) => `req.fhdr(${word(one.name)}) ${valueTest(one)}`),
+    ...query.map((one) => `urlp(${word(one.name)}),url_dec(1) ${valueTest(one)}`),
+  ];
+}
+
+function hostTest(host: string): string {
+  if (host.startsWith('**')) return `-m end -- ${word(host.slice(2))}`;
+  if (host.startsWith('*')) return `-m reg -- ${regex(`^[^.]+${escapeRegex(host.slice(1))}$`)}`;
+  return `-m str -- ${word(host)}`;
+}
+
+function pathTest({ kind, value }: PathMatch): string {
+  switch (kind) {
+    case 'exact':
+    case 'regex':
+      return `path ${valueTest({ value, isRegex: kind === 'regex' })}`;
+    case 'prefix':
+      return `path,concat(/) -m beg -- ${word(value)}/`;
+    case 'start':
+      return `path -m beg -- ${word(value)}`;
+    case 'regexStart':
+      return `path -m reg -- ${regex(`(?i)^(?:${value})`)}`;
+  }
+}
+
+function valueTest({ value, isRegex }: Omit<ValueMatch, 'name'>): string {
+  return isRegex ? `-m reg -- ${regex(`^(?:${value})$`)}` : `-m str -- ${word(value)}`;
+}

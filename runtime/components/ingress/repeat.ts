@@ -1,0 +1,27 @@
+/** Runs a step again and again: after the time that it asks for, or soon after a change. */
+import { type Clock, pause } from '../../base/clock.ts';
+
+export interface Repeated {
+  readonly wake: () => void;
+  /** Resolves when the signal has aborted and the last step has ended. */
+  readonly ended: Promise<void>;
+}
+
+/** Changes within this time lead to one step. */
+const gatherMilliseconds = 10;
+
+/** @param step returns the milliseconds until its next call */
+export function repeat(clock: Clock, signal: AbortSignal, step: () => Promise<number>): Repeated {
+  let woken = new AbortController();
+  const wake = () => woken.abort();
+  signal.addEventListener('abort', wake, { once: true });
+  const run = async (): Promise<void> => {
+    for (;;) {
+      await pause(clock, gatherMilliseconds, signal);
+      if (signal.aborted) return;
+      woken = new AbortController();
+      await pause(clock, await step(), woken.signal);
+    }
+  };
+  return { wake, ended: run() };
+}

@@ -1,0 +1,135 @@
+/** The routing table: plain data between the users' objects and HAProxy's configuration. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+
+export const schemes = ['http', 'https'] as const;
+export type Scheme = (typeof schemes)[number];
+export const standardPorts: Readonly<Record<Scheme, number>> = { http: 80, https: 443 };
+
+export interface RoutingTable {
+  /** The first route that matches a request gets it. */
+  readonly routes: readonly Route[];
+  readonly certificates: readonly HostCertificate[];
+  /** The answers to ACME's HTTP-01 challenges. */
+  readonly challenges: readonly (readonly [token: string, answer: string])[];
+}
+
+export interface Route {
+  readonly owner: ApiObject;
+  readonly match: Match;
+  /** They share the requests by their weights. At least one. */
+  readonly targets: readonly Target[];
+  /** A default backend, which yields to a route with the same match. */
+  readonly isFallback?: boolean;
+}
+
+export interface Match {
+  readonly scheme: Scheme;
+  /** '' is any host. A leading `*.` stands for one label, and `**.` for one or more. */
+  readonly host: string;
+  readonly path: PathMatch;
+  readonly method?: string | undefined;
+  readonly headers?: readonly ValueMatch[] | undefined;
+  readonly query?: readonly ValueMatch[] | undefined;
+}
+
+export interface PathMatch {
+  /**
+   * `prefix` matches whole segments, and has no final slash. `start` matches characters. `regex` must match
+   * the whole path. `regexStart` is that of ingress-nginx: it matches the start, and ignores case.
+   */
+  readonly kind: 'exact' | 'prefix' | 'start' | 'regex' | 'regexStart';
+  readonly value: string;
+}
+
+export interface ValueMatch {
+  readonly name: string;
+  readonly value: string;
+  readonly isRegex: boolean;
+}
+
+export interface Target {
+  readonly weight: number;
+  readonly filters: readonly Filter[];
+  /** Missing if a filter answers. */
+  readonly upstream?: Upstream;
+}
+
+export interface Upstream {
+  /** `NAMESPACE/NAME`. */
+  readonly service: string;
+  readonly portName: string;
+  readonly protocol: 'http' | 'https' | 'h2c' | 'h2';
+}
+
+export type Filter =
+  | { readonly kind: 'fail'; readonly status: 500 | 503 }
+  | { readonly kind: 'allow' | 'deny'; readonly ranges: readonly string[] }
+  | { readonly kind: 'refuseEncodedSlash' }
+  | { readonly kind: 'bodyLimit'; readonly bytes: number }
+  | { readonly kind: 'timeout'; readonly of: 'connect' | 'server'; readonly milliseconds: number }
+  | { readonly kind: 'affinity'; readonly cookie: string; readonly maxAgeSeconds: number | null }
+  | { readonly kind: 'redirectToUrl'; readonly status: number; readonly url: string }
+  | { readonly kind: 'redirectRoot'; readonly path: string }
+  | HeaderFilter
+  | RewriteFilter
+  | RedirectFilter
+  | CorsFilter;
+
+export interface HeaderFilter {
+  readonly kind: 'header';
+  readonly of: 'request' | 'response';
+  readonly action: 'set' | 'add' | 'del';
+  readonly name: string;
+  readonly value: string;
+}
+
+export interface RewriteFilter {
+  readonly kind: 'rewrite';
+  /** A regular expression for the start of the path, in which case is ignored. */
+  readonly pattern: string;
+  /** The whole new path. A number stands for a group of the pattern. */
+  readonly parts: readonly (string | number)[];
+}
+
+/** Keeps the request's path and query. */
+export interface RedirectFilter {
+  readonly kind: 'redirect';
+  readonly status: number;
+  readonly scheme: Scheme;
+  /** '' keeps the request's host. */
+  readonly host: string;
+  readonly port: number;
+}
+
+export interface CorsFilter {
+  readonly kind: 'cors';
+  /** A regular expression for the allowed origins; null allows all. */
+  readonly origins: string | null;
+  readonly headers: readonly (readonly [name: string, value: string])[];
+}
+
+export interface HostCertificate {
+  /** The Secret. */
+  readonly owner: ApiObject;
+  /** A name, a wildcard, or '' for all visitors whom no other certificate fits. */
+  readonly host: string;
+  /** The chain and the private key. */
+  readonly pem: string;
+}
+
+/** Becomes a warning event of the object. */
+export interface Problem {
+  readonly about: ApiObject;
+  readonly reason: string;
+  readonly message: string;
+}
+
+/** Such as `Ingress default/shop`. */
+export function titleOf(object: ApiObject): string {
+  return `${object.kind} ${keyOf(object)}`;
+}
+
+export function failing(status: 500 | 503, weight = 1): Target {
+  return { weight, filters: [{ kind: 'fail', status }] };
+}

@@ -1,0 +1,112 @@
+/** The work of the ingress on one node: from the objects to HAProxy, and from there to the reports. */
+import { messageOf } from '../../base/message-of.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
+import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { ingressService } from './classes.ts';
+import { chooseEndpoints } from './endpoints.ts';
+import { followRoutes } from './follow-routes.ts';
+import type { Haproxy } from './haproxy/proxy.ts';
+import { logAdvice, obstacleOf, podWithPort } from './node-state.ts';
+import { repeat } from './repeat.ts';
+import { schemes } from './routes/route.ts';
+import type { ClusterView } from './status/addresses.ts';
+import { describeIngress } from './status/describe.ts';
+import { markNode, runStatus } from './status/run-status.ts';
+
+export type RunningIngress = Required<
+  Pick<RunningComponent, 'lead' | 'onConfig' | 'waitsFor' | 'warnings' | 'details' | 'stop'>
+>;
+
+/** How often HAProxy is asked for its state while nothing changes, and while it starts or reloads. */
+const [restMilliseconds, busyMilliseconds] = [5_000, 250];
+/** An obstacle becomes a warning of `trivet status` after this time, so that a normal start causes none. */
+const patienceMilliseconds = 30_000;
+
+export function runIngress(context: ComponentContext, network: NodeNetwork, proxy: Haproxy): RunningIngress {
+  const { config, clock, signal, guard, log } = context;
+  const nodes = network.informers.of(resources.nodes);
+  const lost = () => lostMachines(nodes.lister.all(), network.nodeName, network.machines);
+  let obstacle: string | null = 'The ingress has not read its routes yet, which may need a quorum.';
+  let isServing: boolean | null = null;
+  let workedAt = clock.now();
+  let wakeStatus = (): void => {};
+  const isOverdue = () => clock.now() - workedAt > patienceMilliseconds;
+
+  const step = async (): Promise<number> => {
+    const table = routes.current()?.plan;
+    if (table === undefined) return restMilliseconds;
+    const pods = network.pods.lister.all();
+    const view = {
+      ...lost(),
+      services: network.services,
+      sources: network.ingressSources,
+      podRanges: context.ranges().pods?.split(',') ?? [],
+    };
+    const outcome = await proxy.apply({
+      table,
+      endpointsOf: (upstream) => chooseEndpoints(upstream, view),
+      settings: addonSettings(config(), 'ingress'),
+      reserved: schemes.filter((scheme) => podWithPort(pods, scheme)),
+    });
+    if (outcome.kind === 'refused') {
+      routes.refuse(outcome.objects);
+      return 0;
+    }
+    obstacle = obstacleOf(outcome, pods);
+    isServing = obstacle === null;
+    if (isServing) workedAt = clock.now();
+    marking.wake();
+    return outcome.kind === 'reloading' || (outcome.kind === 'starting' && !isOverdue())
+      ? busyMilliseconds
+      : restMilliseconds;
+  };
+  const serving = repeat(clock, signal, () =>
+    step().catch((error: unknown) => {
+      const sentence = `The ingress cannot apply its routes: ${messageOf(error)}. ${logAdvice}`;
+      if (sentence !== obstacle) log.warn(sentence);
+      obstacle = sentence;
+      return restMilliseconds;
+    }),
+  );
+  const marking = markNode(context, () => ({ node: nodes.lister.byKey(network.nodeName), isServing }));
+  const onChange = guard((): void => {
+    serving.wake();
+    wakeStatus();
+  });
+  const routes = followRoutes(network, context, onChange);
+  const serviceKey = keyOf({ metadata: ingressService });
+  network.machines.listen(onChange);
+  network.services.listen(guard((key) => key === serviceKey && wakeStatus()));
+  nodes.listen(guard(() => wakeStatus()));
+
+  const observe = (): ClusterView | null => {
+    const planned = routes.current();
+    const { isLost } = lost();
+    const addons: Readonly<Record<string, { readonly enabled: boolean } | undefined>> = config().addons;
+    return (
+      planned && {
+        ...planned,
+        nodes: nodes.lister.all().filter((node) => !isLost(keyOf(node), '')),
+        service: network.services.service(serviceKey),
+        hasLoadBalancer: addons['load-balancer']?.enabled === true,
+        requestedAddress: addonSettings(config(), 'ingress').address,
+      }
+    );
+  };
+  return {
+    lead: (term, server) => {
+      wakeStatus = runStatus(term, server, observe).wake;
+    },
+    onConfig: onChange,
+    waitsFor: () => obstacle,
+    warnings: () => (obstacle !== null && isOverdue() ? [obstacle] : []),
+    details: () => describeIngress(observe()),
+    stop: async (reason) => {
+      await serving.ended;
+      if (reason === 'disabled') routes.forget();
+    },
+  };
+}

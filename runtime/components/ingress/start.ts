@@ -1,0 +1,57 @@
+/** The addon `ingress`: the controller of this node's HAProxy. */
+import { generateKeyPairSync } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { certificateThread } from '../../cluster/certificates/thread.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { Haproxy } from './haproxy/proxy.ts';
+import { standardPorts } from './routes/route.ts';
+import { type RunningIngress, runIngress } from './run-ingress.ts';
+
+export { cleanUp } from './status/clean-up.ts';
+
+/** Each thread costs memory, and four of them fill the network of a small site. */
+const maxThreads = 4;
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { node, problem } = await context.use('containers');
+  if (node === null)
+    return { details: () => [`This node serves no routes, because it runs no containers: ${problem()}`] };
+  const proxy = new Haproxy({
+    program: '/usr/sbin/haproxy',
+    selfSigned: () => selfSigned(context),
+    directory: path.join(path.dirname(context.config().containers.request), 'ingress'),
+    addresses: existsSync('/proc/net/if_inet6') ? ['0.0.0.0', '::'] : ['0.0.0.0'],
+    ports: standardPorts,
+    threads: Math.min(os.availableParallelism(), maxThreads),
+    isRoot: true,
+  });
+  let running: RunningIngress | undefined;
+  const started = node.network.then((network) => {
+    if (!context.signal.aborted) running = runIngress(context, network, proxy);
+  });
+  return {
+    lead: (term, server) => void started.then(() => running?.lead(term, server)),
+    onConfig: () => running?.onConfig(),
+    waitsFor: () => (running ? running.waitsFor() : 'The network of the pods has not started yet.'),
+    warnings: () => running?.warnings() ?? [],
+    details: () => running?.details() ?? [],
+    stop: async (reason) => {
+      await running?.stop(reason);
+      if (reason === 'disabled') await proxy.stop();
+    },
+  };
+}
+
+/** Uses a thread, so that the certificate library does not stay in memory. */
+async function selfSigned({ startThread }: ComponentContext): Promise<string> {
+  const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const key = String(privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const thread = certificateThread(() => startThread('certificates'));
+  try {
+    return `${await thread.run('createSelfSigned', key, 'Trivet ingress fallback')}\n${key}`;
+  } finally {
+    await thread.close();
+  }
+}

@@ -1,0 +1,41 @@
+/** Finds the addresses at which visitors reach the ingress. Pure. */
+import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Node, Service } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { Planned } from '../follow-routes.ts';
+
+export interface ClusterView extends Planned {
+  /** Without lost machines. */
+  readonly nodes: readonly Typed<Node>[];
+  /** The addon's Service of type LoadBalancer. */
+  readonly service: Service | null;
+  readonly hasLoadBalancer: boolean;
+  readonly requestedAddress: string;
+}
+
+/**
+ * A node that serves both ports sets this annotation to its boot ID. So the mark ends by itself when the
+ * machine rolls back to a version without the addon.
+ */
+export const servingAnnotation = 'trivet/ingress-boot';
+
+export function isMarked({ metadata, status }: Node): boolean {
+  const mark = metadata?.annotations?.[servingAnnotation];
+  return mark !== undefined && mark === status?.nodeInfo?.bootID;
+}
+
+export function isReady({ status }: Node): boolean {
+  return status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
+}
+
+export function floatingAddresses({ service, hasLoadBalancer }: ClusterView): readonly string[] {
+  return hasLoadBalancer ? (service?.status?.loadBalancer?.ingress ?? []).flatMap(({ ip }) => ip ?? []) : [];
+}
+
+export function addressesOf(view: ClusterView): readonly string[] {
+  const floating = floatingAddresses(view);
+  if (floating.length > 0) return floating;
+  return view.nodes
+    .filter((node) => isReady(node) && isMarked(node))
+    .flatMap(({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [])
+    .sort();
+}

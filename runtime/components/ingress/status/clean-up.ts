@@ -1,0 +1,55 @@
+/** Removes the addon's own objects, and its entries in the status of users' objects. */
+import { timeOf } from '../../../base/clock.ts';
+import { listAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { ApiError } from '../../../kubernetes/api/status.ts';
+import { type Resource, resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform, removalOf, type Write } from '../../../kubernetes/client/writes.ts';
+import type { NodeServices } from '../../component.ts';
+import { className, controllerName, ingressResources, isOwnGateway, isOwnIngress } from '../classes.ts';
+import { gatewayResources } from '../gateway-api.ts';
+import { servingAnnotation } from './addresses.ts';
+import { serviceRef } from './own-objects.ts';
+import { conditionsOf, ifChanged, isOwnParent, statusWrite } from './plan-status.ts';
+import { ingressClient, markWrite } from './run-status.ts';
+
+const disabled = { code: 'Pending', message: 'the addon is disabled; run "trivet enable ingress"' };
+
+export async function cleanUp({ server, clock }: Pick<NodeServices, 'server' | 'clock'>): Promise<void> {
+  const client = ingressClient(server);
+  const list = <Type>(of: Resource<Type>) =>
+    client.list({ ...of, namespace: '' }).then(
+      ({ items }) => items,
+      (error: unknown) => (error instanceof ApiError && error.code === 404 ? [] : Promise.reject(error)),
+    );
+  const { ingresses, ingressClasses } = ingressResources;
+  const { gateways, gatewayClasses, httpRoutes } = gatewayResources;
+  const [ofIngresses, ofGateways] = [await list(ingressClasses), await list(gatewayClasses)];
+  const writes: Write[] = [{ kind: 'remove', ref: serviceRef }];
+  for (const one of await list(ingresses))
+    if (isOwnIngress(one, ofIngresses))
+      writes.push(statusWrite(ingresses, one, { loadBalancer: { ingress: null } }));
+  for (const one of await list(gateways)) {
+    const conditions = conditionsOf(one, one.status, timeOf(clock.wallNow()), {
+      Accepted: disabled,
+      Programmed: disabled,
+    });
+    if (isOwnGateway(one, ofGateways))
+      writes.push(...ifChanged(gateways, one, { addresses: [], listeners: [], conditions }));
+  }
+  for (const one of await list(httpRoutes))
+    writes.push(
+      ...ifChanged(httpRoutes, one, {
+        parents: listAt(one, 'status', 'parents').filter((entry) => !isOwnParent(entry)),
+      }),
+    );
+  for (const node of await list(resources.nodes))
+    if (node.metadata.annotations?.[servingAnnotation] !== undefined) writes.push(markWrite(node, null));
+  // The classes go last, because a repeated call needs them to recognise the addon's objects.
+  for (const one of ofIngresses)
+    if (one.metadata.name === className && one.spec?.controller === controllerName)
+      writes.push(removalOf(ingressClasses, one));
+  for (const one of ofGateways)
+    if (one.metadata.name === className && one.spec?.controllerName === controllerName)
+      writes.push(removalOf(gatewayClasses, one));
+  for (const write of writes) await perform(client, write);
+}

@@ -1,0 +1,35 @@
+/** The lines of `trivet addons` about the ingress. Pure. */
+import { keyOf } from '../../../kubernetes/client/object-ref.ts';
+import { titleOf } from '../routes/route.ts';
+import { addressesOf, type ClusterView, floatingAddresses, isMarked, isReady } from './addresses.ts';
+
+/** Further problems are only counted. Each also has an event. */
+const maxProblems = 10;
+
+export function describeIngress(view: ClusterView | null): readonly string[] {
+  if (view === null) return [];
+  const {
+    plan: { problems },
+    nodes,
+    hasLoadBalancer,
+    requestedAddress,
+  } = view;
+  const addresses = addressesOf(view);
+  const idle = nodes.filter((node) => isReady(node) && !isMarked(node)).map(keyOf);
+  return [
+    addresses.length > 0 && `Ports 80 and 443 of ${addresses.join(', ')}`,
+    hasLoadBalancer &&
+      floatingAddresses(view).length === 0 &&
+      'No floating address yet: see "kubectl describe service -n kube-system trivet-ingress".',
+    !hasLoadBalancer &&
+      requestedAddress !== '' &&
+      `The address ${requestedAddress} needs "trivet enable load-balancer".`,
+    idle.length > 0 &&
+      `Not served by ${idle.join(', ')}: update a node that runs an earlier version, or see its "trivet status".`,
+    ...problems
+      .slice(0, maxProblems)
+      .map(({ about, message }) => `${titleOf(about)}: ${message.replace(/\p{Cc}/gu, ' ')}`),
+    problems.length > maxProblems &&
+      `${problems.length - maxProblems} more problems: see "kubectl get events -A".`,
+  ].filter((line) => line !== false);
+}

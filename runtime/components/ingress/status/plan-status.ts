@@ -1,0 +1,162 @@
+/** Plans the status of Ingresses, GatewayClasses, Gateways and HTTPRoutes. Pure. */
+import { isDeepStrictEqual } from 'node:util';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { type ResourceName, refIn } from '../../../kubernetes/client/object-ref.ts';
+import type { Write } from '../../../kubernetes/client/writes.ts';
+import { controllerName, ingressResources, isOwnIngress } from '../classes.ts';
+import type { Planned } from '../follow-routes.ts';
+import { type GatewayClass, gatewayGroup, gatewayResources } from '../gateway-api.ts';
+import type { GatewayState } from '../routes/read-gateway.ts';
+import type { HttpRouteState } from '../routes/read-http-route.ts';
+
+/** Why a condition is false; null if it is true. */
+type Fault = { readonly code: string; readonly message: string } | null;
+
+/** The schema of Gateway allows no more addresses. */
+const maxAddresses = 16;
+
+/** @param now the time of conditions that change */
+export function planStatus(
+  { objects, plan }: Planned,
+  addresses: readonly string[],
+  now: string,
+): readonly Write[] {
+  const ingress = addresses.map((ip) => ({ ip }));
+  return [
+    ...objects.ingresses
+      .filter((one) => isOwnIngress(one, objects.ingressClasses))
+      .filter((one) => !isDeepStrictEqual(listAt(one, 'status', 'loadBalancer', 'ingress'), ingress))
+      .map((one) => statusWrite(ingressResources.ingresses, one, { loadBalancer: { ingress } })),
+    ...objects.gatewayClasses
+      .filter(({ spec }) => spec?.controllerName === controllerName)
+      .flatMap((one) => ifChanged(gatewayResources.gatewayClasses, one, classStatus(one, now))),
+    ...plan.gateways.flatMap((state) =>
+      ifChanged(
+        gatewayResources.gateways,
+        state.gateway,
+        gatewayStatus(state, plan.httpRoutes, addresses, now),
+      ),
+    ),
+    ...plan.httpRoutes.flatMap((state) =>
+      ifChanged(gatewayResources.httpRoutes, state.route, routeStatus(state, now)),
+    ),
+  ];
+}
+
+/** The write fails if the object has changed, because other controllers share the status of a route. */
+export function statusWrite(of: ResourceName, { metadata }: ApiObject, status: object): Write {
+  const body = { metadata: { resourceVersion: metadata.resourceVersion }, status };
+  return {
+    kind: 'patch',
+    ref: { ...refIn(of, metadata), subresource: 'status' },
+    patch: { kind: 'merge', body },
+  };
+}
+
+export function ifChanged(
+  of: ResourceName,
+  object: ApiObject,
+  status: Readonly<Record<string, readonly unknown[]>>,
+): readonly Write[] {
+  const isSame = Object.entries(status).every(([field, list]) =>
+    isDeepStrictEqual(listAt(object, 'status', field), list),
+  );
+  // Objects from the local copy have no version, and may be outdated.
+  return isSame || !object.metadata.resourceVersion ? [] : [statusWrite(of, object, status)];
+}
+
+/** @param old the part of the status that has the previous conditions */
+export function conditionsOf(
+  { metadata }: ApiObject,
+  old: unknown,
+  now: string,
+  faults: Readonly<Record<string, Fault>>,
+) {
+  return Object.entries(faults).map(([type, fault]) => {
+    const status = fault === null ? 'True' : 'False';
+    const same = listAt(old, 'conditions').find(
+      (one) => stringAt(one, 'type') === type && stringAt(one, 'status') === status,
+    );
+    return {
+      type,
+      status,
+      reason: fault?.code ?? type,
+      message: fault?.message ?? '',
+      observedGeneration: metadata.generation,
+      lastTransitionTime: stringAt(same, 'lastTransitionTime') || now,
+    };
+  });
+}
+
+function classStatus(object: GatewayClass, now: string) {
+  const fault = {
+    code: 'InvalidParameters',
+    message: 'this controller has no parameters; remove spec.parametersRef',
+  };
+  return {
+    conditions: conditionsOf(object, object.status, now, {
+      Accepted: object.spec?.parametersRef ? fault : null,
+    }),
+  };
+}
+
+function gatewayStatus(
+  { gateway, refusal, listeners }: GatewayState,
+  routes: readonly HttpRouteState[],
+  addresses: readonly string[],
+  now: string,
+) {
+  const invalid = (fault: Fault): Fault => fault && { code: 'Invalid', message: fault.message };
+  const noListener = { code: 'ListenersNotValid', message: 'no listener is accepted; see their conditions' };
+  const noAddress = {
+    code: 'AddressNotAssigned',
+    message: 'no node serves the ingress; see "trivet addons"',
+  };
+  const fault = refusal ?? (listeners.every((one) => one.refusal) ? noListener : null);
+  return {
+    addresses: fault ? [] : addresses.slice(0, maxAddresses).map((value) => ({ type: 'IPAddress', value })),
+    conditions: conditionsOf(gateway, gateway.status, now, {
+      Accepted: fault,
+      Programmed: invalid(fault) ?? (addresses.length === 0 ? noAddress : null),
+    }),
+    listeners: listeners.map((state) => {
+      const { name } = state.listener;
+      const old = listAt(gateway, 'status', 'listeners').find((one) => stringAt(one, 'name') === name);
+      return {
+        name,
+        supportedKinds: state.takesHttpRoutes ? [{ group: gatewayGroup, kind: 'HTTPRoute' }] : [],
+        attachedRoutes: routes.filter(({ parents }) => parents.some((one) => one.listeners.includes(state)))
+          .length,
+        conditions: conditionsOf(gateway, old, now, {
+          Accepted: state.refusal,
+          ResolvedRefs: state.badReference,
+          Programmed: invalid(state.refusal ?? state.badReference),
+        }),
+      };
+    }),
+  };
+}
+
+export function isOwnParent(entry: unknown): boolean {
+  return stringAt(entry, 'controllerName') === controllerName;
+}
+
+function routeStatus({ route, parents, badReferences }: HttpRouteState, now: string) {
+  const before = listAt(route, 'status', 'parents');
+  const ownBefore = before.filter(isOwnParent);
+  const own = parents.map(({ reference, refusal }) => {
+    const old = ownBefore.find((one) => isDeepStrictEqual(objectAt(one, 'parentRef'), reference));
+    const conditions = conditionsOf(route, old, now, {
+      Accepted: refusal,
+      ResolvedRefs: badReferences[0] ?? null,
+    });
+    return { parentRef: reference, controllerName, conditions };
+  });
+  // Two controllers that each insist on an order of the entries would write without end.
+  return {
+    parents: isDeepStrictEqual(own, ownBefore)
+      ? before
+      : [...before.filter((one) => !isOwnParent(one)), ...own],
+  };
+}

@@ -1,0 +1,102 @@
+/** Writes to the API: one node keeps the addon's objects, statuses and events, and each node marks itself. */
+import { timeOf } from '../../../base/clock.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { ApiError } from '../../../kubernetes/api/status.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { eventRecorder } from '../../../kubernetes/client/machinery/record-events.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
+import { perform, type Write } from '../../../kubernetes/client/writes.ts';
+import type { ComponentContext, Server } from '../../component.ts';
+import { gatewayGroup } from '../gateway-api.ts';
+import { type Repeated, repeat } from '../repeat.ts';
+import { addressesOf, type ClusterView, isMarked, servingAnnotation } from './addresses.ts';
+import { planOwnObjects } from './own-objects.ts';
+import { planStatus } from './plan-status.ts';
+
+const retryMilliseconds = 5_000;
+const never = Number.POSITIVE_INFINITY;
+
+export function ingressClient(server: Server): ApiClient {
+  return clientAs({ server, userAgent: 'trivet-ingress/1' }, masterUser);
+}
+
+export function runStatus(
+  { informers, clock, log, signal }: ControllerContext,
+  server: Server,
+  observe: () => ClusterView | null,
+): Repeated {
+  const client = ingressClient(server);
+  const send = writer(client, log, signal);
+  const record = eventRecorder({ client, component: 'trivet-ingress', clock, log });
+  const definitions = informers.of(resources.customResourceDefinitions, {
+    metadataOnly: true,
+    fieldSelector: `metadata.name=gatewayclasses.${gatewayGroup}`,
+  });
+  /** Each problem gets one event, so that a cluster at rest writes nothing. */
+  let reported: ReadonlyMap<string, unknown> = new Map();
+  const repeated = repeat(clock, signal, async () => {
+    const view = observe();
+    if (view === null) return retryMilliseconds;
+    const writes = [
+      ...planOwnObjects(view, definitions.lister.all().length > 0),
+      ...planStatus(view, addressesOf(view), timeOf(clock.wallNow())),
+    ];
+    await send(writes);
+    const problems = new Map(
+      view.plan.problems.map((one) => [`${one.about.metadata.uid} ${one.message}`, one]),
+    );
+    for (const [key, { about, reason, message }] of problems)
+      if (!reported.has(key) && !signal.aborted)
+        await record(about, {
+          type: reason === 'CertificatePending' ? 'Normal' : 'Warning',
+          reason,
+          message,
+        });
+    reported = problems;
+    return writes.length > 0 ? retryMilliseconds : never;
+  });
+  definitions.listen(repeated.wake);
+  return repeated;
+}
+
+/** @param observe `isServing` is null while it is unknown */
+export function markNode(
+  { server, clock, log, signal }: ComponentContext,
+  observe: () => { readonly node: Typed<Node> | null; readonly isServing: boolean | null },
+): Repeated {
+  const send = writer(ingressClient(server), log, signal);
+  return repeat(clock, signal, async () => {
+    const { node, isServing } = observe();
+    const bootId = node?.status?.nodeInfo?.bootID;
+    if (node && bootId !== undefined && isServing !== null && isMarked(node) !== isServing)
+      await send([markWrite(node, isServing ? bootId : null)]);
+    return never;
+  });
+}
+
+export function markWrite({ metadata }: Typed<Node>, mark: string | null): Write {
+  const body = { metadata: { annotations: { [servingAnnotation]: mark } } };
+  return { kind: 'patch', ref: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } };
+}
+
+/** A failed write does not hold up the others. A failure that repeats is logged once. */
+function writer(client: ApiClient, log: Log, signal: AbortSignal) {
+  let logged = new Set<string>();
+  return async (writes: readonly Write[]): Promise<void> => {
+    const failures = new Set<string>();
+    for (const write of writes) {
+      if (signal.aborted) return;
+      await perform(client, write).catch((error: unknown) => {
+        if (!(error instanceof ApiError && [404, 409].includes(error.code))) failures.add(messageOf(error));
+      });
+    }
+    for (const error of failures)
+      if (!logged.has(error)) log.warn({ error }, 'the ingress could not write an object');
+    logged = failures;
+  };
+}
