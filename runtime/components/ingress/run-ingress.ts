@@ -80,6 +80,12 @@ export function runIngress(context: ComponentContext, network: NodeNetwork, prox
   const serviceKey = keyOf({ metadata: ingressService });
   network.machines.listen(onChange);
   network.services.listen(guard((key) => key === serviceKey && wakeStatus()));
+  network.pods.listen(
+    guard(({ old, next }) => {
+      const changed = [old, next].filter((pod) => pod !== null);
+      if (schemes.some((scheme) => podWithPort(changed, scheme))) serving.wake();
+    }),
+  );
   nodes.listen(guard(() => wakeStatus()));
 
   const observe = (): ClusterView | null => {

@@ -93,8 +93,8 @@ export const requestTable: readonly Row[] = [
   // The first host is in HAProxy's tree, and the second in its list.
   ...['paths.test', 'x.wild.test'].flatMap((host) => [
     { url: `${host}/`, answer: none },
-    { url: `${host}/foo`, answer: b },
-    { url: `${host}/foo?x=/1`, answer: { ...b, url: '/foo?x=/1' } },
+    { url: `${host}/foo`, answer: b, ofTraefik: a },
+    { url: `${host}/dir/?x=/1`, answer: { ...a, url: '/dir/?x=/1' } },
     { url: `${host}/foo/`, answer: a },
     { url: `${host}/FOO`, answer: none },
     { url: `${host}/food`, answer: none },
@@ -103,11 +103,11 @@ export const requestTable: readonly Row[] = [
     { url: `${host}/foo/barn`, answer: a },
     { url: `${host}/dir`, answer: none },
     { url: `${host}/dir/`, answer: a },
-    { url: `${host}/anything`, answer: a },
+    { url: `${host}/anything`, answer: a, ofTraefik: none },
     { url: `${host}/everywhere`, answer: b },
     { url: `${host.toUpperCase()}:80/foo/`, answer: a },
   ]),
-  { url: 'paths.test./foo', answer: b },
+  { url: 'paths.test./foo/bar', answer: b },
   { url: 'paths.test/merged', answer: b },
   { url: 'paths.test/any/../foo//./bar', answer: { ...b, url: '/foo/bar' } },
   { url: 'paths.test/%66oo/a%20b', answer: { ...a, url: '/foo/a%20b' } },
@@ -142,7 +142,7 @@ export const requestTable: readonly Row[] = [
     answer: { status: 308, headers: { location: 'https://safe.test/x?y' } },
     ofTraefik: a,
   },
-  { url: 'https://paths.test/foo', answer: b },
+  { url: 'https://paths.test/foo/bar', answer: b },
   { url: 'https://x.gate.test/', answer: { ...b, subject: '*.gate.test' } },
   { url: 'x.y.gate.test/', answer: b },
   { url: 'gate.test/', answer: none },
@@ -172,6 +172,7 @@ export const requestTable: readonly Row[] = [
   {
     url: 'filter.test/away/x',
     answer: { status: 302, headers: { location: 'http://other.test:8080/here/x' } },
+    ofTraefik: { status: 302, headers: { location: '//other.test:8080/here/x' } },
   },
   {
     url: 'filter.test/in',

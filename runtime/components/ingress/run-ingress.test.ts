@@ -1,0 +1,151 @@
+/** The addon between a real API server and a real HAProxy. */
+import t, { type Test } from 'tap';
+import { realClock } from '../../base/clock.ts';
+import { createLog } from '../../base/logging/log.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { openContext } from '../../kubernetes/client/open-context.ts';
+import { root } from '../../kubernetes/controllers/testing/open-cluster.ts';
+import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
+import { furtherResources } from '../../kubernetes/node/local-copy/further-resources.ts';
+import { LocalCopy } from '../../kubernetes/node/local-copy/local-copy.ts';
+import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
+import { empty } from '../../testing/empty.ts';
+import { until } from '../../testing/until.ts';
+import type { ComponentContext } from '../component.ts';
+import { runIngress } from './run-ingress.ts';
+import { cleanUp } from './status/clean-up.ts';
+import { serviceRef } from './status/own-objects.ts';
+import {
+  gatewayClass,
+  gatewayOf,
+  httpRouteOf,
+  ingressOf,
+  objectOf,
+  ruleOf,
+  serviceOf,
+} from './testing/objects.ts';
+import { openApi, refOf } from './testing/open-api.ts';
+import { openProxy } from './testing/open-proxy.ts';
+
+function nodeOf(name: string, address: string): ApiObject {
+  const status = {
+    nodeInfo: { bootID: name },
+    addresses: [{ type: 'InternalIP', address }],
+    conditions: [{ type: 'Ready', status: 'True' }],
+  };
+  return { apiVersion: 'v1', kind: 'Node', metadata: { name }, status };
+}
+
+async function openAddon(t: Test) {
+  const { proxy, get, a } = await openProxy(t);
+  const api = await openApi(t);
+  await api.create(nodeOf('new', '192.0.2.1'), nodeOf('old', '192.0.2.2'));
+  const ending = new AbortController();
+  const shared = {
+    ...api,
+    clock: realClock,
+    log: createLog((line) => t.comment(line), 'warn'),
+    signal: ending.signal,
+  };
+  const term = openContext({
+    ...shared,
+    server: { handleAs: (_, ...rest) => api.server.handleAs(root, ...rest) },
+    random: Math.random,
+  });
+  const quorum = { isLost: false };
+  // The API refuses endpoints on loopback.
+  const slices = () => [
+    { addressType: 'IPv4', ports: [{ name: 'web', port: a.port }], endpoints: [{ addresses: [a.address] }] },
+  ];
+  const network = {
+    ...furtherResources({ ...shared, copy: new LocalCopy(), quorum }),
+    quorum,
+    nodeName: 'new',
+    informers: term.informers,
+    pods: term.informers.of(resources.pods),
+    services: { ...openServiceIndex(term.informers), slices },
+    machines: { isOnline: () => true, listen: () => {} },
+    ingressSources: ['127.0.1.0'],
+  };
+  const addons: Record<string, object> = {};
+  const context = {
+    ...shared,
+    config: () => ({ addons }),
+    ranges: () => ({ pods: '127.0.0.0/16' }),
+    guard: (listener: unknown) => listener,
+  };
+  const addon = runIngress(context as unknown as ComponentContext, network as unknown as NodeNetwork, proxy);
+  addon.lead(term, api.server);
+  const stop = () => {
+    ending.abort();
+    return addon.stop('disabled');
+  };
+  t.teardown(stop);
+  const untilStatus = (object: ApiObject, pattern: RegExp) =>
+    until(
+      `the ${object.kind} has the status ${pattern}`,
+      async () => {
+        const { status } = await api.client.get(refOf(object));
+        return pattern.test(JSON.stringify(status)) && status;
+      },
+      20,
+    );
+  return { ...shared, addon, addons, get, stop, untilStatus };
+}
+
+t.test('the addon serves an Ingress, and reports its address and its problems', async (t) => {
+  const { create, client, addon, addons, get, untilStatus } = await openAddon(t);
+  const shop = ingressOf('shop', { nginx: { 'server-snippet': 'x' }, spec: { ingressClassName: undefined } });
+  await create(shop);
+  t.same(await untilStatus(shop, /ip/), { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } });
+  await create(serviceOf('a'));
+  t.equal(await until('the new Service is used', async () => (await get('shop.test/')).from), '127.0.1.0');
+  t.match(addon.details(), [/192.0.2.1$/, /Not served by old/, /Ingress default\/shop: .*server-snippet/]);
+  const event = await until('an event', async () =>
+    (await client.list({ ...resources.events, namespace: 'default' })).items.find(
+      ({ reason }) => reason === 'UnknownAnnotation',
+    ),
+  );
+  t.has(event, { type: 'Warning', involvedObject: { kind: 'Ingress', name: 'shop' } });
+
+  Object.assign(addons, { 'load-balancer': { enabled: true }, ingress: { address: '192.0.2.200' } });
+  addon.onConfig();
+  const service = await until('the Service exists', () => client.find(serviceRef));
+  t.equal(service.spec?.loadBalancerIP, '192.0.2.200');
+  await client.update(
+    resources.services,
+    { ...service, status: { loadBalancer: { ingress: [{ ip: '192.0.2.200' }] } } },
+    'status',
+  );
+  await untilStatus(shop, /192.0.2.200/);
+
+  const containers = [{ name: 'web', image: 'web', ports: [{ containerPort: 80, hostPort: 80 }] }];
+  await create(objectOf('v1', 'Pod', 'web', { spec: { containers } }));
+  t.match(await until('the conflict is reported', addon.waitsFor), /port 80 .* the pod default\/web/);
+  t.has(await get('https://shop.test/'), { name: 'a' });
+});
+
+t.test('the addon serves Gateway API once it is defined, and cleans up', async (t) => {
+  const opened = await openAddon(t);
+  const { create, client, addon, get, untilStatus } = opened;
+  await until('HAProxy runs', () => addon.waitsFor() === null);
+  await opened.defineGatewayApi();
+  const [gateway, route] = [gatewayOf(), httpRouteOf('shop', [ruleOf('a', '/'), ruleOf('missing', '/x')])];
+  await create(serviceOf('a'), gateway, route);
+  await until('the route is served', async () => (await get('shop.test/')).name);
+  await untilStatus(gatewayClass, /True/);
+  t.has(await untilStatus(gateway, /"attachedRoutes":1/), {
+    addresses: [{ value: '192.0.2.1' }],
+    conditions: [{ status: 'True' }, { status: 'True' }],
+  });
+  t.has(await untilStatus(route, /Accepted/), {
+    parents: [{ conditions: [{ status: 'True' }, { reason: 'BackendNotFound' }] }],
+  });
+  await opened.stop();
+  await cleanUp(opened);
+  await cleanUp(opened);
+  t.match(await client.get(refOf(route)), { status: { parents: empty } });
+  t.match(await client.get(refOf(gateway)), { status: { addresses: empty } });
+  t.equal(await client.find(refOf(gatewayClass)), null);
+});

@@ -1,0 +1,49 @@
+import t from 'tap';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { objectAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { controllerName, defaultClassAnnotation } from '../classes.ts';
+import { planRoutes } from '../routes/plan-routes.ts';
+import { gatewayOf, httpRouteOf, ingressOf, objectsOf, withMetadata } from '../testing/objects.ts';
+import { planOwnObjects } from './own-objects.ts';
+import { planStatus } from './plan-status.ts';
+
+function viewOf(all: readonly ApiObject[]) {
+  const objects = objectsOf(all.map((one) => withMetadata(one, { resourceVersion: '1', generation: 1 })));
+  return {
+    objects,
+    plan: planRoutes(objects),
+    nodes: [],
+    service: null,
+    hasLoadBalancer: false,
+    requestedAddress: '',
+  };
+}
+
+t.test('planStatus keeps the entries of other controllers, and writes nothing a second time', async (t) => {
+  const foreign = { controllerName: 'example.net/other' };
+  const all = [
+    ingressOf('shop'),
+    gatewayOf(),
+    { ...httpRouteOf('route', [{}]), status: { parents: [foreign] } },
+  ];
+  const writes = planStatus(viewOf(all), ['192.0.2.1'], 'now');
+  const written = all.map((one, index) => ({
+    ...one,
+    status: objectAt(writes[index], 'patch', 'body', 'status'),
+  }));
+  t.has(written[2]?.status, { parents: [foreign, { controllerName }] });
+  t.same(planStatus(viewOf(written), ['192.0.2.1'], 'later'), []);
+});
+
+t.test('the class trivet is the default only while no other class is', async (t) => {
+  const classOf = (name: string, mark: string) => ({
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'IngressClass',
+    metadata: { name, annotations: { [defaultClassAnnotation]: mark } },
+  });
+  const writes = (...classes: ApiObject[]) => JSON.stringify(planOwnObjects(viewOf(classes), false));
+  t.match(writes(), 'is-default-class":"true"');
+  t.notMatch(writes(classOf('other', 'true')), 'is-default-class');
+  t.match(writes(classOf('other', 'true'), classOf('trivet', 'true')), 'is-default-class":null');
+  t.equal(writes(classOf('trivet', 'false')), '[]');
+});

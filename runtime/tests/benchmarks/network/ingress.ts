@@ -1,0 +1,106 @@
+/** Compares the ingress with the same HAProxy in a minimal configuration, and with nginx. Each has one thread. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { ProxyFiles } from '../../../components/ingress/haproxy/files.ts';
+import { planConfig } from '../../../components/ingress/haproxy/plan-config.ts';
+import { configText } from '../../../components/ingress/haproxy/servers.ts';
+import { planRoutes } from '../../../components/ingress/routes/plan-routes.ts';
+import { ingressOf, objectsOf } from '../../../components/ingress/testing/objects.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { referenceProgram } from '../../../datastore/testing/reference-program.ts';
+import { until } from '../../../testing/until.ts';
+import { type Bench, nginxConfiguration, type Row } from './bench.ts';
+
+const ports = { ingress: 8001, minimal: 8002, nginx: 8003 };
+const hosts = 100;
+const minShare = 0.9;
+
+export async function measureIngress({
+  node,
+  backend,
+  program,
+  compare,
+  teardown,
+}: Bench): Promise<readonly Row[]> {
+  const directory = mkdtempSync(path.join(tmpdir(), 'trivet-ingress-'));
+  teardown(() => rmSync(directory, { recursive: true, force: true }));
+  const write = (name: string, text: string): string => {
+    writeFileSync(path.join(directory, name), text);
+    return path.join(directory, name);
+  };
+  const haproxy = [referenceProgram('haproxy'), '-db', '-f'];
+  for (const [command = '', ...words] of [
+    [...haproxy, await writeIngress(directory, backend)],
+    [...haproxy, write('minimal.cfg', minimalConfiguration(backend))],
+    [
+      ...program('nginx'),
+      '-e',
+      'stderr',
+      '-c',
+      write('nginx.conf', nginxConfiguration(directory, nginxProxy(backend))),
+    ],
+  ]) {
+    const child = node.spawnInNetwork(command, words);
+    teardown(() => child.kill());
+  }
+  const addresses = Object.values(ports).map((port) => `127.0.0.1:${port}`);
+  for (const address of addresses)
+    await until(`${address} answers`, async () => (await node.get(address)) === '80');
+  const [ingress = 0, minimal = 0, nginx = 0] = await compare(
+    addresses.map((address) => ({ url: `http://${address}/`, host: 'shop-50.test' })),
+  );
+  return [
+    { name: 'HAProxy with a minimal configuration, requests/s', value: minimal.toFixed(0) },
+    { name: 'nginx with a minimal configuration, requests/s', value: nginx.toFixed(0) },
+    {
+      name: `the ingress with ${hosts} hosts, requests/s`,
+      value: `${ingress.toFixed(0)} (${(ingress / minimal).toFixed(2)} of HAProxy)`,
+      goal: `at least ${minShare}`,
+      isMet: ingress >= minShare * minimal,
+    },
+  ];
+}
+
+async function writeIngress(directory: string, backend: string): Promise<string> {
+  const files = new ProxyFiles(directory);
+  // The first host is for the check that the proxy has started.
+  const ingresses = Array.from({ length: hosts }, (_, index) =>
+    ingressOf(`shop-${index}`, index === 0 ? { host: '127.0.0.1' } : {}),
+  );
+  const config = planConfig(planRoutes(objectsOf(ingresses)), {
+    ...addonSettings({ addons: {} }, 'ingress'),
+    directory,
+    addresses: ['127.0.0.1'],
+    ports: { http: ports.ingress, https: 0 },
+    schemes: ['http'],
+    threads: 1,
+    isRoot: true,
+    fallbackPem: await files.prepare(async () => ''),
+  });
+  const [address = '', port] = backend.split(':');
+  return files.write(
+    'haproxy.cfg',
+    config,
+    configText(config, () => ({ serving: [{ address, port: Number(port) }], lost: [] })),
+  );
+}
+
+function minimalConfiguration(backend: string): string {
+  return `global
+    nbthread 1
+    maxconn 1000
+  listen minimal
+    mode http
+    timeout connect 2s
+    timeout client 60s
+    timeout server 60s
+    bind 127.0.0.1:${ports.minimal}
+    server pod ${backend}\n`;
+}
+
+function nginxProxy(backend: string): string {
+  return `upstream pod { server ${backend}; keepalive 64; keepalive_requests 1000000; }
+    server { listen 127.0.0.1:${ports.nginx};
+      location / { proxy_pass http://pod; proxy_http_version 1.1; proxy_set_header Connection ""; } }`;
+}
