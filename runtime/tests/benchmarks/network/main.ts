@@ -7,10 +7,11 @@ import { formatTable } from '../../../../image/host/tables.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import { whyNoMachines } from '../../../kubernetes/network/testing/machines.ts';
 import { openBench, type Row } from './bench.ts';
+import { measureIngress } from './ingress.ts';
 import { measureServices } from './services.ts';
 
 /** `services` comes last, because it leaves thousands of Services behind. */
-const parts = { services: measureServices };
+const parts = { ingress: measureIngress, services: measureServices };
 
 function readOptions() {
   const { rounds, only } = parseArgs({
