@@ -2,8 +2,10 @@
 import { certificates } from './certificates.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
+import { loadBalancer } from './load-balancer.ts';
 
 const all = {
+  'load-balancer': loadBalancer,
   ingress,
   certificates,
 };

@@ -40,6 +40,9 @@ static const struct operation operations[] = {
     {"forgetConnections", forget_connections, {{"address", TEXT}, {"port", PORT}}},
     {"forgetAddress", forget_address, {{"address", TEXT}}},
     {"forgetStaleConnections", forget_stale_connections, {{"input", TEXT}}},
+    {"floatAddresses",
+     float_addresses,
+     {{"group", TEXT}, {"lifetimeSeconds", ID}, {"permitSeconds", ID}, {"input", TEXT}}},
 };
 
 /* The end of the message "… must be", for a field of each type. */

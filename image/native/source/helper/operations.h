@@ -36,3 +36,4 @@ bool run_wg(const struct json *request, struct problem *problem);
 bool forget_connections(const struct json *request, struct problem *problem);
 bool forget_address(const struct json *request, struct problem *problem);
 bool forget_stale_connections(const struct json *request, struct problem *problem);
+bool float_addresses(const struct json *request, struct problem *problem);

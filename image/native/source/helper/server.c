@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "floating.h"
 #include "operations.h"
 #include "paths.h"
 
@@ -66,7 +67,9 @@ static void answer(FILE *output, const struct problem *problem) {
   if (problem == NULL && measured_bytes >= 0) {
     fprintf(output, "{\"ok\":true,\"bytes\":%lld}\n", measured_bytes);
   } else if (problem == NULL) {
-    fputs("{\"ok\":true}\n", output);
+    fputs("{\"ok\":true", output);
+    report_floating(output);
+    fputs("}\n", output);
   } else {
     const char *name = strerrorname_np(problem->code);
     fprintf(output, "{\"ok\":false,\"error\":\"%s\",\"message\":", name == NULL ? "EIO" : name);
@@ -106,6 +109,7 @@ static void serve(int connection) {
       text = room > max_request_bytes ? NULL : realloc(text, room);
       if (text == NULL) return refuse_long_request(connection, output);
     }
+    float_until_input(connection);
     ssize_t size = read(connection, text + used, room - used);
     if (size <= 0) return;
     char *end = memchr(text + used, '\n', (size_t)size);
@@ -114,7 +118,8 @@ static void serve(int connection) {
       *end = '\0';
       answer_line(output, text, (size_t)(end - text));
       /* Close the descriptors that the operation left open. They have higher numbers than the connection. */
-      close_range((unsigned)connection + 1, ~0u, 0);
+      const int last_kept = floating_descriptor() > connection ? floating_descriptor() : connection;
+      close_range((unsigned)last_kept + 1, ~0u, 0);
       used -= (size_t)(end + 1 - text);
       memmove(text, end + 1, used);
       end = memchr(text, '\n', used);
@@ -142,6 +147,8 @@ static int accept_all(int listener) {
     if (child == 0) {
       signal(SIGCHLD, SIG_DFL);
       serve(connection);
+      shutdown(connection, SHUT_RDWR);
+      finish_floating();
       _exit(0);
     }
     /* If fork failed, the client sees that the connection is closed. */
@@ -190,6 +197,7 @@ int run_helper(int count, char **arguments) {
   if (listener < 0) return 1;
   set_directories(directory, kubelet, cgroups);
   prepare_process();
-  accept_all(listener);
+  if (prepare_floating()) accept_all(listener);
+  else complain("mmap");
   return 1;
 }
