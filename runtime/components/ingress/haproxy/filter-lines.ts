@@ -6,6 +6,8 @@ import { literal, regex, word } from './words.ts';
 export const hostSample = 'req.fhdr(host),field(1,:),rtrim(.),lower';
 /** HAProxy's longest timeout is a little more: 2^31 milliseconds. */
 export const maxTimeoutMilliseconds = 24 * 86_400_000;
+/** A silent WebSocket is closed after this time. */
+export const tunnelMilliseconds = 3_600_000;
 /** A request of this size fits into HAProxy's buffer, so that its body can be measured. */
 const measurableBytes = 12_000;
 
@@ -28,8 +30,12 @@ export function filterLines(filter: Filter): readonly string[] {
       return [`${answer(400, 'The path has an encoded slash.')} if { path -i -m sub %2f %5c }`];
     case 'bodyLimit':
       return bodyLimitLines(filter.bytes);
-    case 'timeout':
-      return [`timeout ${filter.of} ${Math.min(filter.milliseconds, maxTimeoutMilliseconds)}ms`];
+    case 'timeout': {
+      const milliseconds = Math.min(filter.milliseconds, maxTimeoutMilliseconds);
+      const names =
+        filter.of === 'server' && milliseconds > tunnelMilliseconds ? ['server', 'tunnel'] : [filter.of];
+      return names.map((name) => `timeout ${name} ${milliseconds}ms`);
+    }
     case 'affinity': {
       const age = filter.maxAgeSeconds === null ? '' : ` attr Max-Age=${filter.maxAgeSeconds}`;
       return [`cookie ${word(filter.cookie)} insert indirect nocache httponly${age}`];

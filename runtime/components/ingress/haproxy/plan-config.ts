@@ -1,6 +1,6 @@
 /** Plans HAProxy's configuration for a routing table. `servers.ts` adds the endpoints. Pure. */
 import { type RoutingTable, type Scheme, standardPorts, type Target } from '../routes/route.ts';
-import { answer, filterLines, maxTimeoutMilliseconds } from './filter-lines.ts';
+import { answer, filterLines, maxTimeoutMilliseconds, tunnelMilliseconds } from './filter-lines.ts';
 import { type Definitions, routingLines } from './routing-lines.ts';
 import { digestOf, section, word } from './words.ts';
 
@@ -102,7 +102,7 @@ function defaultsSection({ timeoutSeconds }: ConfigOptions): string {
     'timeout http-request 15s',
     'timeout http-keep-alive 30s',
     'timeout client-fin 30s',
-    'timeout tunnel 1h',
+    `timeout tunnel ${tunnelMilliseconds}ms`,
     'retries 3',
     'option redispatch 1',
     // Closing an idle connection at a reload would lose a request that is just on its way.
