@@ -32,7 +32,7 @@ export const unusedKinds: readonly UnusedKind[] = [
   },
   {
     kinds: ['Ingress'],
-    text: 'no IngressClass exists for this Ingress, and Trivet has no ingress controller of its own; install one, such as Traefik, and name its class',
+    text: 'no IngressClass exists for this Ingress; run "trivet enable ingress" and name the class trivet, or install another ingress controller',
     when: { words: 'its IngressClass does not exist', applies: lacksIngressClass },
   },
   {
