@@ -12,6 +12,16 @@ export const components: readonly Component[] = [
   },
   { name: 'manifests', lease: 'workloads', load: () => import('./manifests/start.ts') },
   {
+    name: 'cluster-address',
+    isEnabled: ({ cluster }) => cluster.address !== undefined,
+    load: () => import('./cluster-address/start.ts'),
+  },
+  {
+    name: 'load-balancer',
+    isEnabled: ({ addons }) => addons['load-balancer']?.enabled === true,
+    load: () => import('./load-balancer/start.ts'),
+  },
+  {
     name: 'certificates',
     // It also runs with the ingress, so that HTTPS needs no further command.
     isEnabled: ({ addons }) => (addons.certificates ?? addons.ingress)?.enabled === true,

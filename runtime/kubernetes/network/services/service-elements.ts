@@ -61,8 +61,13 @@ export function serviceElements(
 /** Whether nodes forward connections to this Service. */
 export function isForwarded(service: Service): boolean {
   return (
-    service.spec?.type !== 'ExternalName' && service.spec?.clusterIP !== 'None' && !hasOptOutLabel(service)
+    service.spec?.type !== 'ExternalName' && service.spec?.clusterIP !== 'None' && !hasOptOutLabel(service) && !isServedByHost(service)
   );
+}
+
+/** Whether a program of the host listens at the Service's ports. Other namespaces cannot expose the host. */
+export function isServedByHost({ metadata }: Service): boolean {
+  return metadata?.namespace === 'kube-system' && metadata.annotations?.['trivet/served-by-host'] === 'true';
 }
 
 /** The first label hands an object to another proxy, and the second says that it needs none. */

@@ -1,0 +1,63 @@
+/** Runs the floating addresses of a component on this node. */
+import { pause } from '../../../base/clock.ts';
+import { findCloud } from '../../../config/collect/clouds.ts';
+import { readDmi } from '../../../config/collect/read-dmi.ts';
+import type { ComponentContext } from '../../component.ts';
+import { AddressKeeper, type Wanted } from './address-keeper.ts';
+import { AddressLeases } from './address-leases.ts';
+import { openHelperSession } from './helper-session.ts';
+import { readSiteLinks, type SiteLink } from './site-links.ts';
+import { type Group, timingOf } from './timing.ts';
+
+export interface Floating {
+  readonly keeper: Pick<AddressKeeper, 'check' | 'held' | 'warnings'>;
+  /** Call this after the signal has aborted. */
+  readonly stop: (addresses: 'keep' | 'release') => Promise<void>;
+}
+
+/** Listing the interfaces costs time for each pod, so it is not done in every tick. */
+const linksTicks = 8;
+const stopMilliseconds = 1_000;
+
+export function runFloating(context: ComponentContext, group: Group, wanted: () => Wanted | null): Floating {
+  const { config, store, serving, members, clock, log, signal } = context;
+  const { clusterId, nodeId } = context.credentials();
+  const timing = timingOf(group, config().datastore.electionMilliseconds);
+  const session = openHelperSession(config().containers.helper, group, timing);
+  let links: readonly SiteLink[] | null = null;
+  const keeper = new AddressKeeper({
+    clusterId,
+    nodeId,
+    timing,
+    session,
+    log,
+    leases: new AddressLeases({ store, clock, group, nodeId, timing }),
+    links: () => (links ??= readSiteLinks()),
+    isServing: () => serving.obstacle === null,
+    isLost: (owner) => members.known()?.some(({ id, isOnline }) => id === owner && isOnline) === false,
+  });
+  void (async () => {
+    for (let ticks = 0; !signal.aborted; ticks += 1) {
+      if (ticks % linksTicks === 0) links = null;
+      await keeper.tick(wanted());
+      await pause(clock, timing.tickMilliseconds, signal);
+    }
+  })();
+  return {
+    keeper,
+    stop: async (addresses) => {
+      const limit = clock.after(stopMilliseconds, session.close);
+      if (addresses === 'release') await keeper.tick(new Map());
+      limit();
+      session.close();
+    },
+  };
+}
+
+/** Reads only the firmware's name of the machine. */
+export function cloudWarnings(): readonly string[] {
+  if (findCloud(readDmi('/sys/class/dmi/id')) === null) return [];
+  return [
+    'This machine runs in a cloud, whose network usually drops floating addresses: allow them there, or use the nodes’ own addresses behind the cloud’s load balancer.',
+  ];
+}

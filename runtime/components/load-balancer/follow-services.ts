@@ -1,0 +1,71 @@
+/** Follows the Services with floating addresses on this node. Works without a quorum. */
+import { pause } from '../../base/clock.ts';
+import { poolOf } from '../../config/addons/address-pool.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { lostMachines } from '../../kubernetes/network/lost-machines.ts';
+import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
+import type { NodeNetwork } from '../../kubernetes/node/network/node-network.ts';
+import type { ComponentContext } from '../component.ts';
+import { type Backed, canServe } from './can-serve.ts';
+import type { Wanted } from './floating/address-keeper.ts';
+import { readListeningPorts } from './listening-ports.ts';
+import { floatingAddressOf, isExcluded } from './own-services.ts';
+
+export interface FollowedServices {
+  readonly wanted: () => Wanted;
+  /** The keys of the Services at an address. */
+  readonly at: (address: string) => readonly string[];
+}
+
+/** Resolves when the node knows its Services. */
+export async function followServices(context: ComponentContext, network: NodeNetwork): Promise<FollowedServices> {
+  const { config, members, guard, clock, signal } = context;
+  const { services, pods, machines, nodeName } = network;
+  const nodes = network.informers.of(resources.nodes);
+  await Promise.all([services.synced, nodes.synced, pods.synced, machines.probed]);
+  const floating = new Map<string, Backed & { readonly address: string }>();
+  let listening = await readListeningPorts();
+  let wanted: Wanted | null = null;
+  services.listen(
+    guard((key) => {
+      const service = services.service(key) ?? {};
+      const address = floatingAddressOf(service);
+      if (floating.delete(key) || address !== undefined) wanted = null;
+      if (address !== undefined) floating.set(key, { address, service, slices: services.slices(key) });
+    }),
+  );
+  void (async () => {
+    while (!signal.aborted) {
+      await pause(clock, Math.max(1_000, config().datastore.electionMilliseconds), signal);
+      if (floating.values().some(({ service }) => isServedByHost(service))) listening = await readListeningPorts();
+      wanted = null;
+    }
+  })();
+  const observe = (): Wanted => {
+    const pool = new Set(poolOf(addonSettings(config(), 'load-balancer').addresses));
+    pool.delete(config().cluster.address ?? '');
+    const view = {
+      nodeName,
+      zone: '',
+      isLost: lostMachines(nodes.lister.all(), nodeName, machines).isLost,
+      hasQuorum: !network.quorum.isLost,
+      listens: (port: number) => listening.has(port) && !pods.lister.all().some((pod) => usesHostPort(pod, port)),
+    };
+    const isAllowed = !isExcluded(nodes.lister.byKey(nodeName)) && members.ownRole() !== 'refused';
+    const all = [...Map.groupBy(floating.values(), ({ address }) => address)].filter(([address]) => pool.has(address));
+    return new Map(all.map(([address, sharers]) => [address, isAllowed && canServe(sharers, view)]));
+  };
+  return {
+    wanted: () => (wanted ??= observe()),
+    at: (address) => [...floating].flatMap(([key, one]) => (one.address === address ? key : [])).sort(),
+  };
+}
+
+function usesHostPort({ spec, status }: Pod, port: number): boolean {
+  if (['Succeeded', 'Failed'].includes(status?.phase ?? '')) return false;
+  return [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
+    .flatMap(({ ports = [] }) => ports)
+    .some(({ hostPort, protocol = 'TCP' }) => hostPort === port && protocol === 'TCP');
+}

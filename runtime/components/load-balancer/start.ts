@@ -1,0 +1,73 @@
+/** Starts the addon `load-balancer`. One node assigns the addresses, and every node may hold some. */
+import { poolOf } from '../../config/addons/address-pool.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { isShuttingDown } from '../../kubernetes/node/pods/is-shutting-down.ts';
+import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { cloudWarnings, runFloating } from './floating/run-floating.ts';
+import { place, readSiteLinks } from './floating/site-links.ts';
+import { type FollowedServices, followServices } from './follow-services.ts';
+import { withStatus } from './own-services.ts';
+import { type RunningAssignment, runAssignment } from './run-assignment.ts';
+
+const withoutContainers: FollowedServices = { wanted: () => new Map(), at: () => [] };
+
+export function start(context: ComponentContext): RunningComponent {
+  const { config, ranges, nodeName } = context;
+  const entries = () => addonSettings(config(), 'load-balancer').addresses;
+  const cloud = cloudWarnings();
+  let services: FollowedServices | null = null;
+  let assignment: RunningAssignment | null = null;
+  const { keeper, stop } = runFloating(context, 'services', () => services?.wanted() ?? null);
+  void context.use('containers').then(async ({ node }) => {
+    services = node === null ? withoutContainers : await followServices(context, await node.network);
+  });
+  return {
+    lead: (term, server) => {
+      const check = (address: string) => keeper.check(address);
+      assignment = runAssignment(term, { client: clientOf(server), config, ranges, check });
+      term.signal.addEventListener('abort', () => {
+        assignment = null;
+      });
+    },
+    onConfig: () => assignment?.wake(),
+    waitsFor: () => (services === null ? 'The network of this node’s pods has not started yet.' : null),
+    warnings: () => [
+      ...new Set([...rangeWarnings(entries()), ...keeper.warnings(), ...(assignment?.warnings() ?? [])]),
+      ...(entries().length > 0 ? cloud : []),
+    ],
+    details: () =>
+      entries().length === 0
+        ? ['Services get the nodes’ own addresses; for floating ones: --set addresses=FIRST-LAST']
+        : keeper.held().map((one) => `${one} is at ${nodeName()} for ${services?.at(one).join(', ')}`),
+    stop: async (reason) => {
+      const leaves = reason === 'shutdown' && keeper.held().length > 0 && (await isShuttingDown());
+      await stop(reason === 'disabled' || leaves ? 'release' : 'keep');
+    },
+  };
+}
+
+export async function cleanUp({ server }: NodeServices): Promise<void> {
+  const client = clientOf(server);
+  for (const service of (await client.list({ ...resources.services, namespace: '' })).items) {
+    const changed = withStatus(service, null, '');
+    if (changed !== null) await client.update(resources.services, changed, 'status');
+  }
+}
+
+/** Names the first address of each range that this node could not hold, also before a Service has it. */
+function rangeWarnings(entries: readonly string[]): readonly string[] {
+  const links = readSiteLinks();
+  return entries.flatMap((entry) =>
+    poolOf([entry])
+      .map((address) => place(address, links))
+      .flatMap((placement) => (placement.kind === 'elsewhere' ? placement.problem : []))
+      .slice(0, 1),
+  );
+}
+
+function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: 'trivet-load-balancer/1' }, masterUser);
+}
