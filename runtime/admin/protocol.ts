@@ -268,6 +268,10 @@ export interface OperatorHello {
   readonly ca: string;
   /** Cross-certificates in PEM: each CA has signed one for its successor. The newest one comes last. */
   readonly history: string;
+  /** The setting `cluster.address`. */
+  readonly clusterAddress?: string | undefined;
+  /** Whether the operator has connected to a floating address, at which any node may answer. */
+  readonly isFloating?: boolean | undefined;
 }
 
 /** The certificate that an operator gets for a key (`certificate`). */

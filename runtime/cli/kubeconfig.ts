@@ -50,7 +50,8 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
   const session = await openSession(options);
   const { answerer, own } = await askAccess(session, options.server);
   const nodes = await findNodes(session, answerer, options.apiPort);
-  const [node] = nodes as [KubeconfigNode];
+  const floating = await findFloating(session, answerer, options.apiPort);
+  const node = floating ?? (nodes[0] as KubeconfigNode);
   const { user, revoke, role } = options;
   if (revoke !== undefined) {
     await revokeAccess({ node, ...own }, revoke).catch(asCommandError);
@@ -69,11 +70,11 @@ export async function kubeconfigCommand(options: KubeconfigOptions): Promise<voi
     user === undefined
       ? own
       : await grantAccess({ node, ...own }, { user, role }, sign).catch(asCommandError);
-  const text = formatKubeconfig({ ...access, cluster: answerer.cluster, nodes });
+  const text = formatKubeconfig({ ...access, cluster: answerer.cluster, nodes, floating });
   const file = save(text, options);
   const who = user === undefined ? '' : ` for ${user}, with the role ${role}`;
   process.stderr.write(
-    `trivet: ${file ?? 'the kubeconfig'} is valid${who} for the cluster ${answerer.cluster} until its CA changes (trivet ca rotate, or the removal of a node). It contains ${nodes.length === 1 ? 'one node' : `${nodes.length} nodes, each as a context`}; kubectl uses ${nodes[0]?.name}.\n`,
+    `trivet: ${file ?? 'the kubeconfig'} is valid${who} for the cluster ${answerer.cluster} until its CA changes (trivet ca rotate, or the removal of a node). It contains ${nodes.length === 1 ? 'one node' : `${nodes.length} nodes, each as a context`}; kubectl uses ${node.name}.\n`,
   );
 }
 
@@ -132,16 +133,16 @@ async function findNodes(
   port: number,
 ): Promise<readonly KubeconfigNode[]> {
   const { nodes } = (await ask('status', session)).answer as ClusterStatus;
-  const asked = { name: answerer.name, host: session.server.host, port };
+  const asked = answerer.isFloating ? [] : [{ name: answerer.name, host: session.server.host, port }];
   const others = nodes
-    .filter(({ name }) => name !== answerer.name)
+    .filter(({ name }) => name !== asked[0]?.name)
     .map(({ name, address, hosts = [] }) => {
       const seen = parseEndpoint(address, defaultPeerPort)?.host ?? '';
       return { name, host: nodeAddresses(seen, hosts)[0] ?? seen, port };
     })
     .filter(({ host }) => host !== '');
   const all = await Promise.all(
-    [asked, ...others].map(async (node) => ({ node, answers: await listens(node) })),
+    [...asked, ...others].map(async (node) => ({ node, answers: await listens(node) })),
   );
   const ordered = [...all.filter(({ answers }) => answers), ...all.filter(({ answers }) => !answers)];
   if (!all.some(({ answers }) => answers))
@@ -149,6 +150,22 @@ async function findNodes(
       `no node answers on port ${port} from here: name the port of the Kubernetes API with --api-port, or open it in the firewall`,
     );
   return ordered.map(({ node }) => node);
+}
+
+/** Returns null if the cluster has no address, or if this computer does not reach it. */
+async function findFloating(
+  session: SessionOptions,
+  { clusterAddress: host }: Answerer,
+  port: number,
+): Promise<KubeconfigNode | null> {
+  if (host === undefined) return null;
+  const floating = { name: `the cluster’s address ${host}`, host, port };
+  // The address may be moving, or may just have been set.
+  if ((await listens(floating)) || (await listens(floating))) return floating;
+  session.say(
+    `${floating.name} does not answer from here, so kubectl gets a node’s address: see trivet status`,
+  );
+  return null;
 }
 
 function listens({ host, port }: KubeconfigNode): Promise<boolean> {

@@ -1,8 +1,10 @@
 /** Reads the options that name a remote node and the operator's key, and explains failed requests. */
+import type { ClusterStatus } from '../admin/protocol.ts';
 import { operatorDirectory, readOperatorKey } from '../cluster/operator/operator-key.ts';
 import { type Answerer, askNode, describeKey, type SessionOptions } from '../cluster/operator/session.ts';
 import { defaultPeerPort, parseEndpoint } from '../peers/address-book.ts';
 import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
+import { nodeAddresses } from '../peers/node-addresses.ts';
 import { CommandError, usageError } from './words/command-error.ts';
 
 export interface RemoteOptions {
@@ -12,6 +14,9 @@ export interface RemoteOptions {
   readonly fingerprint: string | undefined;
   /** The directory of the operator's key. */
   readonly keys: string | undefined;
+  /** The member that gets the command. Default: the machine at `server`. */
+  readonly node?: string | undefined;
+  readonly isForOneMachine?: boolean;
 }
 
 /** Throws `CommandError` or `OperatorKeyError`. */
@@ -19,7 +24,7 @@ export async function openSession(options: RemoteOptions): Promise<SessionOption
   const directory = options.keys ?? operatorDirectory();
   const key = readOperatorKey(directory);
   const { createSelfSigned } = await import('../cluster/certificates/certificates.ts');
-  return {
+  const session: SessionOptions = {
     server: readServer(options.server),
     directory,
     key,
@@ -28,6 +33,25 @@ export async function openSession(options: RemoteOptions): Promise<SessionOption
     certificate: await createSelfSigned(key.privateKey, 'operator'),
     say: (text) => process.stderr.write(`trivet: ${text}\n`),
   };
+  const target = options.node === undefined ? session : await findMember(session, options.node);
+  return { ...target, isForOneMachine: options.isForOneMachine };
+}
+
+/** Asks the server for the own address of a member. */
+async function findMember(session: SessionOptions, node: string): Promise<SessionOptions> {
+  const { answerer, answer } = await ask('status', session);
+  if (answerer.name === node && !answerer.isFloating) return { ...session, node };
+  const { nodes } = answer as ClusterStatus;
+  const member = nodes.find(({ name }) => name === node);
+  const seen = parseEndpoint(member?.address ?? '', defaultPeerPort);
+  if (member === undefined)
+    throw usageError(
+      `--node ${node}: there is no such member. Use one of: ${nodes.map(({ name }) => name).join(', ') || answerer.name}.`,
+    );
+  if (seen === null) throw new CommandError(`The address of ${node} is not known: name it with --server.`);
+  const host = nodeAddresses(seen.host, member.hosts ?? [])[0] ?? seen.host;
+  // The fingerprint was that of the first server. The cluster's CA vouches for the member.
+  return { ...session, node, server: { ...seen, host }, cluster: answerer.cluster, fingerprint: null };
 }
 
 function readServer(text: string): Endpoint {

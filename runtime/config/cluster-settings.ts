@@ -24,6 +24,7 @@ export interface ConfigInForce extends Config {
 export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'roles.voters': 'now',
   'roles.standbys': 'now',
+  'cluster.address': 'now',
   'cluster.certificateHours': 'now',
   'cluster.evictAfterSeconds': 'now',
   'cluster.localCopy': 'now',

@@ -5,6 +5,7 @@
  */
 import type * as z from 'zod';
 import { overlap, readAddressRange } from '../base/cluster-network.ts';
+import { isInRange, poolOf } from './addons/address-pool.ts';
 import type { partialConfigSchema } from './schema.ts';
 import type { FieldPath } from './yaml-faults.ts';
 
@@ -24,6 +25,7 @@ export interface Conflict {
 export function findConflicts(config: PartialConfig): readonly Conflict[] {
   return [
     ...clusterConflicts(config),
+    ...floatingConflicts(config),
     ...portConflicts(config),
     ...timingConflicts(config),
     ...discoveryConflicts(config),
@@ -77,6 +79,21 @@ function clusterOfVoucher(voucher: string): string | null {
   } catch {
     return null;
   }
+}
+
+function floatingConflicts({ cluster, addons }: PartialConfig): Conflict[] {
+  const pool = poolOf(addons?.['load-balancer']?.addresses ?? []);
+  const fields = [
+    { path: ['cluster', 'address'], addresses: cluster?.address ? [cluster.address] : [] },
+    { path: ['addons', 'load-balancer', 'addresses'], addresses: pool },
+  ];
+  return fields.flatMap(({ path, addresses }) =>
+    (['pods', 'services'] as const).flatMap((name) => {
+      const inside = addresses.find((address) => isInRange(address, cluster?.network?.[name] ?? ''));
+      const message = `${inside} is in cluster.network.${name}: choose an address of the site’s network`;
+      return inside === undefined ? [] : { path, message };
+    }),
+  );
 }
 
 function portConflicts({ peers, api, datastore }: PartialConfig): Conflict[] {

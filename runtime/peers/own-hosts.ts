@@ -9,3 +9,9 @@ export function ownHosts(): string[] {
   const interfaces = machineInterfaces(networkInterfaces());
   return Object.values(interfaces).flatMap((infos) => infos.map(({ address }) => address));
 }
+
+/** Whether the local address of a connection is a floating one. The helper gives those this label. */
+export function isFloatingHost(localAddress = ''): boolean {
+  const floating = networkInterfaces()['lo:trivet'] ?? [];
+  return floating.some(({ address }) => [address, `::ffff:${address}`].includes(localAddress));
+}

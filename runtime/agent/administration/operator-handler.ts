@@ -6,6 +6,7 @@
 import type { TLSSocket } from 'node:tls';
 import type { OperatorHello } from '../../admin/protocol.ts';
 import { strangerFrameLimitBytes } from '../../peers/frames.ts';
+import { isFloatingHost } from '../../peers/own-hosts.ts';
 import { RpcError, serveRpc } from '../../peers/rpc.ts';
 
 export interface OperatorHandler {
@@ -38,7 +39,10 @@ export function serveOperator(socket: TLSSocket, publicKey: string, handler: Ope
   serveRpc(socket, strangerFrameLimitBytes, async (method) => {
     switch (method) {
       case 'hello':
-        return handler.hello(isAlone);
+        return {
+          ...(await handler.hello(isAlone)),
+          ...(isFloatingHost(socket.localAddress) && { isFloating: true }),
+        };
       case 'status':
         return handler.status();
       case 'certificate':

@@ -85,10 +85,16 @@ export class ApiPort {
     this.#certificate = new ApiCertificate({
       dataDirectory: config.dataDirectory,
       own: () => ({
-        names: [hostname(), `${hostname()}.local`, ...config.api.names.filter((name) => isIP(name) === 0)],
+        names: [
+          hostname(),
+          `${hostname()}.local`,
+          ...(this.#config.cluster.address ? [`${config.cluster.name}.local`] : []),
+          ...config.api.names.filter((name) => isIP(name) === 0),
+        ],
         addresses: [
           ...config.api.names.filter((name) => isIP(name) !== 0),
           ...[apiServiceAddress(this.#latestRanges?.services ?? null) ?? []].flat(),
+          ...(this.#config.cluster.address ? [this.#config.cluster.address] : []),
           ...ownHosts(),
         ],
       }),

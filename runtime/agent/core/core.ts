@@ -72,6 +72,7 @@ interface Opened {
 export class Core implements AdminTarget {
   readonly identity: Identity;
   readonly #config: ConfigInForce;
+  #clusterAddress: string | undefined;
   readonly #log: Log;
   /** Keys from the configured secret or token, else from disk. Null on a member that has neither. */
   readonly #keys: SecretKeys | null;
@@ -140,6 +141,7 @@ export class Core implements AdminTarget {
 
   private constructor(config: ConfigInForce, log: Log, opened: Opened, fail: (error: unknown) => void) {
     this.#config = config;
+    this.#clusterAddress = config.cluster.address;
     this.#log = log;
     this.#fail = fail;
     this.identity = loadIdentity(config.dataDirectory, config.node.name);
@@ -285,6 +287,7 @@ export class Core implements AdminTarget {
     return {
       ...own,
       clusterId: this.#member?.clusterId ?? null,
+      clusterAddress: this.#clusterAddress,
       ca: this.#authorities,
       history: (await this.#member?.requests.authorityHistory().catch(() => '')) ?? '',
     };
@@ -389,7 +392,10 @@ export class Core implements AdminTarget {
       onApiKeys: (keys) => this.#send({ type: 'apiKeys', keys }),
       onRanges: (ranges) => this.#send({ type: 'ranges', ranges }),
       externalStore: this.#externalStore,
-      onSettings: (config) => this.#send({ type: 'settings', config }),
+      onSettings: (config) => {
+        this.#clusterAddress = config.cluster.address;
+        this.#send({ type: 'settings', config });
+      },
       onFatal: (message) => this.#fail(new Error(message)),
     });
     this.#setCredentials(membership.credentials);

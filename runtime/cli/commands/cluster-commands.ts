@@ -3,7 +3,7 @@
 import { statusCommand } from '../status.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
-import { agentOf, nodeOptions, remoteOf, remoteOptions, socketOf } from './reach-node.ts';
+import { agentOf, machineOf, nodeOptions, remoteOf, remoteOptions, socketOf } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -74,7 +74,7 @@ export const clusterCommands: readonly Command[] = [
     run: async (input) => {
       const { joinCommand } = await import('../join.ts');
       return joinCommand(input.args, {
-        agent: agentOf(input),
+        agent: machineOf(input),
         token: input.text('token'),
         timeout: input.count('timeout', 1),
         json: input.flag('json'),
@@ -96,7 +96,7 @@ export const clusterCommands: readonly Command[] = [
     run: async (input) => {
       const { leaveCommand } = await import('../leave.ts');
       return leaveCommand({
-        agent: agentOf(input),
+        agent: machineOf(input),
         confirm: input.text('confirm') ?? null,
         json: input.flag('json'),
       });

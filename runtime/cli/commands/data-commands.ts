@@ -2,7 +2,7 @@
 import { kvCommand } from '../kv.ts';
 import { recoverCommand } from '../recover.ts';
 import type { Command } from '../words/command.ts';
-import { agentOf, nodeOptions } from './reach-node.ts';
+import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -70,7 +70,7 @@ export const dataCommands: readonly Command[] = [
     run: async (input) => {
       const { restoreCommand } = await import('../backup.ts');
       return restoreCommand(input.args[0] ?? '', {
-        agent: agentOf(input),
+        agent: machineOf(input),
         confirm: input.text('confirm') ?? null,
         check: input.flag('check'),
         withoutSecrets: input.flag('withoutSecrets'),
@@ -90,7 +90,7 @@ export const dataCommands: readonly Command[] = [
     place: 'node',
     run: (input) =>
       recoverCommand({
-        agent: agentOf(input),
+        agent: machineOf(input),
         confirm: input.text('confirm') ?? null,
         json: input.flag('json'),
       }),

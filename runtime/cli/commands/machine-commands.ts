@@ -3,7 +3,7 @@
 import { resetCommand } from '../reset.ts';
 import type { Command } from '../words/command.ts';
 import { usageError } from '../words/command-error.ts';
-import { agentOf, nodeOptions, remoteOf } from './reach-node.ts';
+import { agentOf, machineOf, nodeOptions, remoteOf } from './reach-node.ts';
 
 const json = ['--json', 'Print JSON'] as const;
 
@@ -40,7 +40,7 @@ export const machineCommands: readonly Command[] = [
       const { configCommand } = await import('../config.ts');
       const [operation, ...words] = input.args;
       return configCommand(operation, words, {
-        agent: agentOf(input),
+        agent: operation === undefined ? machineOf(input) : agentOf(input),
         explain: input.flag('explain'),
         json: input.flag('json'),
         timeout: input.count('timeout', 1),
@@ -66,7 +66,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { logsCommand } = await import('../remote.ts');
-      return logsCommand(agentOf(input), {
+      return logsCommand(machineOf(input), {
         unit: input.args[0] ?? 'agent',
         follow: input.flag('follow'),
         lines: input.count('lines', 0),
@@ -82,7 +82,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { servicesCommand } = await import('../services.ts');
-      return servicesCommand({ agent: agentOf(input), json: input.flag('json') });
+      return servicesCommand({ agent: machineOf(input), json: input.flag('json') });
     },
   },
   {
@@ -124,12 +124,12 @@ export const machineCommands: readonly Command[] = [
       if (remote !== null && operation === 'install') {
         if (file === undefined) throw usageError('Usage: trivet update install FILE --server ADDRESS');
         const { offerUpdateCommand } = await import('../remote.ts');
-        return offerUpdateCommand(file, remote, how);
+        return offerUpdateCommand(file, { ...remote, isForOneMachine: true }, how);
       }
       if (remote !== null && operation !== 'status')
         throw usageError(`update ${operation} works only on the machine itself.`);
       const { updateCommand } = await import('../update.ts');
-      return updateCommand(operation, file, { agent: agentOf(input), json: input.flag('json'), ...how });
+      return updateCommand(operation, file, { agent: machineOf(input), json: input.flag('json'), ...how });
     },
   },
   {
@@ -144,7 +144,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { powerCommand } = await import('../power.ts');
-      const how = { agent: agentOf(input), force: input.flag('force'), json: input.flag('json') };
+      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
       return powerCommand('reboot', how);
     },
   },
@@ -160,7 +160,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { powerCommand } = await import('../power.ts');
-      const how = { agent: agentOf(input), force: input.flag('force'), json: input.flag('json') };
+      const how = { agent: machineOf(input), force: input.flag('force'), json: input.flag('json') };
       return powerCommand('shutdown', how);
     },
   },
@@ -176,7 +176,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: (input) =>
       resetCommand({
-        agent: agentOf(input),
+        agent: machineOf(input),
         confirm: input.text('confirm') ?? null,
         json: input.flag('json'),
       }),
@@ -190,7 +190,7 @@ export const machineCommands: readonly Command[] = [
     place: 'node',
     run: async (input) => {
       const { supportBundleCommand } = await import('../support-bundle.ts');
-      return supportBundleCommand(input.args[0], { agent: agentOf(input), force: input.flag('force') });
+      return supportBundleCommand(input.args[0], { agent: machineOf(input), force: input.flag('force') });
     },
   },
 ];

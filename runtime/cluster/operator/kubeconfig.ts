@@ -8,6 +8,8 @@ export interface KubeconfigParts
   readonly cluster: string;
   /** At least one node. The first one is used by default. */
   readonly nodes: readonly KubeconfigNode[];
+  /** The cluster's floating address. It is used by default, instead of the first node. */
+  readonly floating?: KubeconfigNode | null;
   /** PKCS #8 in PEM. */
   readonly privateKey: string;
 }
@@ -33,7 +35,7 @@ export function formatKubeconfig(parts: KubeconfigParts): string {
   const authority = base64(caCertificate);
   const [first] = nodes as [KubeconfigNode];
   const named = [
-    { name: cluster, node: first },
+    { name: cluster, node: parts.floating ?? first },
     ...nodes.map((node) => ({ name: `${cluster}-${node.name}`, node })),
   ];
   return stringify(

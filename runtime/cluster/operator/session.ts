@@ -28,6 +28,8 @@ const helloSchema: z.ZodType<OperatorHello> = z.object({
   name: z.string().max(63),
   ca: z.string().max(maxBundleCharacters),
   history: z.string().max(maxBundleCharacters),
+  clusterAddress: z.ipv4().optional(),
+  isFloating: z.boolean().optional(),
 });
 /** The timeout is long, because a slow or busy machine may need half a minute to sign a certificate. */
 const answerMilliseconds = 60_000;
@@ -38,6 +40,10 @@ export interface SessionOptions {
   readonly cluster: string | null;
   /** The fingerprint that the node's key must have, as 64 hexadecimal digits; null for any. */
   readonly fingerprint: string | null;
+  /** The name that the node must have. Default: any. */
+  readonly node?: string;
+  /** Refuse a floating address, because it is chance which machine answers there. */
+  readonly isForOneMachine?: boolean | undefined;
   /** The directory of the operator's key and the known clusters. */
   readonly directory: string;
   readonly key: OperatorKey;
@@ -48,7 +54,7 @@ export interface SessionOptions {
 }
 
 /** The node that has answered. */
-export interface Answerer {
+export interface Answerer extends Pick<OperatorHello, 'clusterAddress' | 'isFloating'> {
   readonly name: string;
   /** The fingerprint of the node's key, as 64 hexadecimal digits. */
   readonly fingerprint: string;
@@ -102,8 +108,15 @@ export async function openNode(options: SessionOptions): Promise<NodeSession> {
     const where = formatEndpoint(server);
     if (leaf === undefined || !hello.success)
       throw new UntrustedServerError(`${where} does not answer like a Trivet node.`);
+    const { clusterAddress, isFloating } = hello.data;
+    const answerer = {
+      ...decide(where, leaf, hello.data, options),
+      ...(clusterAddress && { clusterAddress }),
+      ...(isFloating && { isFloating }),
+    };
+    requireMachine(where, answerer, options);
     return {
-      answerer: decide(where, leaf, hello.data, options),
+      answerer,
       request: (method, params = {}) => client.request(method, params, answerMilliseconds),
       close: () => client.close(),
     };
@@ -140,6 +153,21 @@ export async function openRelay(
   if (leaf !== undefined && fingerprintOf(leaf.publicKey) === answerer.fingerprint) return socket;
   socket.destroy();
   throw new UntrustedServerError(`A different machine now answers at ${formatEndpoint(server)}.`);
+}
+
+function requireMachine(
+  where: string,
+  { name, cluster, isFloating }: Answerer,
+  options: SessionOptions,
+): void {
+  if (options.node !== undefined && options.node !== name)
+    throw new UntrustedServerError(`${name} answers at ${where}, not ${options.node}. Nothing was done.`);
+  if (options.node !== undefined && options.cluster !== null && cluster === null)
+    throw new UntrustedServerError(`The machine at ${where} is not a member. Nothing was done.`);
+  if (isFloating && options.isForOneMachine)
+    throw new UntrustedServerError(
+      `This command is for one machine, but ${where} moves between machines: add --node NAME. trivet status lists the names.`,
+    );
 }
 
 function decide(

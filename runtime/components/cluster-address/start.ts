@@ -23,5 +23,7 @@ function obstacles({ config, ranges }: ComponentContext): readonly string[] {
   if (isInRange(address, ranges().pods ?? ''))
     return [`${address} is in the range of pods: choose an address of the site’s network.`];
   if ([api, peers].every((listener) => ['::', '0.0.0.0'].includes(listener.address))) return [];
-  return ['This node cannot serve it, because it listens on one address: remove api.address and peers.address.'];
+  return [
+    'This node cannot serve it, because it listens on one address: remove api.address and peers.address.',
+  ];
 }

@@ -1,7 +1,12 @@
 /** Decides whether this node can serve the Services at one floating address. Pure. */
 import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import type { EndpointSlice } from '../../kubernetes/api/schemas/generated/types/api-discovery-v1.ts';
-import { candidatesOf, chooseAnywhere, chooseLocal, type Viewpoint } from '../../kubernetes/network/services/choose-endpoints.ts';
+import {
+  candidatesOf,
+  chooseAnywhere,
+  chooseLocal,
+  type Viewpoint,
+} from '../../kubernetes/network/services/choose-endpoints.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import { isLocal } from './sharing.ts';
 

@@ -20,7 +20,10 @@ export interface FollowedServices {
 }
 
 /** Resolves when the node knows its Services. */
-export async function followServices(context: ComponentContext, network: NodeNetwork): Promise<FollowedServices> {
+export async function followServices(
+  context: ComponentContext,
+  network: NodeNetwork,
+): Promise<FollowedServices> {
   const { config, members, guard, clock, signal } = context;
   const { services, pods, machines, nodeName } = network;
   const nodes = network.informers.of(resources.nodes);
@@ -39,7 +42,8 @@ export async function followServices(context: ComponentContext, network: NodeNet
   void (async () => {
     while (!signal.aborted) {
       await pause(clock, Math.max(1_000, config().datastore.electionMilliseconds), signal);
-      if (floating.values().some(({ service }) => isServedByHost(service))) listening = await readListeningPorts();
+      if ([...floating.values()].some(({ service }) => isServedByHost(service)))
+        listening = await readListeningPorts();
       wanted = null;
     }
   })();
@@ -51,10 +55,13 @@ export async function followServices(context: ComponentContext, network: NodeNet
       zone: '',
       isLost: lostMachines(nodes.lister.all(), nodeName, machines).isLost,
       hasQuorum: !network.quorum.isLost,
-      listens: (port: number) => listening.has(port) && !pods.lister.all().some((pod) => usesHostPort(pod, port)),
+      listens: (port: number) =>
+        listening.has(port) && !pods.lister.all().some((pod) => usesHostPort(pod, port)),
     };
     const isAllowed = !isExcluded(nodes.lister.byKey(nodeName)) && members.ownRole() !== 'refused';
-    const all = [...Map.groupBy(floating.values(), ({ address }) => address)].filter(([address]) => pool.has(address));
+    const all = [...Map.groupBy(floating.values(), ({ address }) => address)].filter(([address]) =>
+      pool.has(address),
+    );
     return new Map(all.map(([address, sharers]) => [address, isAllowed && canServe(sharers, view)]));
   };
   return {

@@ -3,7 +3,9 @@ import { open } from 'node:fs/promises';
 
 export async function readListeningPorts(): Promise<ReadonlySet<number>> {
   const text = (await Promise.all(['/proc/net/tcp', '/proc/net/tcp6'].map(readListeners))).join('\n');
-  return new Set([...text.matchAll(/: 0+:(\w{4}) \S+ 0A /g)].map(([, port = '']) => Number.parseInt(port, 16)));
+  return new Set(
+    [...text.matchAll(/: 0+:(\w{4}) \S+ 0A /g)].map(([, port = '']) => Number.parseInt(port, 16)),
+  );
 }
 
 /** The kernel lists listeners (state 0A) first. The connections after them can be very many. */

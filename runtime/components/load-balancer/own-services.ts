@@ -60,7 +60,11 @@ export function chooseOwn<Type extends Service>(
  * Returns the Service with its new status; null if nothing changes.
  * @param assignment null removes what the addon has written
  */
-export function withStatus(service: Typed<Service>, assignment: Assignment | null, time: string): Typed<Service> | null {
+export function withStatus(
+  service: Typed<Service>,
+  assignment: Assignment | null,
+  time: string,
+): Typed<Service> | null {
   const before = conditionOf(service);
   const others = (service.status?.conditions ?? []).filter((one) => one !== before);
   if (assignment === null) {

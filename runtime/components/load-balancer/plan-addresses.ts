@@ -41,7 +41,10 @@ function planFloating(services: readonly Own[], observed: ObservedServices): Pla
   const give = (service: Own, address: string, verdict: Verdict): void => {
     users.set(address, [...(users.get(address) ?? []), service]);
     const warning = 'problem' in verdict ? { problem: verdict.problem } : {};
-    plan.set(service, verdict.kind === 'checking' ? null : { addresses: [address], reason: 'Floating', ...warning });
+    plan.set(
+      service,
+      verdict.kind === 'checking' ? null : { addresses: [address], reason: 'Floating', ...warning },
+    );
   };
   for (const service of services) {
     const address = floatingAddressOf(service);
@@ -49,7 +52,8 @@ function planFloating(services: readonly Own[], observed: ObservedServices): Pla
     if (obstacle(service, address, users, observed) === null) give(service, address, { kind: 'free' });
   }
   const inUse = new Set(users.keys());
-  const check = (address: string): Verdict => (inUse.has(address) ? { kind: 'free' } : observed.check(address));
+  const check = (address: string): Verdict =>
+    inUse.has(address) ? { kind: 'free' } : observed.check(address);
   for (const service of firstThose(services, (one) => requestedAddress(one) !== undefined)) {
     if (plan.has(service)) continue;
     const found = findAddress(service, users, { ...observed, check });
@@ -79,13 +83,19 @@ function findAddress(service: Own, users: Users, observed: ObservedServices): st
   return refusal('RangeExhausted', `No address is free: add more with "${setRange}". ${unusable}`.trim());
 }
 
-function obstacle(service: Own, address: string, users: Users, { pool, userOf }: ObservedServices): string | null {
+function obstacle(
+  service: Own,
+  address: string,
+  users: Users,
+  { pool, userOf }: ObservedServices,
+): string | null {
   if (!pool.includes(address)) return notInPool(address);
   const user = userOf(address);
   if (user !== undefined) return `${address} belongs to ${user}: request another address.`;
   for (const other of users.get(address) ?? []) {
     const remedy = obstacleToSharing(service, other);
-    if (remedy) return `${address} belongs to the Service ${keyOf(other)}: request another address, or ${remedy}.`;
+    if (remedy)
+      return `${address} belongs to the Service ${keyOf(other)}: request another address, or ${remedy}.`;
   }
   return null;
 }
@@ -100,9 +110,13 @@ function planOnNodes(services: readonly Own[], { hostPorts, nodeAddresses }: Obs
     }
     const requested = requestedAddress(service);
     const all = nodeAddresses(service);
-    if (requested !== undefined && !all.includes(requested)) return refusal('AddressUnavailable', notInPool(requested));
+    if (requested !== undefined && !all.includes(requested))
+      return refusal('AddressUnavailable', notInPool(requested));
     if (all.length === 0)
-      return refusal('NoNode', 'No ready node has an address of the Service’s family: see kubectl get nodes -o wide.');
+      return refusal(
+        'NoNode',
+        'No ready node has an address of the Service’s family: see kubectl get nodes -o wide.',
+      );
     for (const one of portsOf(service)) users.set(one, `the Service ${keyOf(service)}`);
     return { addresses: requested === undefined ? all : [requested], reason: 'NodeAddresses' };
   };

@@ -18,11 +18,21 @@ import { openServiceIndex } from '../../kubernetes/network/service-index.ts';
 import { isServedByHost } from '../../kubernetes/network/services/service-elements.ts';
 import type { NodeServices } from '../component.ts';
 import { isMarked, isReady } from '../ingress/status/addresses.ts';
-import { type Assignment, addressesOf, chooseOwn, className, conditionOf, isExcluded, withStatus } from './own-services.ts';
+import {
+  type Assignment,
+  addressesOf,
+  chooseOwn,
+  className,
+  conditionOf,
+  isExcluded,
+  withStatus,
+} from './own-services.ts';
 import { type ObservedServices, planAddresses } from './plan-addresses.ts';
 import { isLocal } from './sharing.ts';
 
-export interface AssignmentOptions extends Pick<NodeServices, 'config' | 'ranges'>, Pick<ObservedServices, 'check'> {
+export interface AssignmentOptions
+  extends Pick<NodeServices, 'config' | 'ranges'>,
+    Pick<ObservedServices, 'check'> {
   readonly client: ApiClient;
 }
 
@@ -59,7 +69,8 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       services: [...own],
       pool: poolOf(addresses),
       check,
-      userOf: (address) => (isInRange(address, ranges().pods ?? '') ? 'the range of pods' : users.get(address)),
+      userOf: (address) =>
+        isInRange(address, ranges().pods ?? '') ? 'the range of pods' : users.get(address),
       nodeAddresses: (service) => nodeAddresses(service, nodes.lister.all(), index.slices(keyOf(service))),
       hostPorts: hostPortsOf(config()),
     });
@@ -68,7 +79,10 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       .concat(withoutClass === 'auto' ? others.flatMap(leftToRival) : []);
     return { plan, dropped: others.filter(conditionOf) };
   };
-  const write = async ([service, assignment]: readonly [Typed<Service>, Assignment | null]): Promise<void> => {
+  const write = async ([service, assignment]: readonly [
+    Typed<Service>,
+    Assignment | null,
+  ]): Promise<void> => {
     const changed = withStatus(service, assignment, timeOf(clock.wallNow()));
     if (changed === null) return;
     try {
@@ -76,7 +90,8 @@ export function runAssignment(context: ControllerContext, options: AssignmentOpt
       if (metadata.resourceVersion !== service.metadata.resourceVersion) outdated.add(service);
     } catch (error) {
       // A policy that refuses one Service must not hold up the others.
-      if (!(error instanceof ApiError) || !['Forbidden', 'Invalid', 'BadRequest'].includes(error.reason)) throw error;
+      if (!(error instanceof ApiError) || !['Forbidden', 'Invalid', 'BadRequest'].includes(error.reason))
+        throw error;
       warnings = [...warnings, `Service ${keyOf(service)}: its status cannot be written: ${error.message}`];
       return;
     }
@@ -143,7 +158,10 @@ function nodeAddresses(service: Service, nodes: readonly Typed<Node>[], slices: 
   const ready = nodes.filter((node) => isReady(node) && !isExcluded(node));
   const serving = ready.filter((node) => {
     if (isServedByHost(service)) return isMarked(node);
-    return !isLocal(service) || endpoints.some((one) => one.nodeName === keyOf(node) && one.conditions?.ready !== false);
+    return (
+      !isLocal(service) ||
+      endpoints.some((one) => one.nodeName === keyOf(node) && one.conditions?.ready !== false)
+    );
   });
   const addressOf = ({ status }: Node, family: string) =>
     status?.addresses?.find(({ address }) => `IPv${isIP(address)}` === family)?.address ?? [];

@@ -5,7 +5,9 @@ import type { Service } from '../../kubernetes/api/schemas/generated/types/api-c
 const sharingAnnotation = 'trivet/shared-address';
 
 export function requestedAddress(service: Service): string | undefined {
-  return annotation(service, 'trivet/address', 'loadBalancerIPs') ?? (service.spec?.loadBalancerIP || undefined);
+  return (
+    annotation(service, 'trivet/address', 'loadBalancerIPs') ?? (service.spec?.loadBalancerIP || undefined)
+  );
 }
 
 export function sharingKey(service: Service): string | undefined {
@@ -28,7 +30,8 @@ export function obstacleToSharing(one: Service, other: Service): string | null {
   const port = portsOf(one).find((each) => portsOf(other).includes(each));
   if (port !== undefined) return `use the port ${port} in only one of them`;
   const haveSamePods =
-    one.metadata?.namespace === other.metadata?.namespace && isDeepStrictEqual(one.spec?.selector, other.spec?.selector);
+    one.metadata?.namespace === other.metadata?.namespace &&
+    isDeepStrictEqual(one.spec?.selector, other.spec?.selector);
   if (haveSamePods || !(isLocal(one) || isLocal(other))) return null;
   return 'give both the same selector, or the externalTrafficPolicy Cluster';
 }

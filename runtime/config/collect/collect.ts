@@ -3,16 +3,17 @@
  * stores its answer for the agent. It runs before the agent and as root, so the agent needs no access to
  * disks or metadata services.
  */
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Sight } from '../layers.ts';
 import { azureWireBase, reportReady } from './azure-ready.ts';
-import { type Cloud, type Dmi, dmiFields, type PlatformData } from './cloud.ts';
+import type { Cloud, PlatformData } from './cloud.ts';
 import { clouds, findCloud } from './clouds.ts';
 import { type Collected, encodeCollected } from './collected.ts';
 import { type ConfigDisk, findConfigDisk, readConfigDisk, withMounted } from './config-disk.ts';
 import { MetadataError } from './metadata-error.ts';
+import { readDmi } from './read-dmi.ts';
 import { readTags } from './tags.ts';
 import { readUserData } from './user-data.ts';
 
@@ -149,18 +150,6 @@ function machineOf(name: string, data: PlatformData | null): string {
 function nameOf(platform: Platform): string {
   if (platform.kind === 'cloud') return platform.cloud.title;
   return platform.disk.kind === 'nocloud' ? 'NoCloud' : 'an OpenStack config drive';
-}
-
-function readDmi(directory: string): Dmi {
-  const read = (field: string): string => {
-    try {
-      return readFileSync(path.join(directory, field), 'utf8').trim();
-    } catch {
-      // Not every firmware has every field.
-      return '';
-    }
-  };
-  return Object.fromEntries(dmiFields.map((field) => [field, read(field)]));
 }
 
 function isTemporary(error: unknown): boolean {

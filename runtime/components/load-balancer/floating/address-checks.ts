@@ -19,12 +19,15 @@ export class AddressChecks {
     this.#timing = timing;
   }
 
-  /** Starts a check if there is no recent one. An occupied address counts as occupied until that has ended. */
+  /** Starts a check if there is no recent one. An occupied address stays so until that has ended. */
   verdict(address: string): Verdict {
     const done = this.#done.get(address);
     if (done !== undefined && this.#ticks < done.endTick) return done.verdict;
     if (!this.#running.has(address))
-      this.#running.set(address, { occupancy: new Occupancy(this.#timing), endTick: this.#ticks + validTicks });
+      this.#running.set(address, {
+        occupancy: new Occupancy(this.#timing),
+        endTick: this.#ticks + validTicks,
+      });
     return done?.verdict.kind === 'unusable' ? done.verdict : { kind: 'checking' };
   }
 

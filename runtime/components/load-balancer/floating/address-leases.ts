@@ -47,7 +47,9 @@ export class AddressLeases {
   }
 
   owned(): readonly string[] {
-    return [...this.#stored].flatMap(([address, { nodeId }]) => (nodeId === this.#options.nodeId ? address : []));
+    return [...this.#stored].flatMap(([address, { nodeId }]) =>
+      nodeId === this.#options.nodeId ? address : [],
+    );
   }
 
   /** Reads and renews when that is due. A read does not wait for the last, which may go to a lost leader. */

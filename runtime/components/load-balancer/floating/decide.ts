@@ -5,7 +5,7 @@
 import { type Claimant, revisionOf, writeClaim } from './claim.ts';
 import type { Timing } from './timing.ts';
 
-/** What the helper has heard since its last report. */
+/** The helper’s observations since its last report. */
 export interface Report {
   readonly isHeld: boolean;
   /** Another machine or device that uses the address, in hexadecimal. */

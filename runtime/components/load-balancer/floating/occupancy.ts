@@ -30,7 +30,7 @@ export class Occupancy {
     return this.#stranger === null && this.#ticks > 3;
   }
 
-  /** Returns a full sentence. A member's kernel answers like a stranger, so this waits for an announcement. */
+  /** The kernel of a member answers like a stranger, so this waits for an announcement. */
   problem(address: string): string | null {
     if (this.#stranger === null || this.#ticks - this.#stranger.firstTick < this.#lateTicks) return null;
     const mac = this.#stranger.mac.replace(/..(?!$)/g, '$&:');

@@ -61,7 +61,10 @@ export function serviceElements(
 /** Whether nodes forward connections to this Service. */
 export function isForwarded(service: Service): boolean {
   return (
-    service.spec?.type !== 'ExternalName' && service.spec?.clusterIP !== 'None' && !hasOptOutLabel(service) && !isServedByHost(service)
+    service.spec?.type !== 'ExternalName' &&
+    service.spec?.clusterIP !== 'None' &&
+    !hasOptOutLabel(service) &&
+    !isServedByHost(service)
   );
 }
 
