@@ -1,0 +1,135 @@
+import t from 'tap';
+import { poolOf, validatePool } from '../../config/addons/address-pool.ts';
+import type { Typed } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { Service } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { canServe } from './can-serve.ts';
+import { place } from './floating/site-links.ts';
+import { addressesOf, chooseOwn, className, withStatus } from './own-services.ts';
+import { type ObservedServices, planAddresses } from './plan-addresses.ts';
+
+type Own = Typed<Service>;
+const [low, high, node] = ['192.0.2.9', '192.0.2.10', '192.0.2.1'];
+const service = (name: string, spec = {}, annotations = {}, namespace = 'shop') =>
+  ({
+    metadata: { namespace, name, annotations },
+    spec: { type: 'LoadBalancer', ports: [{ port: 80 }], ...spec },
+  }) as Own;
+const at = (address: string, one: Own) => withStatus(one, { addresses: [address], reason: 'Floating' }, '')!;
+
+function plan(services: readonly Own[], more: Partial<ObservedServices> = {}) {
+  const planned = planAddresses({
+    services,
+    pool: [low, high],
+    userOf: () => undefined,
+    check: () => ({ kind: 'free' }),
+    nodeAddresses: () => [node],
+    hostPorts: new Map([['6443/TCP', 'the machines']]),
+    ...more,
+  });
+  return services.map((one) => planned.get(one)?.addresses[0] ?? planned.get(one)?.reason);
+}
+
+t.test('the setting takes three forms, and names what is wrong', async (t) => {
+  t.strictSame(poolOf(['192.0.2.10/31', '192.0.2.8-192.0.2.9', node]), [
+    node,
+    '192.0.2.8',
+    low,
+    high,
+    '192.0.2.11',
+  ]);
+  for (const entry of [`${high}-${low}`, '192.0.2.1-9', 'fd00::1', '192.0.2.0/33', ''])
+    t.match(validatePool([entry]), /must be IPv4/);
+  t.match(validatePool([low, '192.0.2.8/30']), /must not overlap/);
+  t.match(validatePool(['192.0.2.200/24']), /first address/);
+  t.match(validatePool(['127.0.0.2']), /reserved/);
+  t.match(validatePool(['10.0.0.0/8']), /at most 1024/);
+});
+
+t.test('Services keep their addresses, and requests come before the rest', async (t) => {
+  const [a, b, asking] = [service('a'), service('b'), service('c', { loadBalancerIP: low })];
+  t.strictSame(plan([a, b, asking]), [high, 'RangeExhausted', low]);
+  t.strictSame(plan([a, at(low, b), asking]), [high, low, 'AddressUnavailable']);
+  t.strictSame(plan([at(low, a), at(low, b)]), [low, high]);
+  t.strictSame(plan([at(low, a), asking], { pool: [high] }), [high, 'AddressUnavailable']);
+  t.strictSame(plan([at(high, asking)]), [low]);
+});
+
+t.test('addresses that others use, or that are outside of the network, are skipped', async (t) => {
+  const both = [service('a'), service('b')];
+  const lowIs = (kind: 'checking' | 'unusable' | 'elsewhere') =>
+    plan(both, { check: (address) => (address === low ? { kind, problem: 'No.' } : { kind: 'free' }) });
+  t.strictSame(lowIs('unusable'), [high, 'RangeExhausted']);
+  t.strictSame(lowIs('checking'), [undefined, high]);
+  t.strictSame(lowIs('elsewhere'), [high, low]);
+  t.strictSame(plan(both, { userOf: (one) => (one === low ? 'a node' : undefined) }), [
+    high,
+    'RangeExhausted',
+  ]);
+  const links = [{ name: 'eth0', cidr: `${node}/24`, ignoresArp: false }];
+  t.strictSame(
+    [low, node, '192.0.2.255', '198.51.100.1'].map((address) => place(address, links).kind),
+    ['link', 'unusable', 'unusable', 'elsewhere'],
+  );
+});
+
+t.test('sharing needs one key, different ports, and the same pods for the policy Local', async (t) => {
+  const key = { 'trivet/shared-address': 'dns' };
+  const beside = (spec: object, annotations: object = key) =>
+    plan([at(high, service('a', {}, key)), service('b', spec, annotations)])[1] === high;
+  const udp = { ports: [{ port: 80, protocol: 'UDP' }] };
+  const local = { ...udp, externalTrafficPolicy: 'Local' };
+  t.strictSame(
+    [beside(udp), beside(local), beside(udp, { 'metallb.io/allow-shared-ip': 'dns' })],
+    [true, true, true],
+  );
+  t.strictSame(
+    [beside({}), beside(udp, {}), beside({ ...local, selector: { a: 'b' } })],
+    [false, false, false],
+  );
+});
+
+t.test('without a range, each port of the nodes has one user', async (t) => {
+  const all = [service('a'), service('b'), service('c', { ports: [{ port: 6443 }] })];
+  t.strictSame(plan(all, { pool: [] }), [node, 'PortInUse', 'PortInUse']);
+});
+
+t.test('beside another load balancer, only the own class gets addresses', async (t) => {
+  const all = [
+    service('new'),
+    at(low, service('old')),
+    service('own', { loadBalancerClass: className }),
+    service('other', { loadBalancerClass: 'example.net/lb' }),
+  ];
+  const once = at(high, service('taken'));
+  const taken = { ...once, status: { ...once.status, loadBalancer: { ingress: [{ ip: node }] } } };
+  const names = (...words: Parameters<typeof chooseOwn>) =>
+    chooseOwn(...words)
+      .map(({ metadata }) => metadata?.name)
+      .join();
+  t.equal(names(all, 'auto', false), 'new,old,own');
+  t.equal(names([...all, taken], 'auto', false), 'old,own');
+  t.equal(names(all, 'auto', true), 'own');
+  t.equal(names(all, 'ignore', false), 'own');
+  t.equal(names(all, 'serve', true), 'new,old,own');
+  t.strictSame(
+    [taken, once].map((one) => addressesOf(withStatus(one, null, '')!)),
+    [[node], []],
+  );
+  t.equal(at(high, once), null, 'an equal status is not written');
+});
+
+t.test('canServe needs a local pod, a listening host, or a way to any pod', async (t) => {
+  const slices = [
+    { addressType: 'IPv4', ports: [{ port: 80 }], endpoints: [{ addresses: ['10.42.1.2'], nodeName: 'b' }] },
+  ];
+  const view = { nodeName: 'a', zone: '', isLost: () => false, hasQuorum: false, listens: () => false };
+  const can = (one: Own, more = {}) => canServe([{ service: one, slices }], { ...view, ...more });
+  const local = service('a', { externalTrafficPolicy: 'Local' });
+  const hosted = (namespace: string) => service('a', {}, { 'trivet/served-by-host': 'true' }, namespace);
+  t.strictSame([can(service('a')), can(service('a'), { isLost: () => true })], [true, false]);
+  t.strictSame([can(local), can(local, { nodeName: 'b' })], [false, true]);
+  t.strictSame(
+    [can(hosted('kube-system')), can(hosted('kube-system'), { listens: () => true }), can(hosted('shop'))],
+    [false, true, true],
+  );
+});

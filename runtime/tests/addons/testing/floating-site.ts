@@ -1,0 +1,53 @@
+/** Three local nodes with floating addresses, as a computer on their link sees them. */
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import type { Test } from 'tap';
+import { agentDirectory, pathsOf } from '../../../../image/up/cluster-plan.ts';
+import type { LocalNode } from '../../../../image/up/local-node.ts';
+import { upCluster } from '../../../../image/up/testing/up-cluster.ts';
+import { until } from '../../../testing/until.ts';
+
+export async function openFloatingSite(t: Test) {
+  const cluster = await upCluster(t, 3);
+  const { nodes, network } = cluster;
+  const directory = path.resolve(nodes[0]!.disk, '../..');
+  const { system, keys } = pathsOf(directory);
+  const onLink = ['nsenter', '--target', String(network.host.pid), '--net'];
+  const trivet = async (words: string, server = nodes[0]!.address): Promise<string> => {
+    const command = [process.execPath, path.join(system, agentDirectory, 'trivet.cjs'), ...words.split(' ')];
+    const all = [...onLink.slice(1), ...command, '--server', server, '--keys', keys];
+    return (await promisify(execFile)('nsenter', all)).stdout;
+  };
+  const holders = (address: string) => nodes.filter((node) => holds(node, address));
+  const holderOf = (address: string) =>
+    until(`one node holds ${address}`, () => holders(address).length === 1 && holders(address)[0]);
+  /** Returns a function that waits for an answer, and gives the longest silence since its last call. */
+  const visit = (address: string, port: number) => {
+    const words = [path.join(import.meta.dirname, 'visitor.ts'), address, String(port)];
+    const visitor = network.host.spawnInNetwork(process.execPath, words, 'pipe');
+    t.teardown(() => void visitor.stdin?.end());
+    let times: number[] = [];
+    createInterface({ input: visitor.stdout! }).on('line', (line) => times.push(Number(line)));
+    return async (): Promise<number> => {
+      const now = Date.now();
+      await until(`${address} answers`, () => times.some((time) => time > now));
+      const sorted = times.toSorted((one, other) => one - other);
+      times = sorted.slice(-1);
+      return Math.max(...sorted.map((time, index) => time - (sorted[index - 1] ?? time)));
+    };
+  };
+  return { ...cluster, directory, onLink, trivet, holders, holderOf, visit };
+}
+
+/** A kernel answers ARP exactly for its local addresses. */
+function holds(node: LocalNode, address: string): boolean {
+  try {
+    return readFileSync(`/proc/${node.host.pid}/net/fib_trie`, 'utf8').includes(`-- ${address}\n`);
+  } catch {
+    // The node is off.
+    return false;
+  }
+}
