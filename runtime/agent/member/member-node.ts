@@ -169,6 +169,7 @@ export class MemberNode {
       log,
       instance: gate.instances.own,
       candidates: options.candidates,
+      floatingHost: () => context.settings.now.cluster.address,
       onEager: options.onSearching,
     });
     this.#reporter = new Reporter(context);

@@ -5,7 +5,7 @@
  */
 
 import type { Log } from '../../base/logging/log.ts';
-import type { AddressBook } from '../../peers/address-book.ts';
+import { type AddressBook, plainAddress } from '../../peers/address-book.ts';
 import { alpn } from '../../peers/alpn.ts';
 import { dialMember } from '../../peers/dial.ts';
 import { formatEndpoint } from '../../peers/endpoint.ts';
@@ -27,6 +27,8 @@ export interface PeerFinderOptions {
   readonly instance: string;
   readonly book: AddressBook;
   readonly candidates: Candidates;
+  /** Returns `cluster.address`. Discovery may list it, but it is no member's own address. */
+  readonly floatingHost?: () => string | undefined;
   readonly log: Log;
   /** Called in every round. `eager` is true if discovery should search more often. */
   readonly onEager: (eager: boolean) => void;
@@ -84,13 +86,14 @@ export class PeerFinder {
     let answered = false;
     try {
       const { socket, nodeId } = await dialMember(endpoint, alpn.rpc, credentials, null, instance);
+      const isFloating = plainAddress(socket.remoteAddress ?? '') === this.#options.floatingHost?.();
       // Close the connection properly. Otherwise the other side would report an unknown client that
       // disconnected during the handshake.
       socket.end();
       socket.setTimeout(farewellMilliseconds, () => socket.destroy());
       answered = true;
       // The endpoint may be this node's own.
-      if (!this.#closed && nodeId !== credentials.nodeId) {
+      if (!this.#closed && !isFloating && nodeId !== credentials.nodeId) {
         if (!book.knows(nodeId, endpoint))
           log.info({ id: nodeId, address: formatEndpoint(endpoint) }, 'found a member at a new address');
         book.confirm(nodeId, endpoint);

@@ -107,7 +107,7 @@ scenario(
 
 scenario('a holder that loses only its peers yields to the lease', (site, holder) => {
   holder.reachesPeers = false;
-  site.run(7_000);
+  site.run(8_000);
   assert.ok(!holder.helper.isHeld);
   assertSettled(site);
 });

@@ -129,7 +129,7 @@ function approach(state: State, observed: Observed, { lateTicks, patienceTicks }
   // Nodes that never hear each other's ARP would otherwise take the lease from each other without end.
   if (lease?.owner === 'other' && state.heardRevision < lease.revision) return ['listen'];
   // The datastore does not answer, probably because the lost holder was its leader.
-  if (state.probes >= neededProbes + patienceTicks) return ['take'];
+  if (state.probes > 2 * neededProbes) return ['take'];
   return ['probe', state.probes >= neededProbes - 1 ? 'acquire' : null];
 }
 

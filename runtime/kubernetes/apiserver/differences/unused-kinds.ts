@@ -37,7 +37,7 @@ export const unusedKinds: readonly UnusedKind[] = [
   },
   {
     kinds: ['Service'],
-    text: 'Trivet has no load balancer of its own: the external address stays pending, unless you have installed one, such as MetalLB; node ports and externalIPs need none',
+    text: 'the external address stays pending if no load balancer runs; if you have none yet, run "trivet enable load-balancer"',
     when: {
       words: 'it is a LoadBalancer, and none of its class has an address yet',
       applies: lacksLoadBalancer,
