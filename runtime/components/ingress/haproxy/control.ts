@@ -2,7 +2,7 @@
 import net from 'node:net';
 import path from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { RunningServers } from './servers.ts';
+import type { RunningServers, ServerState } from './servers.ts';
 
 const timeoutMilliseconds = 30_000;
 /** A line of commands must fit into HAProxy's buffer of 16 KiB. */
@@ -27,11 +27,12 @@ export class ProxyControl {
 
   async servers(): Promise<RunningServers> {
     const names = (await this.#ask('worker', 'show backend')).split('\n');
-    const backends = new Map(names.map((name) => [name, new Map<string, boolean>()]));
+    const backends = new Map(names.map((name) => [name, new Map<string, ServerState>()]));
     for (const line of (await this.#ask('worker', 'show servers state')).split('\n')) {
-      const [, backend = '', , server, , , adminState] = line.split(' ');
+      const [, backend = '', , server, , , adminState, , , seconds] = line.split(' ');
       // The lowest bit says that a command has disabled the server.
-      if (server !== undefined) backends.get(backend)?.set(server, Number(adminState) % 2 === 0);
+      const state = { isEnabled: Number(adminState) % 2 === 0, secondsSinceChange: Number(seconds) };
+      if (server !== undefined) backends.get(backend)?.set(server, state);
     }
     return backends;
   }

@@ -38,6 +38,8 @@ export interface ProxyConfig {
   readonly files: ReadonlyMap<string, string>;
 }
 
+/** After this time without a connection, a request tries another endpoint. */
+export const connectSeconds = 2;
 /** Distributions and systemd give this ID to no user. */
 const workerId = 65_520;
 
@@ -96,7 +98,7 @@ function defaultsSection({ timeoutSeconds }: ConfigOptions): string {
   return section('defaults', [
     'mode http',
     'balance roundrobin',
-    'timeout connect 2s',
+    `timeout connect ${connectSeconds}s`,
     `timeout client ${timeoutSeconds}s`,
     `timeout server ${timeoutSeconds}s`,
     'timeout http-request 15s',

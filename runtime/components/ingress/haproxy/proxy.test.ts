@@ -52,12 +52,17 @@ t.test('requests avoid a dead endpoint, and do not wait for a lost machine', asy
   b.close();
   for (const method of ['GET', 'GET', 'POST', 'POST'])
     t.has(await get('shop.test/', { method }), { name: 'a' });
-  const hanging = get('shop.test/hang').catch(() => null);
+  let isCut = false;
+  get('shop.test/hang').catch(() => {
+    isCut = true;
+  });
   await once(a.server, 'request');
   endpoints['default/a'] = [];
   lost.push(a);
   await serve(shop);
-  t.not((await hanging)?.status, 504);
+  t.has(await get('shop.test/'), { status: 503 });
+  t.notOk(isCut, 'requests get time to try another endpoint');
+  await until('the request is cut', () => serve(shop).then(() => isCut), 20);
 });
 
 t.test('bad Secrets and objects that HAProxy refuses leave the others alone', async (t) => {

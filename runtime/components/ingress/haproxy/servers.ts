@@ -1,7 +1,7 @@
 /** Puts endpoints into a configuration, or into a running HAProxy. Pure. */
 import type { Target, Upstream } from '../routes/route.ts';
 import { filterLines, hostSample } from './filter-lines.ts';
-import type { ProxyConfig } from './plan-config.ts';
+import { connectSeconds, type ProxyConfig } from './plan-config.ts';
 import { digestOf, section } from './words.ts';
 
 export interface Endpoint {
@@ -19,8 +19,13 @@ export interface Endpoints {
 
 export type EndpointsOf = (upstream: Upstream) => Endpoints;
 
-/** Whether each server is enabled, by the names of its backend and itself. */
-export type RunningServers = ReadonlyMap<string, ReadonlyMap<string, boolean>>;
+export interface ServerState {
+  readonly isEnabled: boolean;
+  readonly secondsSinceChange: number;
+}
+
+/** By the names of the backend and the server. */
+export type RunningServers = ReadonlyMap<string, ReadonlyMap<string, ServerState>>;
 
 /** As in ingress-nginx, the certificates of pods are not verified. */
 const protocolOptions: Readonly<Record<Upstream['protocol'], string>> = {
@@ -62,14 +67,15 @@ export function serverCommands(
     const wanted = new Set(serving.map(nameOf));
     const commands: string[] = [];
     for (const endpoint of serving) {
-      const isEnabled = present.get(nameOf(endpoint));
+      const isEnabled = present.get(nameOf(endpoint))?.isEnabled;
       if (isEnabled === undefined) commands.push(`add server ${backend}/${serverLine(endpoint, target)}`);
       if (!isEnabled) commands.push(`enable server ${backend}/${nameOf(endpoint)}`);
     }
-    for (const [name, isEnabled] of present) {
+    for (const [name, { isEnabled, secondsSinceChange }] of present) {
       if (wanted.has(name)) continue;
       if (isEnabled) commands.push(`disable server ${backend}/${name}`);
-      if (lost.some((endpoint) => nameOf(endpoint) === name))
+      // Requests that are still connecting must not be cut, because they will try another server.
+      else if (secondsSinceChange > connectSeconds && lost.some((endpoint) => nameOf(endpoint) === name))
         commands.push(`shutdown sessions server ${backend}/${name}`);
       if (!isEnabled) commands.push(`del server ${backend}/${name}`);
     }
