@@ -1,27 +1,28 @@
 /**
  * `npm run demo`: shows the main purpose of Trivet. It builds the image, boots three machines, and waits
  * until they are a highly available cluster. Then it stores a key and starts an application with kubectl.
- * While visitors use the application, it cuts the leader's power. It prints what the visitors noticed, and
- * how long each step took.
+ * While visitors use it at one floating address, it cuts the power of the machine that holds the address. It
+ * prints what the visitors noticed, and how long each step took.
  */
+
 import path from 'node:path';
 import { ClusterWatch } from '../../image/qemu/lab/cluster-watch.ts';
 import { findForward } from '../../image/qemu/lab/find-forward.ts';
-import type { Forward } from '../../image/qemu/lab/gateway.ts';
+import type { Forward, Gateway } from '../../image/qemu/lab/gateway.ts';
 import { Lab } from '../../image/qemu/lab/lab.ts';
 import { LiveView } from '../../image/qemu/lab/live-view.ts';
-import { askStatus, findLeader, waitForHa } from '../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import { openImage } from '../../image/qemu/machine/image.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
 import { messageOf } from '../../runtime/base/message-of.ts';
+import type { PageSource } from '../../runtime/testing/page-load.ts';
 import { copyOperatorKey, kubeconfigWords, kubectl } from '../kubectl-command.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
 import { findPages, manifest, measureOutage, type Outage, startLimitSeconds, waitForPage } from './page.ts';
+import { findHolder, openSite, unlessCreated } from './site.ts';
 
 const recipe = 'qemu-tests/demo/demo.yaml';
 const formingLimitSeconds = 600;
-const failoverLimitSeconds = 300;
 const key = 'demo/greeting';
 const value = 'hello from the first machine';
 /** Ask rarely, because each answer takes an emulated machine about a tenth of a second. */
@@ -60,7 +61,7 @@ async function show(...words: readonly string[]): Promise<string> {
 /** Runs the real kubectl and prints the command as a user would type it. */
 async function showKubectl(kubeconfig: string, ...words: readonly string[]): Promise<string> {
   process.stdout.write(`$ kubectl ${words.join(' ')}\n`);
-  const output = await untilSuccess(() => kubectl(kubeconfig, words));
+  const output = await untilSuccess(() => kubectl(kubeconfig, words).catch(unlessCreated));
   process.stdout.write(output);
   return output;
 }
@@ -86,27 +87,9 @@ async function formCluster(lab: Lab): Promise<readonly Machine[]> {
   return machines;
 }
 
-/** Resolves with the machine of the new leader, as soon as all survivors report the same leader. */
-async function waitForNewLeader(survivors: readonly Machine[], oldLeader: string | null): Promise<Machine> {
-  const status = await waitUntil(
-    {
-      what: 'the survivors have a new leader',
-      limitSeconds: failoverLimitSeconds,
-      pauseMilliseconds: statusPauseMilliseconds,
-    },
-    async () => {
-      const answers = await Promise.all(survivors.map(askStatus));
-      const [first] = answers;
-      const agreed = first?.leader && answers.every((answer) => answer?.leader === first.leader);
-      return agreed && first.leader !== oldLeader ? first : null;
-    },
-  );
-  return await findLeader(survivors, status);
-}
-
 /** @returns the path of a kubeconfig with which kubectl on the host reaches the API of this machine. */
 async function writeKubeconfig(lab: Lab, forward: Forward): Promise<string> {
-  const file = path.join(lab.directory, 'demo.kubeconfig');
+  const file = path.join(lab.directory, `${forward.address}.kubeconfig`);
   await show(...kubeconfigWords(forward, file, copyOperatorKey(lab.directory)));
   return file;
 }
@@ -133,14 +116,39 @@ async function showNodes(kubeconfig: string): Promise<void> {
   await showKubectl(kubeconfig, 'get', 'nodes', '-o', 'wide');
 }
 
+/** Starts the application, and returns the address at which visitors reach it. */
+async function startSite(lab: Lab, gateway: Gateway, machine: Machine): Promise<PageSource> {
+  const kubeconfig = await step(
+    `the nodes as kubectl on the host gets them from ${machine.name}`,
+    async () => {
+      const file = await writeKubeconfig(lab, await findForward(gateway, machine));
+      await waitForNodes(file);
+      await showNodes(file);
+      return file;
+    },
+  );
+  await step('a page with three replicas starts', async () => {
+    await showKubectl(kubeconfig, 'apply', '-f', manifest);
+    await showKubectl(kubeconfig, 'rollout', 'status', 'deployment/page', `--timeout=${startLimitSeconds}s`);
+    await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
+  });
+  return await step('the page gets one address with HTTPS', async () => {
+    const site = await openSite(gateway, machine, {
+      trivet: show,
+      kubectl: (...words) => showKubectl(kubeconfig, ...words),
+    });
+    process.stdout.write(`${site.name}: ${await waitForPage([site])}\n`);
+    return site;
+  });
+}
+
 async function run(lab: Lab): Promise<Outage> {
   const gateway = await lab.addGateway(3);
   const machines = await step('three machines from power-on to high availability', () => formCluster(lab));
-  const [first, second] = machines as [Machine, Machine, Machine];
-  const before = await step('the cluster as the first machine sees it', async () => {
+  const [first, second, third] = machines as [Machine, Machine, Machine];
+  await step('the cluster as the first machine sees it', async () => {
     const output = await show('status', '--socket', first.adminSocket);
     expect(output.includes('high-availability: yes'), 'the status does not say high-availability: yes');
-    return await waitForHa(machines, { limitSeconds: failoverLimitSeconds });
   });
   await step(`a key is written on ${first.name}`, () =>
     show('kv', 'put', key, value, '--socket', first.adminSocket),
@@ -149,43 +157,26 @@ async function run(lab: Lab): Promise<Outage> {
     const output = await show('kv', 'get', key, '--socket', second.adminSocket);
     expect(output.trim() === value, `the key holds "${output.trim()}" and not "${value}"`);
   });
-  const leader = await findLeader(machines, before);
-  const survivors = machines.filter((machine) => machine !== leader);
-  const [survivor] = survivors as [Machine];
-  const kubeconfig = await step(
-    `the nodes as kubectl on the host gets them from ${survivor.name}`,
-    async () => {
-      const file = await writeKubeconfig(lab, await findForward(gateway, survivor));
-      await waitForNodes(file);
-      await showNodes(file);
-      return file;
-    },
-  );
+  const site = await startSite(lab, gateway, first);
   const pages = await findPages(gateway, machines);
-  await step('a page with three replicas starts, and every machine shows it', async () => {
-    await showKubectl(kubeconfig, 'apply', '-f', manifest);
-    await showKubectl(kubeconfig, 'rollout', 'status', 'deployment/page', `--timeout=${startLimitSeconds}s`);
-    await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
-    for (const page of await waitForPage(pages)) process.stdout.write(`${page}\n`);
-  });
-  let next = leader;
+  const holderName = await findHolder(first, pages);
+  await show('addons', '--socket', first.adminSocket);
+  const holder = machines.find(({ name }) => name === holderName) as Machine;
+  const survivor = holder === third ? second : third;
+  const kubeconfig = await writeKubeconfig(lab, await findForward(gateway, survivor));
+  const cut = () => holder.cutPower().then(() => `${holder.name} is off`);
   const outage = await step(
-    `visitors use the page; the leader, ${leader.name}, loses power; the others replace it`,
-    () =>
-      measureOutage(kubeconfig, pages, leader.name, async () => {
-        await leader.cutPower();
-        next = await waitForNewLeader(survivors, before.leader);
-        return `${leader.name} is off, ${next.name} is the new leader`;
-      }),
+    `visitors use the page; ${holder.name}, which holds the address, loses power`,
+    () => measureOutage(kubeconfig, pages, holder.name, cut, [site]),
   );
   process.stdout.write(formatOutage(outage));
   await step(`the key is read on ${survivor.name}`, async () => {
     const output = await show('kv', 'get', key, '--socket', survivor.adminSocket);
     expect(output.trim() === value, `the key holds "${output.trim()}" and not "${value}"`);
   });
-  await step(`the cluster as the new leader, ${next.name}, sees it`, () =>
-    show('status', '--socket', next.adminSocket),
-  );
+  await step(`the cluster as ${survivor.name} sees it`, async () => {
+    for (const command of ['status', 'addons']) await show(command, '--socket', survivor.adminSocket);
+  });
   await step('the nodes as kubectl on the host gets them after the failover', async () => {
     await showNodes(kubeconfig);
     await showKubectl(kubeconfig, 'get', 'pods', '-o', 'wide');
@@ -195,7 +186,7 @@ async function run(lab: Lab): Promise<Outage> {
 
 function formatOutage({ requests, failures, outageSeconds, replicaSeconds }: Outage): string {
   return [
-    `${failures} of ${requests} requests to the other machines failed`,
+    `${failures} of ${requests} requests failed`,
     `${outageSeconds.toFixed(1)} s from the first to the last failed request`,
     `${replicaSeconds.toFixed(1)} s until three replicas ran again`,
     '',

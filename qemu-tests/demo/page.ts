@@ -6,7 +6,7 @@ import type { Gateway } from '../../image/qemu/lab/gateway.ts';
 import { askInfo } from '../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
-import { PageLoad, requestPage, summarize } from '../../runtime/testing/page-load.ts';
+import { PageLoad, type PageSource, requestPage, summarize } from '../../runtime/testing/page-load.ts';
 import { startKubectl } from '../kubectl-command.ts';
 
 /** The machine's name, the name of its Node, and the port of the host that leads to its page. */
@@ -26,8 +26,9 @@ export interface Outage {
 
 export const manifest = path.join('qemu-tests', 'demo', 'page.yaml');
 const replicas = 3;
-/** The number of requests per second to each machine. */
-const requestsPerSecond = 20;
+/** The number of requests per second to each address. An emulated machine needs long for a TLS handshake. */
+const requestsPerSecond = { http: 20, https: 4 };
+const patienceMilliseconds = 3_000;
 const steadyAnswers = 10;
 /** The limits are long, because other programs may keep the host busy. */
 export const startLimitSeconds = 1_200;
@@ -46,15 +47,15 @@ export function findPages(gateway: Gateway, machines: readonly Machine[]): Promi
 
 /** Waits until every machine answers several visitors in a row. @returns what each one shows. */
 export async function waitForPage(
-  machines: readonly Pick<PageMachine, 'name' | 'port'>[],
+  machines: readonly PageSource[],
   limitSeconds = startLimitSeconds,
 ): Promise<readonly string[]> {
   const pages: string[] = [];
-  for (const { name, port } of machines) {
-    const what = `${name} shows the page`;
+  for (const source of machines) {
+    const what = `${source.name} shows the page`;
     let inRow = 0;
     const page = await waitUntil({ what, limitSeconds, pauseMilliseconds: 250 }, async () => {
-      const answer = await requestPage({ port });
+      const answer = await requestPage(source, patienceMilliseconds);
       inRow = answer === null ? 0 : inRow + 1;
       return inRow >= steadyAnswers ? answer : null;
     });
@@ -64,20 +65,25 @@ export async function waitForPage(
 }
 
 /**
- * Requests the page from all machines, and calls `cut`, which must switch off the machine `lost`, and
- * resolve with a sentence about the result. Measures how many requests to the other machines fail.
+ * Requests the page from all `sources`, and calls `cut`, which must switch off the machine `lost`, and
+ * resolve with a sentence about the result. Measures how many requests fail, except those to that machine.
  */
 export async function measureOutage(
   kubeconfig: string,
   machines: readonly PageMachine[],
   lost: string,
   cut: () => Promise<string>,
+  sources: readonly PageSource[] = machines,
 ): Promise<Outage> {
   const others = machines.filter(({ name }) => name !== lost);
-  const load = new PageLoad(machines, requestsPerSecond);
+  const load = new PageLoad(
+    sources,
+    requestsPerSecond[sources[0]?.tls ? 'https' : 'http'],
+    patienceMilliseconds,
+  );
   try {
     await new Promise((resolve) => setTimeout(resolve, 3_000));
-    const before = summarize(load.since(machines.map(({ name }) => name)));
+    const before = summarize(load.since(sources.map(({ name }) => name)));
     if (before.failures > 0)
       process.stdout.write(`${before.failures} of ${before.requests} requests failed before the power cut\n`);
     const cutAtMilliseconds = performance.now();
@@ -89,9 +95,11 @@ export async function measureOutage(
     const nodeNames = others.map(({ nodeName }) => nodeName);
     await untilReplicasReady(kubeconfig, nodeNames, tell);
     const replicaSeconds = (performance.now() - cutAtMilliseconds) / 1_000;
+    const remaining = sources.filter(({ name }) => name !== lost);
+    await waitForPage(remaining);
     await load.stop();
     const requests = load.since(
-      others.map(({ name }) => name),
+      remaining.map(({ name }) => name),
       cutAtMilliseconds,
     );
     const failed = requests.filter(({ page }) => page === null);

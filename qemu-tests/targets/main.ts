@@ -72,7 +72,7 @@ function startsOf(subject: RecipeImage, directory: string): readonly Start[] {
     { way: 'alone', title: chain, run: async () => plain(await startAlone(subject, directory)) },
     {
       way: 'page',
-      title: `runs the demo's application, ${chain}`,
+      title: `runs the demo's application and addons, ${chain}`,
       run: async () => plain(await showPage(subject, directory)),
     },
   ];

@@ -1,4 +1,5 @@
 /** Runs the demo's application on one machine of another recipe. */
+
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { parse, stringify } from 'yaml';
@@ -6,21 +7,24 @@ import { Lab } from '../../image/qemu/lab/lab.ts';
 import { waitForCluster } from '../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import { openImage } from '../../image/qemu/machine/image.ts';
+import { requestPage } from '../../runtime/testing/page-load.ts';
 import { manifest, waitForPage } from '../demo/page.ts';
+import { openSite, unlessCreated } from '../demo/site.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import type { RecipeImage } from '../recipe-images.ts';
-import { buildRecipe } from '../trivet-command.ts';
+import { buildRecipe, trivet } from '../trivet-command.ts';
 
 const demoDirectory = path.resolve(import.meta.dirname, '../demo');
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
 const limitSeconds = 900;
 
-/** @returns the seconds from power-on until the machine shows the page at its node port. */
+/** @returns the seconds from power-on until the machine shows the page through the addons, with HTTPS. */
 export async function showPage(subject: RecipeImage, directory: string): Promise<number> {
   const image = await buildWithPage(subject, directory);
   const lab = Lab.open({ image: openImage(image), directory: path.join(directory, 'lab') });
   try {
-    const { forwards } = await lab.addGateway(1);
+    const gateway = await lab.addGateway(1);
+    const { forwards } = gateway;
     const [forward] = forwards as [(typeof forwards)[0]];
     const machine = await lab.addMachine();
     const startedAt = performance.now();
@@ -35,6 +39,18 @@ export async function showPage(subject: RecipeImage, directory: string): Promise
       kubectl(kubeconfig, ['apply', '-f', manifest]),
     );
     await waitForPage([{ name: machine.name, port: forward.pagePort }], limitSeconds);
+    const patiently = (work: () => Promise<string>) =>
+      waitUntil({ what: 'the command succeeds', limitSeconds, report }, work);
+    const site = await openSite(gateway, machine, {
+      trivet: (...words) => patiently(() => trivet(words)),
+      kubectl: (...words) => patiently(() => kubectl(kubeconfig, words).catch(unlessCreated)),
+    });
+    const what = 'the network policy closes the node port';
+    await waitUntil(
+      { what, limitSeconds, report },
+      async () => (await requestPage({ port: forward.pagePort }, 10_000)) === null || null,
+    );
+    await waitForPage([site], limitSeconds);
     return (performance.now() - startedAt) / 1000;
   } finally {
     await lab.close();

@@ -3,6 +3,7 @@
  * connection, and has a time limit.
  */
 import http from 'node:http';
+import https from 'node:https';
 
 export interface PageSource {
   /** The name of the machine, as shown in the results. */
@@ -10,6 +11,8 @@ export interface PageSource {
   /** Default: loopback, where a port can be forwarded to a virtual machine. */
   readonly host?: string;
   readonly port: number;
+  /** The host name and the trusted CA. Default: plain HTTP. */
+  readonly tls?: { readonly servername: string; readonly ca: string };
 }
 
 export interface PageRequest {
@@ -91,18 +94,22 @@ export function maxOutageSeconds(requests: readonly PageRequest[]): number {
 
 /** @returns null if the page does not arrive in time. */
 export function requestPage(
-  { host = '127.0.0.1', port }: Omit<PageSource, 'name'>,
+  { host = '127.0.0.1', port, tls }: Omit<PageSource, 'name'>,
   limitMilliseconds = defaultLimitMilliseconds,
 ): Promise<string | null> {
   return new Promise((resolve) => {
     const signal = AbortSignal.timeout(limitMilliseconds);
-    const request = http.get({ host, port, path: '/', agent: false, signal }, (response) => {
-      let text = '';
-      response.setEncoding('utf8');
-      response.on('data', (part: string) => (text += part));
-      response.on('end', () => resolve(response.statusCode === 200 ? text : null));
-      response.on('error', () => resolve(null));
-    });
+    const secure = tls && { ...tls, headers: { host: tls.servername } };
+    const request = (tls ? https : http).get(
+      { host, port, path: '/', agent: false, signal, ...secure },
+      (response) => {
+        let text = '';
+        response.setEncoding('utf8');
+        response.on('data', (part: string) => (text += part));
+        response.on('end', () => resolve(response.statusCode === 200 ? text : null));
+        response.on('error', () => resolve(null));
+      },
+    );
     request.on('error', () => resolve(null));
   });
 }

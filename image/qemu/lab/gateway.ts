@@ -17,6 +17,8 @@ const firstHost = 11;
 const ports = { peer: 7443, api: 6443, page: 30080 } as const;
 /** The machines reach a web server of the host at this address, port 80. */
 const webServer = `${network}.2`;
+/** DHCP never gives out this address, so the addon `load-balancer` can use it. */
+export const floatingAddress = `${network}.200`;
 const relay = path.join(import.meta.dirname, 'relay-connection.ts');
 const retryPauseMilliseconds = 200;
 const openingLimitMilliseconds = 10_000;
@@ -37,10 +39,13 @@ export interface Forward {
 
 export class Gateway {
   readonly forwards: readonly Forward[];
+  /** The port of the host's loopback that is forwarded to port 443 of `floatingAddress`. */
+  readonly httpsPort: number;
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
 
-  private constructor(process: ChildProcess, forwards: readonly Forward[]) {
+  private constructor(process: ChildProcess, forwards: readonly Forward[], httpsPort: number) {
+    this.httpsPort = httpsPort;
     this.#process = process;
     this.forwards = forwards;
     this.#ended = new Promise((resolve) => process.once('close', () => resolve()));
@@ -53,7 +58,7 @@ export class Gateway {
    * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Default: none.
    */
   static async open(socket: string, count: number, webPort: number | null = null): Promise<Gateway> {
-    const free = await freePorts(3 * count);
+    const [httpsPort = 0, ...free] = await freePorts(3 * count + 1);
     const forwards = Array.from({ length: count }, (_, i) => ({
       address: `${network}.${firstHost + i}`,
       peerPort: free[3 * i] as number,
@@ -62,12 +67,17 @@ export class Gateway {
     }));
     const { program } = boardOf('x86_64');
     // `setpriv` ends QEMU when this process ends, as it does for the machines.
-    const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, forwards, webPort)];
+    const words = [
+      '--pdeathsig',
+      'KILL',
+      program,
+      ...gatewayArguments(socket, { forwards, httpsPort }, webPort),
+    ];
     const child = spawn('setpriv', words, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
     let errorOutput = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (errorOutput += text));
     child.on('error', (error) => (errorOutput += error.message));
-    const gateway = new Gateway(child, forwards);
+    const gateway = new Gateway(child, forwards, httpsPort);
     const deadline = performance.now() + openingLimitMilliseconds;
     while (!(await acceptsConnections(forwards[0]?.apiPort ?? 0))) {
       if (child.exitCode !== null || performance.now() > deadline) {
@@ -87,7 +97,7 @@ export class Gateway {
 
 function gatewayArguments(
   socket: string,
-  forwards: readonly Forward[],
+  { forwards, httpsPort }: Pick<Gateway, 'forwards' | 'httpsPort'>,
   webPort: number | null,
 ): readonly string[] {
   const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort }) => [
@@ -100,6 +110,7 @@ function gatewayArguments(
     // The network is large, because a port scan needs a thousand addresses on the machines' link.
     `net=${network}.0/16,host=${network}.1,dhcpstart=${network}.${firstHost}`,
     ...options,
+    `hostfwd=tcp:127.0.0.1:${httpsPort}-${floatingAddress}:443`,
     // The network stack starts this command for each connection.
     ...(webPort === null
       ? []

@@ -1,0 +1,137 @@
+/** Uses the addons of `trivet up --nodes 3` as a user would: with kubectl, curl, Avahi and Pebble. */
+import { execFile, spawn } from 'node:child_process';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { promisify } from 'node:util';
+import t from 'tap';
+import type { UpReport } from '../../../image/cli/up.ts';
+import { addresses } from '../../../image/up/cluster-plan.ts';
+import { debianPrograms } from '../../../image/up/testing/debian-programs.ts';
+import { busyboxImage, busyboxRecipe, kubectlWith, withNodes } from '../../../image/up/testing/up-cluster.ts';
+import { until } from '../../testing/until.ts';
+import { startPebble } from './testing/pebble.ts';
+
+t.setTimeout(1_200_000);
+
+const floating = '192.168.77.200';
+/** Asks Avahi's daemon as libnss-mdns does. */
+const askAvahi = `const socket = net.connect(process.argv[1]); socket.write('RESOLVE-HOSTNAME-IPV4 ' + process.argv[2] + '\\n'); socket.pipe(process.stdout);`;
+
+await t.test('a site with three nodes', withNodes, async (t) => {
+  const home = mkdtempSync(path.join(tmpdir(), 'trivet-site-'));
+  const env = { ...process.env, XDG_STATE_HOME: home, KUBECONFIG: path.join(home, 'kubeconfig') };
+  const run = async (program: string, ...words: readonly string[]) =>
+    (await promisify(execFile)(program, words, { env })).stdout;
+  const trivet = (words: string) =>
+    run(process.execPath, path.join(import.meta.dirname, '../../../image/main.ts'), ...words.split(' '));
+  t.teardown(async () => {
+    t.comment(await trivet('addons').catch(String));
+    await trivet('down');
+    rmSync(home, { recursive: true });
+  });
+  const program = await debianPrograms('curl', 'avahi-daemon');
+  const { network } = JSON.parse(await trivet(`up ${busyboxRecipe} --nodes 3 --offline --json`)) as UpReport;
+  const inside = ['nsenter', `--net=${network}`] as const;
+  const kubectl = kubectlWith(env.KUBECONFIG);
+  const curl = (host: string, ...words: readonly string[]) =>
+    run(
+      ...inside,
+      ...program('usr/bin/curl'),
+      '-sSf',
+      '-m5',
+      '--noproxy',
+      '*',
+      '--resolve',
+      `${host}:443:${floating}`,
+      ...words,
+      `https://${host}/`,
+    );
+  const authority = path.join(home, 'site-ca.crt');
+  const serve = 'mkdir /www; echo hello >/www/index.html; exec httpd -f -h /www';
+  await kubectl([
+    'run',
+    'web',
+    '--image',
+    busyboxImage,
+    '--port=80',
+    '--expose',
+    '--command',
+    '--',
+    'busybox',
+    'sh',
+    '-c',
+    serve,
+  ]);
+
+  await t.test('three commands give HTTPS at one address', async (t) => {
+    t.comment(await trivet(`enable load-balancer --set addresses=${floating}-192.168.77.210`));
+    t.comment(await trivet('enable ingress'));
+    await kubectl(['create', 'ingress', 'shop', '--rule=shop.example.net/*=web:80,tls']);
+    writeFileSync(authority, await until('the site has a CA', () => trivet('site-ca')));
+    t.equal(
+      await until('the page answers', () => curl('shop.example.net', '--cacert', authority)),
+      'hello\n',
+    );
+  });
+
+  await t.test('Avahi resolves the names in .local', async (t) => {
+    const config = path.join(home, 'avahi.conf');
+    writeFileSync(config, '[server]\nenable-dbus=no\nuse-ipv6=no\n[publish]\ndisable-publishing=yes\n');
+    // The daemon needs a user and a directory, which it gets in a mount namespace of its own.
+    const script = `mount -t tmpfs none /run && mount -t tmpfs none /etc && echo avahi:x:0:0::/:/ >/etc/passwd && echo avahi:x:0: >/etc/group && exec "$@" --no-drop-root --no-chroot --no-rlimits -f ${config}`;
+    const avahi = spawn(
+      inside[0],
+      [inside[1], 'unshare', '--mount', 'sh', '-c', script, 'sh', ...program('usr/sbin/avahi-daemon')],
+      { stdio: 'ignore' },
+    );
+    t.teardown(() => void avahi.kill());
+    const resolve = (name: string) =>
+      until(`Avahi resolves ${name}`, async () => {
+        const answer = await run(
+          process.execPath,
+          '-e',
+          askAvahi,
+          `/proc/${avahi.pid}/root/run/avahi-daemon/socket`,
+          name,
+        );
+        return /^\+ .* (\S+)\n/.exec(answer)?.[1] ?? Promise.reject(answer);
+      });
+    await kubectl(['create', 'ingress', 'till', '--rule=till.local/*=web:80,tls']);
+    t.equal(await resolve('till.local'), floating);
+    t.equal(await until('the page answers', () => curl('till.local', '--cacert', authority)), 'hello\n');
+  });
+
+  await t.test('Pebble issues and renews a certificate through the ingress', async (t) => {
+    const target = { address: floating, port: 80 };
+    const { url, caFile } = await startPebble(t, {
+      address: addresses.switch,
+      target,
+      validSeconds: 30,
+      prefix: inside,
+    });
+    await trivet(`enable certificates --set acmeServer=${url} --set acmeCa=@${caFile}`);
+    const serials = new Set<string>();
+    await until(
+      'visitors get two certificates from Pebble',
+      async () => {
+        const shown = await curl('shop.example.net', '--insecure', '--write-out', '%{certs}');
+        if (/^Issuer:.*Pebble/m.test(shown)) serials.add(/^Serial Number:(.*)/m.exec(shown)?.[1] ?? '');
+        return serials.size === 2;
+      },
+      150,
+    );
+    t.equal(
+      await curl('till.local', '--cacert', authority),
+      'hello\n',
+      'the .local name keeps the CA of the site',
+    );
+  });
+
+  await t.test('disabling keeps the objects and their Secrets', async (t) => {
+    for (const name of ['ingress', 'certificates', 'load-balancer'])
+      t.match(await trivet(`disable ${name}`), / disabled /);
+    await t.rejects(curl('shop.example.net', '--insecure'));
+    t.equal((await kubectl(['get', 'ingresses,secrets', '-o', 'name'])).split('\n').length, 4);
+  });
+});
