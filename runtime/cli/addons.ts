@@ -39,6 +39,8 @@ async function change(
   value: Record<string, unknown>,
   seconds: number,
 ): Promise<AddonsAnswer> {
+  // Change nothing through a node that could not report the result.
+  await readAddons(agent);
   await askAgent(agent, 'settings', { action: 'merge', key: `addons.${name}`, value }).catch(explainOld);
   const endMilliseconds = performance.now() + seconds * 1000;
   const hasFollowed = ({ state, settings }: AddonStatus): boolean =>

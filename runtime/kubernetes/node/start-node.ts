@@ -5,10 +5,10 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { readBootId } from '../../base/boot-id.ts';
 import type { Clock } from '../../base/clock.ts';
 import { pause } from '../../base/clock.ts';
 import { addressIn, serviceNumbers } from '../../base/cluster-network.ts';
-import { readTextIfPresent } from '../../base/files/durable.ts';
 import { askHelper } from '../../base/helper.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
@@ -371,5 +371,5 @@ async function connect(
 function savedNode({ state, records }: LocalCopy): ObservedNode | null {
   const saved = records.get(selfKey) as ObservedNode | undefined;
   if (state !== 'inUse' || saved === undefined) return null;
-  return { ...saved, bootId: readTextIfPresent('/proc/sys/kernel/random/boot_id')?.trim() ?? '' };
+  return { ...saved, bootId: readBootId() };
 }

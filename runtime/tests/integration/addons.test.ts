@@ -21,12 +21,13 @@ const untilPrints = (node: TestNode, words: string, expected: RegExp): Promise<s
 
 t.test('an addon reaches every node, also a later one, and keeps its data until asked', async (t) => {
   const more = { roles: { standbys: 0 }, addons: { certificates: { enabled: false, days: 99 } } };
-  const nodes = await makeNodes(t, { size: 4, more });
+  const nodes = await makeNodes(t, { size: 4, api: true, more });
   const [first, second, third, late] = nodes as [TestNode, TestNode, TestNode, TestNode];
   for (const node of [first, second, third]) node.start();
   await untilHighlyAvailable([first, second, third]);
   await untilPrints(first, 'site-ca', /^1 .*not enabled.*trivet enable certificates/);
 
+  await untilPrints(second, 'addons', /^0 /);
   const running = /certificates +running .*\n {2}domains=a\.net,local\n {2}days=99\n/;
   t.match(trivet(second, 'enable certificates --set domains=a.net,local'), running);
   const authority = await untilPrints(third, 'site-ca', /^0 -----BEGIN CERTIFICATE/);
