@@ -5,6 +5,8 @@ import * as z from 'zod';
 export interface Destination {
   /** A range such as `192.0.2.0/24`, or `nodes` for all addresses of the cluster's machines. */
   readonly hosts: string;
+  /** For `nodes`: the floating addresses, at which any node may answer. */
+  readonly floating?: readonly string[];
   /** Null for all protocols and ports except that of DNS. */
   readonly port: number | null;
 }

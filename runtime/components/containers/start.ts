@@ -5,7 +5,8 @@ import os from 'node:os';
 import path from 'node:path';
 import { minDiskMegabytes, minMemoryMegabytes } from '../../base/container-needs.ts';
 import { messageOf } from '../../base/message-of.ts';
-import { readDestinations } from '../../config/blocked-destinations.ts';
+import { poolOf } from '../../config/addons/address-pool.ts';
+import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Config } from '../../config/schema.ts';
 import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
@@ -57,8 +58,7 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     onChange: context.reportNode,
     observe: () => nodeOf(context.observeNode()),
     registries: () => config().registries,
-    blocked: () =>
-      config().blockedForPods?.flatMap((entry) => readDestinations(entry, config().peers.port) ?? []) ?? null,
+    blocked: () => blockedOf(config()),
     localCopy: {
       files: copyFilesOf(context),
       isWanted: () => isCopyWanted(config().localCopy, members.ownRole()),
@@ -77,6 +77,13 @@ function nodeOptionsOf(context: ComponentContext): NodeOptions {
     clock,
     log,
   };
+}
+
+function blockedOf({ blockedForPods, peers, cluster, addons }: LiveConfig): readonly Destination[] | null {
+  const balancer = addons['load-balancer'];
+  const floating = poolOf(balancer?.enabled ? balancer.addresses : []).concat(cluster.address ?? []);
+  const all = blockedForPods?.flatMap((entry) => readDestinations(entry, peers.port) ?? []);
+  return all?.map((one) => (one.hosts === 'nodes' ? { ...one, floating } : one)) ?? null;
 }
 
 function copyFilesOf({ config, credentials }: ComponentContext): CopyFiles {

@@ -6,6 +6,7 @@ import t from 'tap';
 import { busyboxImage, kubectlWith, withNodes } from '../../../image/up/testing/up-cluster.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
+import { startAvahi } from './testing/avahi.ts';
 import { openFloatingSite } from './testing/floating-site.ts';
 
 t.setTimeout(900_000);
@@ -74,6 +75,18 @@ t.test('floating addresses', withNodes, async (t) => {
   await t.rejects(trivet('reboot --node nobody', api), /Use one of: node-/);
   for (const { name } of nodes) t.match(await trivet(`config --node ${name}`, api), name);
   t.notMatch(await kubectl(['get', 'nodes', '-o', 'json']), /192\.168\.77\.\d{3}/, 'no Node has one');
+
+  const reach = `for host in ${api} ${web} ${ingress}; do for port in 6443 7443; do nc -w 1 $host $port </dev/null && echo $port; done; done; true`;
+  t.equal(
+    await kubectl(['exec', 'web', '--', 'sh', '-c', reach]),
+    '6443\n6443\n6443',
+    'the peer port stays blocked',
+  );
+
+  const resolve = await startAvahi(t, network.host);
+  await kubectl(['create', 'ingress', 'shop', '--rule=shop.local/*=web:8080']);
+  for (const [name, address] of Object.entries({ 'test.local': api, 'shop.local': ingress }))
+    t.equal(await until(`Avahi resolves ${name}`, () => resolve(name), 30), address);
 
   // The API's lease is renewed every second, and the others every three seconds.
   const data = path.join(first.disk, 'lib/trivet');

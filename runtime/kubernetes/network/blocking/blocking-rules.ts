@@ -22,9 +22,11 @@ export function blockingRules(
   if (destinations.length === 0) return deletion;
   const rules = (chosen: readonly Destination[]): string =>
     chosen
-      .flatMap(({ hosts, port }) => {
+      .flatMap(({ hosts, port, floating = [] }) => {
         const ports = port === null ? '' : ` meta l4proto { tcp, udp, sctp } th dport ${port}`;
-        return hostMatches(hosts, nodeAddresses).map((match) => `    ${match}${ports} goto refuse`);
+        return hostMatches(hosts, [...nodeAddresses, ...floating]).map(
+          (match) => `    ${match}${ports} goto refuse`,
+        );
       })
       .join('\n');
   // Replies pass, because Azure's load balancers probe from a blocked address. Port 53 passes, because

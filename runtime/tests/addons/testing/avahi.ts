@@ -1,0 +1,41 @@
+/** Runs Debian's Avahi in the network of a private host, without D-Bus. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { Test } from 'tap';
+import { debianPrograms } from '../../../../image/up/testing/debian-programs.ts';
+import type { PrivateHost } from '../../../base/private-host/private-host.ts';
+
+/** Returns a function that resolves a name as `libnss-mdns` does. */
+export async function startAvahi(
+  t: Test,
+  host: PrivateHost,
+): Promise<(name: string) => Promise<string | undefined>> {
+  const program = (await debianPrograms('avahi-daemon'))('usr/sbin/avahi-daemon');
+  const directory = mkdtempSync(path.join(tmpdir(), 'avahi-'));
+  const files = {
+    passwd: 'avahi:x:0:0::/:/bin/false\n',
+    group: 'avahi:x:0:\n',
+    config: '[server]\nenable-dbus=no\nuse-ipv6=no\n[publish]\ndisable-publishing=yes\n',
+  };
+  for (const [name, content] of Object.entries(files)) writeFileSync(path.join(directory, name), content);
+  // Avahi needs a user of its own and a fixed path, so it gets private mounts.
+  const script =
+    'mount --bind "$0" /run && mount --bind "$0" /etc && exec "$@" --no-drop-root --no-chroot --no-rlimits -f /etc/config';
+  const daemon = host.spawnInNetwork(
+    'unshare',
+    ['--mount', 'sh', '-c', script, directory, ...program],
+    'ignore',
+  );
+  t.teardown(() => {
+    daemon.kill('SIGKILL');
+    rmSync(directory, { recursive: true });
+  });
+  return async (name) => {
+    const socket = connect(path.join(directory, 'avahi-daemon/socket'));
+    socket.write(`RESOLVE-HOSTNAME-IPV4 ${name}\n`);
+    return /^\+ .* (\S+)$/m.exec(await text(socket))?.[1];
+  };
+}
