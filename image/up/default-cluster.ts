@@ -13,7 +13,7 @@ export function withLocalCluster(words: readonly string[], say: (text: string) =
     /^(--(server|socket|keys|cluster|fingerprint|help)(=|$)|-h$)/.test(word),
   );
   if (!addonCommands.some(({ name }) => name === words[0]) || namesNode) return words;
-  if (process.env.TRIVET_SERVER || existsSync(path.dirname(defaultSocket))) return words;
+  if (process.env.TRIVET_SERVER || existsSync(defaultSocket)) return words;
   const all = listClusters().map((name) => path.join(clustersDirectory(), name));
   const [directory, ...others] = all.filter((one) => isRunning(readRecord(one)));
   const server = directory && others.length === 0 && readTextIfPresent(pathsOf(directory).server);

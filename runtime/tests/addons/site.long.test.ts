@@ -31,7 +31,9 @@ await t.test('a site with three nodes', withNodes, async (t) => {
     rmSync(home, { recursive: true });
   });
   const program = await debianPrograms('curl', 'avahi-daemon');
-  const { network } = JSON.parse(await trivet(`up ${busyboxRecipe} --nodes 3 --offline --json`)) as UpReport;
+  const { network, nodes, keys } = JSON.parse(
+    await trivet(`up ${busyboxRecipe} --nodes 3 --offline --json`),
+  ) as UpReport;
   const inside = ['nsenter', `--net=${network}`] as const;
   const kubectl = kubectlWith(env.KUBECONFIG);
   const curl = (host: string, ...words: readonly string[]) =>
@@ -99,6 +101,8 @@ await t.test('a site with three nodes', withNodes, async (t) => {
       });
     await kubectl(['create', 'ingress', 'till', '--rule=till.local/*=web:80,tls']);
     t.equal(await resolve('till.local'), floating);
+    await trivet(`config set cluster.address 192.168.77.100 --server ${nodes[0]?.server} --keys ${keys}`);
+    t.equal(await resolve('local.local'), '192.168.77.100');
     t.equal(await until('the page answers', () => curl('till.local', '--cacert', authority)), 'hello\n');
   });
 
