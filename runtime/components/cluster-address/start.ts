@@ -3,17 +3,31 @@ import { isInRange } from '../../config/addons/address-pool.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import { cloudWarnings, runFloating } from '../load-balancer/floating/run-floating.ts';
 
+/** The command that changes the address may have come through it, and must still get its answer. */
+const answerMilliseconds = 2_000;
+
 export function start(context: ComponentContext): RunningComponent {
+  const { config, clock } = context;
+  let { address } = config().cluster;
   const cloud = cloudWarnings();
   const { keeper, stop } = runFloating(context, 'api', () => {
-    const { address } = context.config().cluster;
     const canServe = obstacles(context).length === 0 && context.members.ownRole() !== 'refused';
     return new Map(address === undefined ? [] : [[address, canServe]]);
   });
   return {
     warnings: () =>
       [...obstacles(context), ...keeper.warnings(), ...cloud].map((text) => `cluster.address: ${text}`),
-    stop: () => stop('release'),
+    onConfig: () => {
+      const next = config().cluster.address;
+      clock.after(answerMilliseconds, () => {
+        address = next;
+      });
+    },
+    stop: async (reason) => {
+      if (reason === 'disabled')
+        await new Promise<void>((resolve) => clock.after(answerMilliseconds, resolve));
+      await stop('release');
+    },
   };
 }
 

@@ -129,4 +129,9 @@ t.test('floating addresses', withNodes, async (t) => {
   await until('its addresses are gone', () => [web, ingress, local].flatMap(holders).length === 0);
   t.equal(await addressesOf('web'), '');
   t.match(await until('cluster.address stays', () => floating(['get', 'nodes'])), first.name);
+
+  await trivet(`config set cluster.address ${web}`, api);
+  await holderOf(web);
+  await trivet('config unset cluster.address', web);
+  await t.resolves(until('both are gone', () => [api, web].flatMap(holders).length === 0));
 });
