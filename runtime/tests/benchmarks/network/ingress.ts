@@ -12,9 +12,16 @@ import { referenceProgram } from '../../../datastore/testing/reference-program.t
 import { until } from '../../../testing/until.ts';
 import { type Bench, nginxConfiguration, type Row } from './bench.ts';
 
-const ports = { ingress: 8001, minimal: 8002, nginx: 8003 };
+const ports = { ingress: 8001, minimal: 8002, nginx: 8003, comparable: 8004 };
 const hosts = 100;
 const minShare = 0.9;
+/** Shows how much of the difference is caused by these duties, and how much by routing. */
+const sameDuties = `retry-on conn-failure empty-response
+  http-request set-header x-real-ip %[src]
+  http-request set-header x-forwarded-for %[src]
+  http-request set-header x-forwarded-host %[req.fhdr(host)]
+  http-request set-header x-forwarded-proto http
+  http-request set-header x-forwarded-port 80\n`;
 
 export async function measureIngress({
   node,
@@ -32,7 +39,8 @@ export async function measureIngress({
   const haproxy = [referenceProgram('haproxy'), '-db', '-f'];
   for (const [command = '', ...words] of [
     [...haproxy, await writeIngress(directory, backend)],
-    [...haproxy, write('minimal.cfg', minimalConfiguration(backend))],
+    [...haproxy, write('minimal.cfg', minimalConfiguration(backend, ports.minimal))],
+    [...haproxy, write('comparable.cfg', minimalConfiguration(backend, ports.comparable) + sameDuties)],
     [
       ...program('nginx'),
       '-e',
@@ -47,15 +55,16 @@ export async function measureIngress({
   const addresses = Object.values(ports).map((port) => `127.0.0.1:${port}`);
   for (const address of addresses)
     await until(`${address} answers`, async () => (await node.get(address)) === '80');
-  const [ingress = 0, minimal = 0, nginx = 0] = await compare(
+  const [ingress = 0, minimal = 0, nginx = 0, comparable = 0] = await compare(
     addresses.map((address) => ({ url: `http://${address}/`, host: 'shop-50.test' })),
   );
   return [
     { name: 'HAProxy with a minimal configuration, requests/s', value: minimal.toFixed(0) },
+    { name: 'the same with forwarding headers and retries, requests/s', value: comparable.toFixed(0) },
     { name: 'nginx with a minimal configuration, requests/s', value: nginx.toFixed(0) },
     {
       name: `the ingress with ${hosts} hosts, requests/s`,
-      value: `${ingress.toFixed(0)} (${(ingress / minimal).toFixed(2)} of HAProxy)`,
+      value: `${ingress.toFixed(0)} (${(ingress / minimal).toFixed(2)} of minimal HAProxy)`,
       goal: `at least ${minShare}`,
       isMet: ingress >= minShare * minimal,
     },
@@ -86,7 +95,7 @@ async function writeIngress(directory: string, backend: string): Promise<string>
   );
 }
 
-function minimalConfiguration(backend: string): string {
+function minimalConfiguration(backend: string, port: number): string {
   return `global
     nbthread 1
     maxconn 1000
@@ -95,7 +104,7 @@ function minimalConfiguration(backend: string): string {
     timeout connect 2s
     timeout client 60s
     timeout server 60s
-    bind 127.0.0.1:${ports.minimal}
+    bind 127.0.0.1:${port}
     server pod ${backend}\n`;
 }
 
