@@ -1,4 +1,4 @@
-/** Gives real Traefik the objects of the request table through a real API, and compares its answers with ours. */
+/** Gives real Traefik the objects of the request table through a real API, and compares the answers. */
 import { spawn, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import t, { type Test } from 'tap';
@@ -11,7 +11,7 @@ import { openApi } from './testing/open-api.ts';
 import { openProxy } from './testing/open-proxy.ts';
 import { requestTable, tableObjects } from './testing/request-table.ts';
 
-/** Endpoints may not be on loopback, and Traefik needs the Gateway's ports. So the test has its own network. */
+/** Endpoints may not be on loopback, and Traefik needs port 80. So the test has its own network. */
 const podAddress = '192.0.2.1';
 const unshare = ['--net', ...(process.getuid?.() === 0 ? [] : ['--map-current-user', '--keep-caps'])];
 

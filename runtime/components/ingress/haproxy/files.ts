@@ -46,7 +46,7 @@ export class ProxyFiles {
     rmSync(this.#at('haproxy.cfg'), { force: true });
   }
 
-  /** The directory itself stays, because it is mounted in the sandbox of a unit that may still be stopping. */
+  /** The directory stays, because it is mounted in the sandbox of a unit that may still be stopping. */
   erase(): void {
     for (const name of ['data', 'candidate.cfg', 'fallback.pem'])
       rmSync(this.#at(name), { recursive: true, force: true });

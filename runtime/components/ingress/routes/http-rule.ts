@@ -1,4 +1,4 @@
-/** Reads the matches, filters and timeouts of an HTTPRoute's rule. Each function throws `RouteError`. Pure. */
+/** Reads the matches, filters and timeouts of an HTTPRoute's rule. Throws `RouteError`. Pure. */
 import type {
   HeaderModifier,
   NamedValue,

@@ -1,4 +1,4 @@
-/** The objects from which routes are planned, and the references from routes to Services and Secrets. Pure. */
+/** The objects from which routes are planned, and their references to Services and Secrets. Pure. */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import type { ApiObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -88,7 +88,7 @@ export function findKeyPair(objects: Objects, key: string): KeyPair {
   return pair;
 }
 
-/** Encodes both parts anew, so that no other text of the Secret reaches HAProxy. A text says what is wrong. */
+/** Encodes both parts anew, so that nothing else reaches HAProxy. A text says what is wrong. */
 function parseKeyPair(secret: ApiObject): KeyPair | string {
   const read = (name: string) => Buffer.from(stringAt(secret, 'data', name), 'base64').toString();
   const blocks = read('tls.crt').match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];

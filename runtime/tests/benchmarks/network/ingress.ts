@@ -1,4 +1,4 @@
-/** Compares the ingress with the same HAProxy in a minimal configuration, and with nginx. Each has one thread. */
+/** Compares the ingress with HAProxy and nginx in minimal configurations. Each has one thread. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
