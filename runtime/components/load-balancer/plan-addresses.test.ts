@@ -11,6 +11,8 @@ type Own = Typed<Service>;
 const [low, high, node] = ['192.0.2.9', '192.0.2.10', '192.0.2.1'];
 const service = (name: string, spec = {}, annotations = {}, namespace = 'shop') =>
   ({
+    apiVersion: 'v1',
+    kind: 'Service',
     metadata: { namespace, name, annotations },
     spec: { type: 'LoadBalancer', ports: [{ port: 80 }], ...spec },
   }) as Own;
