@@ -21,7 +21,7 @@ interface Node {
 }
 
 /** A node that takes longer to answer is reported as silent. */
-const limitMilliseconds = 3_000;
+const limitMilliseconds = 10_000;
 const cleanUpParams = z.object({ name: z.enum(addonNames), deleteData: z.boolean() });
 
 /** The addons on this node. Other nodes read them at `nodes/NAME/proxy/addons/status`. */
@@ -50,8 +50,10 @@ export async function listAddons(node: Node): Promise<AddonsAnswer> {
   reports.push(...answers.filter((answer) => answer !== null));
   return {
     addons: own.map((status, index) => withProblems(combineReports(status, reports), ofCluster[index] ?? [])),
-    warnings: others.flatMap(({ name }, index) =>
-      answers[index] ? [] : `${name} does not answer. It gets the addons when it returns.`,
+    warnings: others.flatMap(({ name, isOnline }, index) =>
+      answers[index]
+        ? []
+        : `${name} ${isOnline ? 'has not answered in time: ask again.' : 'is offline. It gets the addons when it returns.'}`,
     ),
   };
 }

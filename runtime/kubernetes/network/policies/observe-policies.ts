@@ -58,7 +58,9 @@ export class PolicyObserver {
     this.#areSandboxesDue = true;
   }
 
-  /** Returns null if no policy exists. Waits for complete lists, so that the kernel's rules stay till then. */
+  /**
+   * Returns null if no policy exists. Waits for complete lists, so that the kernel's rules stay till then.
+   */
   async observe(): Promise<ObservedPolicies | null> {
     const { nodeName, pods, informers, serviceRanges, ingressSources } = this.#options;
     await this.policies.synced;

@@ -86,7 +86,9 @@ export class Policies {
     return this.#observer.policies.lister.all().length > 0;
   }
 
-  /** Pods and policies arrive by separate watches. So a policy that is older than the pod may still be due. */
+  /**
+   * Pods and policies arrive by separate watches. So a policy that is older than the pod may still be due.
+   */
   async #catchUp(namespace: string): Promise<void> {
     const { api, quorum, clock, signal } = this.#options;
     const { hasSynced, hasReached } = this.#observer.policies;
