@@ -1,5 +1,7 @@
 /** The report of a build: `build.json` beside the image for programs, and a table for people. */
+
 import type { ExtraFormat } from '../runtime/base/formats/names.ts';
+import { advisedFreeShare } from './disk/partitions.ts';
 import type { StageTime } from './progress.ts';
 
 export interface BuildReport {
@@ -91,13 +93,15 @@ export function formatReport(report: BuildReport, directory: string): string {
     return `  ${label.padEnd(34)} ${megabytes.padStart(8)} MB`;
   });
   const { slot } = report;
+  const isTight = slot.freeBytes < slot.sizeBytes * advisedFreeShare;
+  const advice = isTight ? '; later versions may not fit, so raise sizes.slot for new devices' : '';
   const freeShare = Math.floor((slot.freeBytes / slot.sizeBytes) * 100);
   const mebibytes = (bytes: number): number => Math.floor(bytes / 2 ** 20);
   return [
     '',
     ...sizes,
     '',
-    `  slot       ${freeShare} % free: ${mebibytes(slot.freeBytes)} of ${mebibytes(slot.sizeBytes)} MiB`,
+    `  slot       ${freeShare} % free: ${mebibytes(slot.freeBytes)} of ${mebibytes(slot.sizeBytes)} MiB${advice}`,
     `  keys       ${report.keys === 'development' ? 'development keys, which everybody has' : "the operator's"}`,
     ...report.operators.map(({ name, fingerprint }) => `  operator   ${name}, ${fingerprint}`),
     `  root hash  ${report.rootHash}`,

@@ -58,13 +58,13 @@ t.test(
   },
 );
 
-t.test('layOutDisk refuses a root file system that leaves less than 15 % of its slot free', async (t) => {
+t.test('layOutDisk refuses a root file system that leaves less than 10 % of its slot free', async (t) => {
   const withRoot = (mebibytes: number): unknown =>
     layOutDisk({ ...options, root: { ...options.root, dataBytes: mebibytes * mebibyte } });
-  t.doesNotThrow(() => withRoot(13));
-  t.throws(() => withRoot(14), {
+  t.doesNotThrow(() => withRoot(14));
+  t.throws(() => withRoot(15), {
     code: 'does-not-fit',
-    message: /has 14 MiB and leaves only 12 % free of a slot of 16 MiB.* sizes\.slot .* at least 17M/,
+    message: /has 15 MiB and leaves only 6 % free of a slot of 16 MiB.* sizes\.slot .* at least 18M/,
   });
   t.throws(() => withRoot(17), { message: /has 17 MiB and does not fit in a slot of 16 MiB/ });
 });

@@ -26,10 +26,12 @@ export interface DiskOptions {
 const alignmentSectors = 2048;
 
 /**
- * The fraction of a slot that the first version of an image must leave free. The slots of a device keep their
- * size, and later versions of the same packages usually grow.
+ * The fraction of a slot that the first version of an image should leave free. The slots of a device keep
+ * their size, and later versions of the same packages usually grow.
  */
-const minFreeShare = 0.15;
+export const advisedFreeShare = 0.15;
+/** A build fails below this fraction. It is lower, so that a recipe of 0.2.0 still builds with the addons. */
+const minFreeShare = 0.1;
 const mebibyte = 1024 * 1024;
 
 /**
@@ -92,7 +94,7 @@ function checkSlot(slotBytes: number, rootBytes: number): void {
   if (free >= slotBytes * minFreeShare) return;
   const [root, slot] = [Math.ceil(rootBytes / mebibyte), slotBytes / mebibyte];
   const left = free < 0 ? 'does not fit in' : `leaves only ${Math.floor((free / slotBytes) * 100)} % free of`;
-  const wanted = Math.ceil(rootBytes / (1 - minFreeShare) / mebibyte);
+  const wanted = Math.ceil(rootBytes / (1 - advisedFreeShare) / mebibyte);
   throw new BuildError(
     'does-not-fit',
     `The root file system has ${root} MiB and ${left} a slot of ${slot} MiB. ${minFreeShare * 100} % must stay free for later versions: leave out packages or images, or set sizes.slot in the recipe to at least ${wanted}M. Existing devices keep the slot size of their first image.`,

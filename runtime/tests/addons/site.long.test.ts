@@ -1,4 +1,5 @@
 /** Uses the addons of `trivet up --nodes 3` as a user would: with kubectl, curl, Avahi and Pebble. */
+
 import { execFile, spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -10,13 +11,12 @@ import { addresses } from '../../../image/up/cluster-plan.ts';
 import { debianPrograms } from '../../../image/up/testing/debian-programs.ts';
 import { busyboxImage, busyboxRecipe, kubectlWith, withNodes } from '../../../image/up/testing/up-cluster.ts';
 import { until } from '../../testing/until.ts';
+import { startAvahi } from './testing/avahi.ts';
 import { startPebble } from './testing/pebble.ts';
 
 t.setTimeout(1_200_000);
 
 const floating = '192.168.77.200';
-/** Asks Avahi's daemon as libnss-mdns does. */
-const askAvahi = `const socket = net.connect(process.argv[1]); socket.write('RESOLVE-HOSTNAME-IPV4 ' + process.argv[2] + '\\n'); socket.pipe(process.stdout);`;
 
 await t.test('a site with three nodes', withNodes, async (t) => {
   const home = mkdtempSync(path.join(tmpdir(), 'trivet-site-'));
@@ -30,7 +30,7 @@ await t.test('a site with three nodes', withNodes, async (t) => {
     await trivet('down');
     rmSync(home, { recursive: true });
   });
-  const program = await debianPrograms('curl', 'avahi-daemon');
+  const program = await debianPrograms('curl');
   const { network, nodes, keys } = JSON.parse(
     await trivet(`up ${busyboxRecipe} --nodes 3 --offline --json`),
   ) as UpReport;
@@ -78,27 +78,10 @@ await t.test('a site with three nodes', withNodes, async (t) => {
   });
 
   await t.test('Avahi resolves the names in .local', async (t) => {
-    const config = path.join(home, 'avahi.conf');
-    writeFileSync(config, '[server]\nenable-dbus=no\nuse-ipv6=no\n[publish]\ndisable-publishing=yes\n');
-    // The daemon needs a user and a directory, which it gets in a mount namespace of its own.
-    const script = `mount -t tmpfs none /run && mount -t tmpfs none /etc && echo avahi:x:0:0::/:/ >/etc/passwd && echo avahi:x:0: >/etc/group && exec "$@" --no-drop-root --no-chroot --no-rlimits -f ${config}`;
-    const avahi = spawn(
-      inside[0],
-      [inside[1], 'unshare', '--mount', 'sh', '-c', script, 'sh', ...program('usr/sbin/avahi-daemon')],
-      { stdio: 'ignore' },
-    );
-    t.teardown(() => void avahi.kill());
-    const resolve = (name: string) =>
-      until(`Avahi resolves ${name}`, async () => {
-        const answer = await run(
-          process.execPath,
-          '-e',
-          askAvahi,
-          `/proc/${avahi.pid}/root/run/avahi-daemon/socket`,
-          name,
-        );
-        return /^\+ .* (\S+)\n/.exec(answer)?.[1] ?? Promise.reject(answer);
-      });
+    const ask = await startAvahi(t, {
+      spawnInNetwork: (name, words, stdio) => spawn(inside[0], [inside[1], name, ...words], { stdio }),
+    });
+    const resolve = (name: string) => until(`Avahi resolves ${name}`, () => ask(name));
     await kubectl(['create', 'ingress', 'till', '--rule=till.local/*=web:80,tls']);
     t.equal(await resolve('till.local'), floating);
     await trivet(`config set cluster.address 192.168.77.100 --server ${nodes[0]?.server} --keys ${keys}`);

@@ -1,8 +1,10 @@
 /** Runs agents as processes, and tests `trivet enable`, `disable` and `addons`. */
+
 import { spawnSync } from 'node:child_process';
 import t from 'tap';
 import { mainFile } from '../../testing/program.ts';
 import { until } from '../../testing/until.ts';
+import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
 import { makeNodes, type TestNode, untilHighlyAvailable } from './testing/test-cluster.ts';
 
 t.setTimeout(600_000);
@@ -45,4 +47,29 @@ t.test('an addon reaches every node, also a later one, and keeps its data until 
   await Promise.all([first, second, late].map((node) => node.stop('SIGKILL')));
   late.start();
   await untilPrints(late, 'addons', /certificates +running.*days=5.*warning: This node reaches no quorum/s);
+});
+
+t.test('a member of 0.2.0 is named, and does not hold up the addon', async (t) => {
+  const program = unpackReleasedProgram(t, secondRelease, t.testdir());
+  if (program === null) return;
+  const programOf = (index: number) => (index === 0 ? undefined : program);
+  const nodes = await makeNodes(t, { size: 3, api: true, programOf });
+  const [updated, ...released] = nodes as [TestNode, TestNode, TestNode];
+  for (const node of nodes) node.start();
+  await untilHighlyAvailable(nodes);
+  const restart = async (node: TestNode): Promise<void> => {
+    await node.stop('SIGTERM');
+    node.start();
+    await untilHighlyAvailable(nodes);
+  };
+  const { self, leader } = await updated.status();
+  if (leader === self.id) await restart(updated);
+  for (const node of [updated, released[0]])
+    await untilPrints(node, 'enable certificates', /^1 .*without addons\. Nothing was changed/);
+
+  released[0].runBy(undefined);
+  for (const node of released) await restart(node);
+  await untilPrints(updated, 'enable certificates', /^0 certificates +degraded.*does not have this addon/s);
+  t.ok(await untilPrints(updated, 'site-ca', /^0 -----BEGIN/));
+  t.notMatch(released[1].output, /a setting of the cluster/);
 });

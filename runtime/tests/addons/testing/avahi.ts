@@ -1,4 +1,4 @@
-/** Runs Debian's Avahi in the network of a private host, without D-Bus. */
+/** Runs Debian's Avahi in another network namespace, without D-Bus. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -11,7 +11,7 @@ import type { PrivateHost } from '../../../base/private-host/private-host.ts';
 /** Returns a function that resolves a name as `libnss-mdns` does. */
 export async function startAvahi(
   t: Test,
-  host: PrivateHost,
+  host: Pick<PrivateHost, 'spawnInNetwork'>,
 ): Promise<(name: string) => Promise<string | undefined>> {
   const program = (await debianPrograms('avahi-daemon'))('usr/sbin/avahi-daemon');
   const directory = mkdtempSync(path.join(tmpdir(), 'avahi-'));
