@@ -4,6 +4,8 @@ extends: ../../../recipes/cloud-x86_64.yaml
 name: small
 version: "1"
 node: { containers: off }
+# Three emulated machines start at once.
+update: { healthSeconds: 1200 }
 agent:
   datastore: { heartbeatMilliseconds: 1000, electionMilliseconds: 5000 }
 # The emulator computes SHA-256 twice as fast if OpenSSL does not use SSSE3.
