@@ -1,0 +1,32 @@
+/** Reads `trivet status` of every node, because each node shows only its own warnings and the cluster's. */
+import type { ClusterStatus } from '../../admin/protocol.ts';
+import { within } from '../../base/within.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { NodeServices } from '../component.ts';
+
+export interface Statuses {
+  readonly own: ClusterStatus;
+  /** Those of the other nodes that have answered. Empty without a quorum. */
+  readonly others: readonly ClusterStatus[];
+}
+
+const limitMilliseconds = 5_000;
+
+/** @param page the path below `nodes/NAME/proxy/` at which the calling component serves `status()` as JSON */
+export async function readStatuses(
+  { server, serving, status }: Pick<NodeServices, 'server' | 'serving' | 'status'>,
+  page: string,
+): Promise<Statuses> {
+  const own = await status();
+  if (own.leader === null || serving.obstacle !== null) return { own, others: [] };
+  const client = clientAs({ server }, masterUser);
+  const asked = own.nodes
+    .filter(({ id, online }) => online && id !== own.self.id)
+    .map(async ({ id, name }) => {
+      const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`;
+      const answer = await within(limitMilliseconds, client.document(path, 'application/json')).catch(() => null);
+      return stringAt(answer, 'self', 'id') === id ? [answer as ClusterStatus] : [];
+    });
+  return { own, others: (await Promise.all(asked)).flat() };
+}
