@@ -65,6 +65,7 @@ export async function startNode(
   const serving = new ServingCondition({ clock: realClock, probe: () => askStore(core.store) });
   const api = new ApiPort(config, core.store, log, {
     view: async () => (await core.request('status', {})) as ClusterStatus,
+    status: async () => (await askStatus()) as ClusterStatus,
     signCertificate: (order) => signCertificate(core, order),
     serving,
   });

@@ -1,6 +1,8 @@
 /** A component is a part of the agent that starts, stops and fails by itself. `list.ts` names all of them. */
+
 import type { Worker } from 'node:worker_threads';
 import type { AdminMethod } from '../admin/methods.ts';
+import type { ClusterStatus } from '../admin/protocol.ts';
 import type { AdminHandlers } from '../admin/server.ts';
 import type { Clock } from '../base/clock.ts';
 import type { Log } from '../base/logging/log.ts';
@@ -89,6 +91,8 @@ export interface NodeServices {
   readonly store: Store;
   readonly serving: QuorumSource;
   readonly members: FollowedMembers;
+  /** Returns what `trivet status` shows on this node. It works without a quorum. */
+  readonly status: () => Promise<ClusterStatus>;
   readonly credentials: () => Credentials;
   readonly ranges: () => ClusterRanges;
   /** Null until the list of members has this machine. */

@@ -18,7 +18,7 @@ import { observeMachine } from './node-observation.ts';
 
 type Options = Pick<
   NodeServices,
-  'config' | 'store' | 'serving' | 'members' | 'credentials' | 'ranges' | 'log'
+  'config' | 'store' | 'serving' | 'members' | 'status' | 'credentials' | 'ranges' | 'log'
 >;
 type ConnectedApi = Pick<NodeServices, 'server' | 'reportNode' | 'tokenKeyIds'>;
 

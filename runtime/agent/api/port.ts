@@ -297,6 +297,7 @@ export class ApiPort {
       store: this.#store,
       serving: this.#cluster.serving,
       members: this.#members,
+      status: this.#cluster.status,
       credentials: () => this.#credentials as Credentials,
       ranges,
       log: this.#log,

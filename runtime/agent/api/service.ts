@@ -1,5 +1,6 @@
 /** Starts the Kubernetes API of this node with its controllers, and gives it to the components. */
 
+import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterView } from '../../components/runner/members.ts';
 import { realClock as storeClock } from '../../datastore/clock.ts';
@@ -40,6 +41,8 @@ export interface ApiServiceOptions {
 /** The functions of the node's core that the API needs. */
 export interface ApiCluster {
   readonly view: () => Promise<ClusterView>;
+  /** Like `view`, but with all warnings, which take longer to read. */
+  readonly status: () => Promise<ClusterStatus>;
   readonly signCertificate: CertificateSigner;
   readonly serving: Serving;
 }

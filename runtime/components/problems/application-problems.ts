@@ -1,5 +1,9 @@
 /** Finds the applications that do not run, and says why. Pure. */
-import type { DaemonSet, Deployment, StatefulSet } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
+import type {
+  DaemonSet,
+  Deployment,
+  StatefulSet,
+} from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
 import type { CronJob } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { bySeverity, type Problem, problemOf } from './problem.ts';
@@ -47,7 +51,12 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
   return [
     ...applications
       .filter(({ ready, wanted }) => ready < wanted)
-      .map((one) => shortage(one, podsOf.get(idOf(one))?.find((pod) => !isReady(pod)))),
+      .map((one) =>
+        shortage(
+          one,
+          podsOf.get(idOf(one))?.find((pod) => !isReady(pod)),
+        ),
+      ),
     ...all.cronJobs.filter(isWatched).flatMap(failedRun),
   ].sort(bySeverity);
 }
@@ -72,7 +81,8 @@ function counted(kind: string, { metadata }: Described, wanted = 0, ready = 0): 
 
 function ownerOf({ metadata = {} }: Pod): Application {
   const { namespace = '', labels, ownerReferences } = metadata;
-  const { kind = 'Pod', name = metadata.name ?? '' } = ownerReferences?.find(({ controller }) => controller) ?? {};
+  const { kind = 'Pod', name = metadata.name ?? '' } =
+    ownerReferences?.find(({ controller }) => controller) ?? {};
   const suffix = `-${labels?.['pod-template-hash']}`;
   return kind === 'ReplicaSet' && name.endsWith(suffix)
     ? { kind: 'Deployment', namespace, name: name.slice(0, -suffix.length) }
@@ -86,11 +96,16 @@ function idOf({ kind, namespace, name }: Application): string {
 function shortage(application: Counted, pod: Pod | undefined): Problem {
   const { kind, namespace, name, ready, wanted } = application;
   const id = idOf(application);
-  const [advice, words] = pod ? explainPod(pod) : ['Its pods are missing.', `describe ${kind.toLowerCase()} ${name}`];
+  const [advice, words] = pod
+    ? explainPod(pod)
+    : ['Its pods are missing.', `describe ${kind.toLowerCase()} ${name}`];
   const fields = { namespace, advice, command: `kubectl -n ${namespace} ${words}` };
   return ready === 0
     ? problemOf('ApplicationDown', id, { ...fields, severity: 'critical', title: `${id} is down.` })
-    : problemOf('ApplicationDegraded', id, { ...fields, title: `${id} has only ${ready} of ${wanted} pods ready.` });
+    : problemOf('ApplicationDegraded', id, {
+        ...fields,
+        title: `${id} has only ${ready} of ${wanted} pods ready.`,
+      });
 }
 
 function explainPod({ metadata, status = {} }: Pod): readonly [advice: string, words: string] {
@@ -104,10 +119,14 @@ function explainPod({ metadata, status = {} }: Pod): readonly [advice: string, w
   const { name, state = {}, lastState } = container;
   const logs = `logs ${metadata?.name} -c ${name}`;
   const ended = state.waiting?.reason === 'CrashLoopBackOff' ? lastState?.terminated : state.terminated;
-  if (ended?.reason === 'OOMKilled') return [`The container ${name} runs out of memory: raise its limit.`, describe];
+  if (ended?.reason === 'OOMKilled')
+    return [`The container ${name} runs out of memory: raise its limit.`, describe];
   if (ended) return [`The container ${name} keeps ending with exit code ${ended.exitCode ?? 0}.`, logs];
   if (!state.waiting) return [`The container ${name} runs, but does not pass its probes.`, logs];
-  return [`The container ${name} has not started: ${quote(state.waiting.message || state.waiting.reason)}.`, describe];
+  return [
+    `The container ${name} has not started: ${quote(state.waiting.message || state.waiting.reason)}.`,
+    describe,
+  ];
 }
 
 function failedRun({ metadata = {}, spec, status = {} }: CronJob): readonly Problem[] {
@@ -118,7 +137,9 @@ function failedRun({ metadata = {}, spec, status = {} }: CronJob): readonly Prob
     problemOf('CronJobFailed', `${namespace}/${name}`, {
       namespace,
       title: `The last run of CronJob ${namespace}/${name} has failed.`,
-      advice: status.lastSuccessfulTime ? `It last succeeded at ${status.lastSuccessfulTime}.` : 'It has never succeeded.',
+      advice: status.lastSuccessfulTime
+        ? `It last succeeded at ${status.lastSuccessfulTime}.`
+        : 'It has never succeeded.',
       command: `kubectl -n ${namespace} describe cronjob ${name}`,
     }),
   ];

@@ -25,7 +25,9 @@ export async function readStatuses(
     .filter(({ id, online }) => online && id !== own.self.id)
     .map(async ({ id, name }) => {
       const path = `/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`;
-      const answer = await within(limitMilliseconds, client.document(path, 'application/json')).catch(() => null);
+      const answer = await within(limitMilliseconds, client.document(path, 'application/json')).catch(
+        () => null,
+      );
       return stringAt(answer, 'self', 'id') === id ? [answer as ClusterStatus] : [];
     });
   return { own, others: (await Promise.all(asked)).flat() };

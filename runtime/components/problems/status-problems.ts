@@ -41,14 +41,21 @@ function offlineProblem(name: string, survivesAnother: boolean): Problem {
 }
 
 export function warningsOf({ warnings, system }: ClusterStatus): readonly string[] {
-  const failures = [system?.lastUpdate, system?.bootLoader].flatMap((one) => (one?.ok === false ? one.message : []));
+  const failures = [system?.lastUpdate, system?.bootLoader].flatMap((one) =>
+    one?.ok === false ? one.message : [],
+  );
   return [...warnings, ...failures, ...(system?.problem ? [system.problem] : [])];
 }
 
 /** Warnings are plain sentences, because that is what members of all versions send. */
 function warningProblem(text: string, node: string): Problem {
   const end = /\. (?=[A-Z])/.exec(text)?.index ?? text.length;
-  const fields = { title: text.slice(0, end + 1), advice: text.slice(end + 2), command: commandIn(text), nodes: [node] };
+  const fields = {
+    title: text.slice(0, end + 1),
+    advice: text.slice(end + 2),
+    command: commandIn(text),
+    nodes: [node],
+  };
   // The text is from `agent/unplanned-restart.ts`. Its advice has the time of the crash.
   return /^This machine started at .* without a shutdown/.test(text)
     ? problemOf('UnplannedRestart', `${node}/${fields.advice}`, {
@@ -68,5 +75,8 @@ function withoutDetails(sentence: string): string {
 }
 
 function commandIn(text: string): string {
-  return /(?:[:,] |\(|\b(?:with|see|run|use) )((?:trivet|kubectl) [a-z].*?)(?:[.,;] |\)|\.?$)/.exec(text)?.[1] ?? '';
+  return (
+    /(?:[:,] |\(|\b(?:with|see|run|use) )((?:trivet|kubectl) [a-z].*?)(?:[.,;] |\)|\.?$)/.exec(text)?.[1] ??
+    ''
+  );
 }
