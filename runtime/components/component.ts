@@ -10,6 +10,7 @@ import type { ClusterRanges } from '../cluster/network/ranges-record.ts';
 import type { LiveConfig } from '../config/live-config.ts';
 import type { Store } from '../datastore/store.ts';
 import type { ApiServer } from '../kubernetes/apiserver/http/api-server.ts';
+import type { MetricPage } from '../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../kubernetes/client/controller-context.ts';
 import type { NodeObservation } from '../kubernetes/controllers/nodes/node-object.ts';
 import type { PageFolder } from '../kubernetes/node/connections/agent-pages.ts';
@@ -61,6 +62,11 @@ export interface RunningComponent {
   readonly methods?: AdminHandlers;
   /** Pages below `nodes/NAME/proxy`, by the first part of their path. */
   readonly pages?: Readonly<Record<string, PageFolder>>;
+  /**
+   * Metrics for the page `/metrics/NAME` of this node, by NAME. The name `kubelet` stands for `/metrics`.
+   * Several components may add to one page.
+   */
+  readonly metrics?: Readonly<Record<string, MetricPage>>;
   /** Called after the signal has aborted. Only `disabled` may remove what applications depend on. */
   readonly stop?: (reason: StopReason) => void | Promise<void>;
 }

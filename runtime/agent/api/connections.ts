@@ -15,7 +15,11 @@ import type { NodeComponents } from './node-components.ts';
 import { identityHeadersOf } from './providers.ts';
 import type { ApiStorage } from './storage.ts';
 
-export function openConnections(components: NodeComponents, kinds: ApiStorage['kinds']) {
+export function openConnections(
+  components: NodeComponents,
+  kinds: ApiStorage['kinds'],
+  metrics: AgentPagesOptions['metrics'],
+) {
   const { server, config, members, credentials, nodeName } = components.services;
   const forwarding = openForwarding({ credentials, hostOf: members.hostOf, portOf: portOfNode(kinds) });
   const ofPods: PodConnectionsOptions = {
@@ -27,6 +31,7 @@ export function openConnections(components: NodeComponents, kinds: ApiStorage['k
     server,
     nodeName,
     problem: components.problem,
+    metrics,
     logs: Object.keys(logUnits),
     folder: (name) =>
       name === 'addons'

@@ -16,6 +16,7 @@ import { componentStatuses } from './component-statuses.ts';
 import { openConnections } from './connections.ts';
 import { healthChecks } from './health-checks.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
+import { openMetricPages } from './metric-pages.ts';
 import { openApiMetrics } from './metrics.ts';
 import type { NodeComponents } from './node-components.ts';
 import { openApiStorage } from './storage.ts';
@@ -55,7 +56,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     credentials,
     onUnreachable: (name) => void reportFailure(name),
   });
-  const connections = openConnections(components, kinds);
+  const connections = openConnections(components, kinds, openMetricPages(components));
   const { claimOf, usesClaims } = candidate;
   const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
   const server = apiServer({

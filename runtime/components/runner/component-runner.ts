@@ -3,6 +3,7 @@
 import { setMaxListeners } from 'node:events';
 import type { AddonStatus } from '../../admin/addons.ts';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import type { MetricPage } from '../../kubernetes/apiserver/metrics/metric-page.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.ts';
 import type {
@@ -114,6 +115,11 @@ export class ComponentRunner {
   pageFolder(name: string): PageFolder | null {
     const all = this.#runs().map(({ running }) => running.pages ?? {});
     return all.find((pages) => Object.hasOwn(pages, name))?.[name] ?? null;
+  }
+
+  metricPages(name: string): readonly MetricPage[] {
+    const all = this.#runs().map(({ running }) => running.metrics ?? {});
+    return all.flatMap((pages) => (Object.hasOwn(pages, name) && pages[name]) || []);
   }
 
   async close(): Promise<void> {

@@ -12,6 +12,8 @@ export interface Sample {
   readonly metricName?: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly value: number;
+  /** When the value was measured. Only `metric-page.ts` writes it. */
+  readonly timeMilliseconds?: number;
 }
 
 /** A metric as in Prometheus. Names and units are those of kube-apiserver if the meaning is the same. */

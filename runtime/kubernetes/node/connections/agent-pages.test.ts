@@ -17,6 +17,7 @@ t.test(
       },
       nodeName: () => 'n1',
       problem: () => problem,
+      metrics: () => [],
       logs: ['agent', 'system'],
       folder: (first: string) =>
         first !== 'updates' ? null : (name: string) => textAnswer(200, `update ${name}`),

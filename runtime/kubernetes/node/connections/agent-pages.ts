@@ -7,9 +7,10 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { textAnswer } from '../../apiserver/http/plain-answers.ts';
+import { type MetricPage, metricsAnswer } from '../../apiserver/metrics/metric-page.ts';
 import { masterUser } from '../../client/open-context.ts';
 
-export type PageFolder = (name: string, query: URLSearchParams) => HttpAnswer;
+export type PageFolder = (name: string, query: URLSearchParams) => HttpAnswer | Promise<HttpAnswer>;
 
 export interface AgentPagesOptions {
   readonly server: Pick<ApiServer, 'handleAs'>;
@@ -20,6 +21,8 @@ export interface AgentPagesOptions {
   readonly logs: readonly string[];
   /** Returns the pages that a component serves below this name; null if there are none. */
   readonly folder: (name: string) => PageFolder | null;
+  /** Returns the parts of the page `/metrics/NAME`. */
+  readonly metrics: (name: string) => readonly MetricPage[];
   /** Rejects with the reason if the log cannot be read, or if the number of lines is invalid. */
   readonly readLog: (name: string, lines: number | undefined) => Promise<string>;
 }
@@ -46,6 +49,8 @@ export async function answerAgentPage(
   const [, first = '', below] = /^\/([^/]+)\/(.+)$/s.exec(name) ?? [];
   const folder = request.method === 'GET' ? options.folder(first) : null;
   if (folder !== null && below !== undefined) return folder(below, request.query);
+  const parts = first === 'metrics' ? options.metrics(below ?? '') : [];
+  if (parts.length > 0) return await metricsAnswer((await Promise.all(parts.map((part) => part()))).flat());
   const log = options.logs.find((one) => name === `/logs/${one}`);
   const page = log === undefined ? pages[name] : () => answerLog(options, log, request);
   if (page === undefined) {

@@ -1,0 +1,47 @@
+/** Measures the load of this machine. It needs neither a quorum nor the container engine. */
+import { readDiskSpace } from '../../../base/files/disk-space.ts';
+import { fieldsOf, numberOf, rowsOf, type SystemFiles, systemFiles } from './system-files.ts';
+
+export interface MachineLoad {
+  readonly uptimeSeconds: number;
+  readonly cores: number;
+  /** The work of all cores since the boot. Its growth per second of uptime is the number of busy cores. */
+  readonly cpuSeconds: number;
+  readonly memoryBytes: number;
+  /** All memory that is not available to new programs. */
+  readonly usedMemoryBytes: number;
+  readonly diskBytes: number;
+  readonly usedDiskBytes: number;
+  /** The hottest thermal zone; null if the machine has no sensor. */
+  readonly celsius: number | null;
+}
+
+/** The unit of the times in /proc/stat, on all supported architectures. */
+export const ticksPerSecond = 100;
+
+export function readMachineLoad(dataDirectory: string, files = systemFiles): MachineLoad {
+  const stat = files.read('/proc/stat');
+  const { MemTotal = 0, MemAvailable = 0 } = fieldsOf(files.read('/proc/meminfo'));
+  const { sizeBytes, freeBytes } = readDiskSpace(dataDirectory);
+  const temperatures = readThermalZones(files).map(({ celsius }) => celsius);
+  const [, user = 0, nice = 0, system = 0, , , irq = 0, softIrq = 0] = rowsOf(stat)[0]?.map(Number) ?? [];
+  return {
+    uptimeSeconds: numberOf(files.read('/proc/uptime')) ?? 0,
+    cores: stat.match(/^cpu\d/gm)?.length ?? 1,
+    cpuSeconds: (user + nice + system + irq + softIrq) / ticksPerSecond,
+    memoryBytes: MemTotal,
+    usedMemoryBytes: MemTotal - MemAvailable,
+    diskBytes: sizeBytes,
+    usedDiskBytes: sizeBytes - freeBytes,
+    celsius: temperatures.length === 0 ? null : Math.max(...temperatures),
+  };
+}
+
+export function readThermalZones({ read, list }: SystemFiles) {
+  return list('/sys/class/thermal').flatMap((name) => {
+    const millidegrees = numberOf(read(`/sys/class/thermal/${name}/temp`));
+    if (millidegrees === undefined) return [];
+    const type = read(`/sys/class/thermal/${name}/type`).trim();
+    return { zone: name.replace('thermal_zone', ''), type, celsius: millidegrees / 1000 };
+  });
+}
