@@ -38,4 +38,10 @@ export const components: readonly Component[] = [
     isEnabled: ({ addons }) => addons.ingress?.enabled === true,
     load: () => import('./ingress/start.ts'),
   },
+  {
+    name: 'alerts',
+    isEnabled: ({ addons }) => addons.alerts?.enabled === true,
+    methods: ['alerts.list', 'alerts.test'],
+    load: () => import('./alerts/start.ts'),
+  },
 ];

@@ -57,4 +57,14 @@ export const addonCommands: readonly Command[] = [
     run: async (input) =>
       process.stdout.write((await askAgent(agentOf(input), 'certificates.ca')).certificate),
   },
+  {
+    name: 'alerts',
+    takes: '[operation]',
+    summary: 'Show the alerts that are firing, or send a test',
+    operations: { list: 'Show the alerts that are firing', test: 'Send a test to each receiver' },
+    options: [json, ...nodeOptions],
+    examples: ['trivet alerts test --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../alerts.ts')).alertsCommand(agentOf(input), input),
+  },
 ];

@@ -4,7 +4,7 @@ import type {
   Deployment,
   StatefulSet,
 } from '../../kubernetes/api/schemas/generated/types/api-apps-v1.ts';
-import type { CronJob } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
+import type { CronJob, Job } from '../../kubernetes/api/schemas/generated/types/api-batch-v1.ts';
 import type { Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { bySeverity, type Problem, problemOf } from './problem.ts';
 
@@ -13,6 +13,8 @@ export interface Workloads {
   readonly statefulSets: readonly StatefulSet[];
   readonly daemonSets: readonly DaemonSet[];
   readonly cronJobs: readonly CronJob[];
+  /** Without them, a CronJob has no problem while its next run is active. */
+  readonly jobs?: readonly Job[];
   readonly pods: readonly Pod[];
 }
 
@@ -36,6 +38,7 @@ const maxCauseCharacters = 300;
 export function applicationProblems(all: Workloads): readonly Problem[] {
   const active = all.pods.filter((pod) => isWatched(pod) && !hasEnded(pod));
   const podsOf = Map.groupBy(active, (pod) => idOf(ownerOf(pod)));
+  const jobsOf = Map.groupBy(all.jobs ?? [], (job) => idOf(ownerOf(job)));
   const scaled = (kind: string) => (set: Deployment | StatefulSet) =>
     counted(kind, set, set.spec?.replicas ?? 1, set.status?.readyReplicas);
   const applications = [
@@ -57,7 +60,9 @@ export function applicationProblems(all: Workloads): readonly Problem[] {
           podsOf.get(idOf(one))?.find((pod) => !isReady(pod)),
         ),
       ),
-    ...all.cronJobs.filter(isWatched).flatMap(failedRun),
+    ...all.cronJobs
+      .filter(isWatched)
+      .flatMap((one) => failedRun(one, jobsOf.get(idOf(counted('CronJob', one))) ?? [])),
   ].sort(bySeverity);
 }
 
@@ -79,7 +84,7 @@ function counted(kind: string, { metadata }: Described, wanted = 0, ready = 0): 
   return { kind, namespace: metadata?.namespace ?? '', name: metadata?.name ?? '', wanted, ready };
 }
 
-function ownerOf({ metadata = {} }: Pod): Application {
+function ownerOf({ metadata = {} }: Described): Application {
   const { namespace = '', labels, ownerReferences } = metadata;
   const { kind = 'Pod', name = metadata.name ?? '' } =
     ownerReferences?.find(({ controller }) => controller) ?? {};
@@ -129,10 +134,13 @@ function explainPod({ metadata, status = {} }: Pod): readonly [advice: string, w
   ];
 }
 
-function failedRun({ metadata = {}, spec, status = {} }: CronJob): readonly Problem[] {
+function failedRun({ metadata = {}, spec, status = {} }: CronJob, jobs: readonly Job[]): readonly Problem[] {
   const { namespace = '', name } = metadata;
   if (spec?.suspend || (status.lastScheduleTime ?? '') <= (status.lastSuccessfulTime ?? '')) return [];
-  if ((status.active?.length ?? 0) > 0) return [];
+  const hasFailed = ({ status: run }: Job): boolean =>
+    (run?.startTime ?? '') > (status.lastSuccessfulTime ?? '') &&
+    run?.conditions?.some((one) => one.type === 'Failed' && one.status === 'True') === true;
+  if (status.active?.length && !jobs.some(hasFailed)) return [];
   return [
     problemOf('CronJobFailed', `${namespace}/${name}`, {
       namespace,

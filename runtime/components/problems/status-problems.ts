@@ -35,7 +35,7 @@ function offlineProblem(name: string, survivesAnother: boolean): Problem {
     severity: survivesAnother ? 'warning' : 'critical',
     title: `${name} is offline.`,
     advice: `${risk}Check its power and its network cable. Only if it is broken, add another machine and remove this one.`,
-    command: `trivet remove ${name} --force`,
+    command: `trivet remove-node ${name} --force`,
     nodes: [name],
   });
 }

@@ -1,6 +1,7 @@
 /** The description of the addon `certificates`. */
-import { X509Certificate } from 'node:crypto';
+
 import type { AddonDescription } from './description.ts';
+import { validateCa } from './validate-ca.ts';
 
 export const certificates = {
   summary: 'Fill and renew the TLS Secrets of Ingresses and Gateways',
@@ -27,10 +28,7 @@ export const certificates = {
     acmeCa: {
       default: '',
       meaning: 'The CA of a private ACME server, in PEM.',
-      validate: (text: string) =>
-        text === '' || isCertificate(text)
-          ? null
-          : 'must be a certificate in PEM, without a key; --set acmeCa=@FILE reads it from a file',
+      validate: validateCa('acmeCa'),
     },
     domains: {
       default: [],
@@ -48,11 +46,3 @@ export const certificates = {
     },
   },
 } satisfies AddonDescription;
-
-function isCertificate(text: string): boolean {
-  try {
-    return new X509Certificate(text).raw.length > 0 && !text.includes('PRIVATE KEY');
-  } catch {
-    return false;
-  }
-}

@@ -1,4 +1,5 @@
 /** The descriptions of all addons, in the order of the help. Their code is in `runtime/components/`. */
+import { alerts } from './alerts.ts';
 import { certificates } from './certificates.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
@@ -8,6 +9,7 @@ const all = {
   'load-balancer': loadBalancer,
   ingress,
   certificates,
+  alerts,
 };
 
 export type AddonName = keyof typeof all;

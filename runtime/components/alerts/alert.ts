@@ -1,0 +1,53 @@
+/** An alert is a problem that has lasted long enough. It is stored until all receivers know of its end. */
+import * as z from 'zod';
+import type { AddonsConfig } from '../../config/addons/list.ts';
+import { type Problem, problemKinds } from '../problems/problem.ts';
+
+export type AlertSettings = NonNullable<AddonsConfig['alerts']>;
+export type AlertState = 'firing' | 'resolved';
+
+export interface Alert extends Problem {
+  /** Milliseconds since 1970. Only shown, because clocks can jump. */
+  readonly startsAt: number;
+  readonly endsAt: number | null;
+  /** The state that each receiver has accepted, by the receiver's ID. */
+  readonly told: Readonly<Record<string, AlertState>>;
+  /** True if another alert has already said it. */
+  readonly isSilent: boolean;
+}
+
+const alertSchema = z.object({
+  key: z.string(),
+  kind: z.enum(problemKinds),
+  severity: z.enum(['critical', 'warning', 'info']),
+  title: z.string(),
+  advice: z.string(),
+  command: z.string(),
+  nodes: z.array(z.string()),
+  namespace: z.string(),
+  startsAt: z.number(),
+  endsAt: z.number().nullable(),
+  told: z.record(z.string(), z.enum(['firing', 'resolved'])),
+  isSilent: z.boolean(),
+});
+
+/** Leaves out damaged alerts, and the kinds of later versions. */
+export function parseAlerts(text: string): readonly Alert[] {
+  try {
+    return (JSON.parse(text) as unknown[]).flatMap((one) => alertSchema.safeParse(one).data ?? []);
+  } catch {
+    return [];
+  }
+}
+
+const maxTextCharacters = 600;
+
+export function alertOf(problem: Problem, startsAt: number): Alert {
+  const cut = (text: string): string => text.slice(0, maxTextCharacters).toWellFormed();
+  const texts = { title: cut(problem.title), advice: cut(problem.advice), command: cut(problem.command) };
+  return { ...problem, ...texts, startsAt: Math.round(startsAt), endsAt: null, told: {}, isSilent: false };
+}
+
+export function stateOf({ endsAt }: Alert): AlertState {
+  return endsAt === null ? 'firing' : 'resolved';
+}

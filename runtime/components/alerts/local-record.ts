@@ -1,0 +1,73 @@
+/** Keeps what a node needs to report after a restart without a quorum: secret URLs, and its own alerts. */
+import path from 'node:path';
+import { within } from '../../base/within.ts';
+import { secretNameIn, urlSettings } from '../../config/addons/alerts.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
+import type { ComponentContext } from '../component.ts';
+import { type Alert, parseAlerts } from './alert.ts';
+
+const limitMilliseconds = 5_000;
+
+export class LocalRecord {
+  readonly #context: ComponentContext;
+  readonly #client: ApiClient;
+  readonly #files: CopyFiles;
+  /** The URLs by the names of their settings, and `alerts`. */
+  readonly #values: Map<string, string>;
+  #writing: Promise<void> = Promise.resolve();
+
+  constructor(context: ComponentContext, client: ApiClient) {
+    const { clusterId, privateKey } = context.credentials();
+    this.#context = context;
+    this.#client = client;
+    this.#files = new CopyFiles(
+      path.join(context.config().dataDirectory, 'alerts'),
+      `${clusterId} ${privateKey}`,
+    );
+    this.#values = this.#files.load() as Map<string, string>;
+  }
+
+  get secrets(): ReadonlyMap<string, string> {
+    return this.#values;
+  }
+
+  get alerts(): readonly Alert[] {
+    return parseAlerts(this.#values.get('alerts') ?? '');
+  }
+
+  keepAlerts(alerts: readonly Alert[]): Promise<void> {
+    this.#values.set('alerts', JSON.stringify(alerts));
+    return this.#save();
+  }
+
+  /** Keeps the known URLs if the API does not answer. */
+  async readSecrets(): Promise<void> {
+    if (this.#context.serving.obstacle !== null) return;
+    const settings = addonSettings(this.#context.config(), 'alerts');
+    const reads = urlSettings.map(async (kind) => {
+      const name = secretNameIn(settings[kind]);
+      if (name === null) return void this.#values.delete(kind);
+      const secret = await this.#client.find(refIn(resources.secrets, { namespace: 'kube-system', name }));
+      this.#values.set(kind, Buffer.from(stringAt(secret, 'data', kind), 'base64').toString());
+    });
+    await within(limitMilliseconds, Promise.allSettled(reads));
+    await this.#save();
+  }
+
+  async erase(): Promise<void> {
+    this.#values.clear();
+    await this.#writing;
+    await this.#files.erase();
+  }
+
+  /** On a full disk, the values stay in memory, and the next call tries again. */
+  #save(): Promise<void> {
+    if (!this.#context.signal.aborted)
+      this.#writing = this.#writing.then(() => this.#files.save(this.#values, () => false)).catch(() => {});
+    return this.#writing;
+  }
+}

@@ -1,0 +1,123 @@
+import t from 'tap';
+import { realClock } from '../../base/clock.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { problemOf } from '../problems/problem.ts';
+import { statusOf } from '../problems/testing/statuses.ts';
+import { type AlertSettings, parseAlerts, stateOf } from './alert.ts';
+import { Notifier, type NotifierOptions } from './notifier.ts';
+import { observeSite } from './observe-site.ts';
+import type { Observation } from './plan-alerts.ts';
+import { findReceivers } from './receivers.ts';
+
+const url = 'http://127.0.0.1/a';
+const site = (ofThird: readonly string[] | 'offline', ofFirst: readonly string[] = []) =>
+  observeSite(
+    ofThird === 'offline'
+      ? { own: statusOf('node-1', ofFirst, ['node-3']), others: [] }
+      : { own: statusOf('node-1', ofFirst), others: [statusOf('node-3', ofThird)] },
+    null,
+  );
+
+function open(more: Partial<AlertSettings> = {}) {
+  const settings = { ...addonSettings({ addons: {} }, 'alerts'), webhook: url, ...more };
+  const dead = new Set<string>();
+  const sent: string[] = [];
+  let now = 0;
+  const options: NotifierOptions = {
+    // The wall clock jumps by years in both directions.
+    clock: { ...realClock, now: () => now, wallNow: () => (now % 60_000) * 1e7 },
+    settings: () => settings,
+    receivers: () => findReceivers(settings, new Map()).usable,
+    send: async ({ kind }, alerts) => {
+      if (dead.has(kind)) return 'It is dead.';
+      sent.push(
+        [
+          kind,
+          ...alerts.map(
+            (alert) => `${stateOf(alert)} ${alert.title}${alert.endsAt === null ? '' : alert.advice}`,
+          ),
+        ].join(' '),
+      );
+      return null;
+    },
+  };
+  let notifier = new Notifier(options, []);
+  return {
+    dead,
+    notifier: () => notifier,
+    moveToAnotherNode: () => {
+      notifier = new Notifier(options, parseAlerts(JSON.stringify(notifier.alerts)));
+    },
+    /** Returns the messages of this time. */
+    pass: async (seconds: number, observation: Observation) => {
+      for (const end = now + seconds * 1000; now < end; now += 20_000) await notifier.step(observation);
+      return sent.splice(0);
+    },
+  };
+}
+
+t.test('a power cut sends one message, and the return one more', async (t) => {
+  const { pass, moveToAnotherNode, notifier } = open();
+  const lost = site('offline', ['The copy on node-3 does not run.']);
+  t.same(await pass(170, lost), []);
+  t.same(await pass(600, lost), ['webhook firing node-3 is offline.']);
+  moveToAnotherNode();
+  t.same(await pass(600, lost), []);
+  const returned = site(['This machine started at 10:00 without a shutdown: it lost power. See the log.']);
+  t.same(await pass(600, returned), [
+    'webhook resolved node-3 is offline.node-3 started at 10:00 without a shutdown: it lost power.',
+  ]);
+  moveToAnotherNode();
+  t.same([await pass(600, returned), await pass(600, site([])), notifier().alerts], [[], [], []]);
+});
+
+t.test('a short problem sends nothing, and one that comes and goes sends one message', async (t) => {
+  const { pass } = open();
+  t.same(
+    [await pass(120, site('offline')), await pass(120, site([])), await pass(120, site('offline'))].flat(),
+    [],
+  );
+  const sent = [];
+  for (let round = 0; round < 20; round++)
+    sent.push(await pass(20, site([`It has ${round} MB.`])), await pass(40, site([])));
+  t.same(sent.flat(), ['webhook firing It has 3 MB.']);
+});
+
+t.test('the warning of a machine does not end when the machine is lost', async (t) => {
+  const { pass } = open({ ignore: ['MachineOffline'] });
+  t.same(await pass(600, site(['It is full.'])), ['webhook firing It is full.']);
+  t.same(await pass(600, site('offline')), []);
+  t.same(await pass(600, site([])), ['webhook resolved It is full.']);
+});
+
+t.test('a dead receiver holds up no other, and later gets what it has missed', async (t) => {
+  const { pass, dead, notifier } = open({ ntfy: url });
+  dead.add('webhook');
+  t.same(await pass(600, site(['A.'])), ['ntfy firing A.']);
+  t.same(await pass(6000, site(['B.'])), ['ntfy resolved A.', 'ntfy firing B.']);
+  t.same(notifier().failures(), ['It is dead.']);
+  dead.clear();
+  t.same(await pass(320, site(['B.'])), ['webhook resolved A. firing B.']);
+  t.same(notifier().failures(), []);
+});
+
+t.test('heartbeats and alerts for Alertmanager are repeated', async (t) => {
+  t.same(await open({ heartbeat: url }).pass(600, site([])), ['heartbeat', 'heartbeat', 'heartbeat']);
+  t.equal((await open({ webhook: '', alertmanager: url }).pass(480, site(['A.']))).length, 5);
+});
+
+t.test('thousands of broken applications leave room for a lost machine', async (t) => {
+  const { pass, notifier } = open();
+  const problems = Array.from({ length: 2000 }, (_, index) =>
+    problemOf('ApplicationDown', `${index}`, {
+      title: 'x'.repeat(5000),
+      namespace: 'a',
+      severity: 'critical',
+    }),
+  );
+  await pass(400, { problems, isHeld: () => false });
+  t.same(await pass(200, { problems: [...problems, ...site('offline').problems], isHeld: () => false }), [
+    'webhook firing node-3 is offline.',
+  ]);
+  t.ok(JSON.stringify(notifier().alerts).length < 100_000);
+});

@@ -1,0 +1,99 @@
+/** Keeps a list of alerts, and tells each receiver of each change until it has accepted it. */
+import type { Clock } from '../../base/clock.ts';
+import { type Alert, type AlertSettings, stateOf } from './alert.ts';
+import { type AlertsPlan, type Observation, planAlerts } from './plan-alerts.ts';
+import { type Receiver, unreachable } from './receivers.ts';
+
+export interface NotifierOptions {
+  readonly settings: () => AlertSettings;
+  readonly receivers: () => readonly Receiver[];
+  /** Resolves with null, or with the failure. */
+  readonly send: (receiver: Receiver, alerts: readonly Alert[]) => Promise<string | null>;
+  readonly clock: Clock;
+}
+
+interface Attempt {
+  readonly at: number;
+  readonly failure: string | null;
+  /** The number of failures in a row. */
+  readonly count: number;
+}
+
+const firstPauseMilliseconds = 10_000;
+const maxPauseMilliseconds = 300_000;
+/** Alertmanager ends an alert that is not repeated. It notifies people only once. */
+const repeatMilliseconds = 60_000;
+
+/** The time between two observations. */
+export function roundMilliseconds({ delaySeconds, heartbeatSeconds }: AlertSettings): number {
+  return Math.min(20, delaySeconds / 3, heartbeatSeconds / 3) * 1000;
+}
+
+export class Notifier {
+  readonly #options: NotifierOptions;
+  readonly #attempts = new Map<string, Attempt>();
+  #plan: AlertsPlan;
+
+  constructor(options: NotifierOptions, stored: readonly Alert[]) {
+    this.#options = options;
+    this.#plan = { alerts: stored, sightings: new Map() };
+  }
+
+  get alerts(): readonly Alert[] {
+    return this.#plan.alerts;
+  }
+
+  failures(): readonly string[] {
+    return this.#options.receivers().flatMap(({ id }) => this.#attempts.get(id)?.failure ?? []);
+  }
+
+  /** Await it before the next call. Never rejects. */
+  async step({ problems, isHeld }: Observation): Promise<void> {
+    const { clock, settings } = this.#options;
+    const { ignore, delaySeconds } = settings();
+    const wanted = problems.filter(
+      ({ kind, title }) => !ignore.some((text) => `${kind} ${title}`.includes(text)),
+    );
+    const times = { now: clock.now(), wallNow: clock.wallNow(), delayMilliseconds: delaySeconds * 1000 };
+    this.#plan = planAlerts(this.#plan, { problems: wanted, isHeld }, times);
+    const receivers = this.#options.receivers();
+    const accepted = await Promise.all(receivers.map((receiver) => this.#tell(receiver)));
+    const alerts = this.alerts
+      .map((alert) => {
+        const told = receivers.filter((_, index) => accepted[index]?.includes(alert));
+        return {
+          ...alert,
+          told: { ...alert.told, ...Object.fromEntries(told.map(({ id }) => [id, stateOf(alert)])) },
+        };
+      })
+      .filter((alert) => alert.endsAt === null || receivers.some((receiver) => isNew(alert, receiver)));
+    this.#plan = { ...this.#plan, alerts };
+  }
+
+  /** Returns the alerts that the receiver has accepted. */
+  async #tell(receiver: Receiver): Promise<readonly Alert[]> {
+    const { clock, settings, send } = this.#options;
+    const { at = Number.NEGATIVE_INFINITY, count = 0 } = this.#attempts.get(receiver.id) ?? {};
+    const now = clock.now();
+    if (count > 0 && now - at < Math.min(maxPauseMilliseconds, firstPauseMilliseconds * 2 ** (count - 1)))
+      return [];
+    const hasPassed = (milliseconds: number): boolean => count > 0 || now - at >= milliseconds;
+    const repeats = receiver.kind === 'alertmanager' && hasPassed(repeatMilliseconds);
+    const due = this.alerts.filter(
+      (alert) => isNew(alert, receiver) || (repeats && alert.told[receiver.id] === 'firing'),
+    );
+    // A heartbeat is rather early than late.
+    const period = settings().heartbeatSeconds * 1000 - roundMilliseconds(settings());
+    if (receiver.kind === 'heartbeat' ? !hasPassed(period) : due.length === 0) return [];
+    const failure = await send(receiver, due);
+    this.#attempts.set(receiver.id, { at: now, failure, count: failure === null ? 0 : count + 1 });
+    return failure === null ? due : [];
+  }
+}
+
+/** Only the other receivers hear that a receiver fails. */
+function isNew(alert: Alert, receiver: Receiver): boolean {
+  if (receiver.kind === 'heartbeat' || alert.isSilent || alert.title.startsWith(unreachable(receiver)))
+    return false;
+  return alert.told[receiver.id] !== stateOf(alert);
+}

@@ -1,0 +1,73 @@
+import t from 'tap';
+import { alerts } from '../../config/addons/alerts.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { problemOf } from '../problems/problem.ts';
+import { alertOf } from './alert.ts';
+import { findReceivers, type Receiver } from './receivers.ts';
+import { send } from './send.ts';
+import { openReceiver } from './testing/receiver.ts';
+
+const settings = addonSettings({ addons: {} }, 'alerts');
+const alert = alertOf(
+  problemOf('ApplicationDown', 'a', { title: '<!channel> & "é"\r\nBcc: x', namespace: 'shop' }),
+  0,
+);
+const sendTo = (kind: Receiver['kind'], url: string, count = 1) =>
+  send(
+    { kind, id: kind, url: new URL(url) },
+    { site: 'edge', clusterId: 'c1', alerts: Array(count).fill(alert) },
+    settings,
+  );
+
+t.test('send writes the format of each receiver', async (t) => {
+  const { host, requests } = await openReceiver(t);
+  t.equal(await sendTo('webhook', `http://me:p%2F%@${host}/hook?key=1`), null);
+  t.has(requests.pop(), {
+    url: '/hook?key=1',
+    authorization: `Basic ${btoa('me:p/%')}`,
+    body: {
+      version: '4',
+      status: 'firing',
+      commonLabels: { alertname: 'ApplicationDown', namespace: 'shop' },
+    },
+  });
+  await sendTo('slack', `http://${host}/`);
+  t.match(requests.pop(), { body: { text: '&lt;!channel&gt; &amp; "é"' } });
+  await sendTo('ntfy', `http://:token@${host}/ntfy/shop`, 150);
+  t.match(requests.pop(), {
+    url: /^\/ntfy\/$/,
+    authorization: 'Bearer token',
+    body: {
+      topic: 'shop',
+      title: '[edge] <!channel> & "é" Bcc: x (and 149 more)',
+      message: /^.{3000,3600}And \d+ more/s,
+    },
+  });
+});
+
+t.test('send explains a failure without the credential', async (t) => {
+  const receiver = await openReceiver(t);
+  const url = `http://me:hidden@${receiver.host}/hidden`;
+  receiver.answer.code = 401;
+  t.equal(
+    await sendTo('webhook', url),
+    `Alerts do not reach webhook at ${receiver.host} (HTTP status 401). Check the user and the password, then: trivet alerts test`,
+  );
+  t.match(await sendTo('webhook', url.replace('http', 'https')), /^(?!.*hidden).*\(E\w+\)/);
+});
+
+t.test('wrong settings name their correction, and no credential', async (t) => {
+  const { smtp, slack, ntfy } = alerts.settings;
+  t.match(smtp.validate('smtp://me:hidden@host'), /^(?!.*hidden)must be secret:smtp.*create secret/);
+  t.match(slack.validate('https://host/hidden'), /^(?!.*hidden)must be secret:slack/);
+  t.match(ntfy.validate('https://host'), 'must end with a topic');
+  const faults = (more: object, slack = '') =>
+    findReceivers({ ...settings, ...more }, new Map([['slack', slack]])).faults;
+  t.match(faults({}), [/no receiver/]);
+  t.match(faults({ emailTo: ['a@b'] }), [/--set smtp=/]);
+  t.match(faults({ slack: 'secret:chat' }), [/create secret generic chat --from-literal=slack=URL/]);
+  t.same(faults({ slack: 'secret:chat' }, 'hidden'), [
+    'The key slack of the Secret kube-system/chat must be an http or https URL.',
+  ]);
+  t.same(faults({ slack: 'secret:chat' }, 'https://host/hidden\n'), []);
+});

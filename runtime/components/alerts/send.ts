@@ -1,0 +1,148 @@
+/** Sends one message to one receiver, and explains a failure without showing a credential. */
+import { once } from 'node:events';
+import http from 'node:http';
+import https from 'node:https';
+import { unescape as decode } from 'node:querystring';
+import { getCACertificates } from 'node:tls';
+import { within } from '../../base/within.ts';
+import { agentForUrl } from '../../kubernetes/apiserver/outgoing/proxy-agent.ts';
+import type { AlertSettings } from './alert.ts';
+import {
+  type Notification,
+  ntfyMessage,
+  postedAlert,
+  slackMessage,
+  subjectOf,
+  textOf,
+  webhookMessage,
+} from './messages.ts';
+import { type Receiver, unreachable } from './receivers.ts';
+
+type Settings = Pick<AlertSettings, 'ca' | 'emailTo' | 'emailFrom'>;
+
+const limitMilliseconds = 15_000;
+
+/** Resolves with null, or with full sentences about the failure. Never rejects. */
+export async function send(
+  receiver: Receiver,
+  notification: Notification,
+  settings: Settings,
+): Promise<string | null> {
+  const sending = receiver.kind === 'smtp' ? sendMail : sendRequest;
+  const reason = await sending(receiver, notification, settings).catch(reasonOf);
+  return (
+    reason && `${unreachable(receiver)} (${reason}). Check ${remedyFor(reason)}, then: trivet alerts test`
+  );
+}
+
+async function sendRequest(
+  receiver: Receiver,
+  notification: Notification,
+  { ca }: Settings,
+): Promise<string | null> {
+  const url = new URL(receiver.url);
+  const [pathname, body] = requestFor(receiver, notification);
+  const [user, password] = [decode(url.username), decode(url.password)];
+  const authorization = user
+    ? `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
+    : `Bearer ${password}`;
+  Object.assign(url, { pathname, username: '', password: '' });
+  const request = (url.protocol === 'https:' ? https : http).request(url, {
+    method: body === undefined ? 'GET' : 'POST',
+    headers: {
+      'user-agent': 'trivet',
+      'content-type': 'application/json',
+      ...(user || password ? { authorization } : {}),
+    },
+    agent: agentForUrl(url),
+    ...trustIn(ca),
+  });
+  try {
+    request.on('error', () => {}).end(JSON.stringify(body));
+    const answer = await within(limitMilliseconds, once(request, 'response'));
+    if (answer === null) return 'no answer';
+    const { statusCode = 0 } = answer[0] as http.IncomingMessage;
+    return statusCode < 300 ? null : `HTTP status ${statusCode}`;
+  } finally {
+    request.destroy();
+  }
+}
+
+function requestFor(
+  { kind, url: { pathname } }: Receiver,
+  notification: Notification,
+): [path: string, body?: object] {
+  switch (kind) {
+    case 'webhook':
+      return [pathname, webhookMessage(notification)];
+    case 'alertmanager':
+      return [
+        pathname.replace(/(\/api\/v2\/alerts)?\/?$/, '/api/v2/alerts'),
+        notification.alerts.map((alert) => postedAlert(notification, alert)),
+      ];
+    case 'slack':
+      return [pathname, slackMessage(notification)];
+    case 'ntfy': {
+      const start = pathname.lastIndexOf('/') + 1;
+      return [pathname.slice(0, start), ntfyMessage(notification, pathname.slice(start))];
+    }
+    default:
+      return [pathname];
+  }
+}
+
+async function sendMail(
+  { url }: Receiver,
+  notification: Notification,
+  settings: Settings,
+): Promise<string | null> {
+  const { createTransport } = await import('nodemailer');
+  const secure = url.protocol === 'smtps:';
+  const transport = createTransport({
+    host: url.hostname.replace(/^\[|\]$/g, ''),
+    port: Number(url.port) || (secure ? 465 : 587),
+    secure,
+    // A password never travels in clear text.
+    ...(url.username && {
+      requireTLS: true,
+      auth: { user: decode(url.username), pass: decode(url.password) },
+    }),
+    tls: trustIn(settings.ca),
+    connectionTimeout: limitMilliseconds,
+    socketTimeout: limitMilliseconds,
+  });
+  const sending = transport.sendMail({
+    from: { name: 'Trivet', address: settings.emailFrom || (settings.emailTo[0] ?? '') },
+    to: [...settings.emailTo],
+    subject: subjectOf(notification),
+    text: `${textOf(notification)}\n`,
+    headers: { 'Auto-Submitted': 'auto-generated' },
+  });
+  const result = await within(2 * limitMilliseconds, sending);
+  if (result === null) return 'no answer';
+  // Only a test fails for one bad address. Otherwise the other addresses would get the alert again and again.
+  const isTest = notification.alerts.some(({ kind }) => kind === 'Test');
+  return isTest && result.rejected.length > 0 ? `EENVELOPE ${result.rejected.join(' ')}` : null;
+}
+
+function trustIn(ca: string): { ca?: string[] } {
+  return ca === '' ? {} : { ca: [...getCACertificates(), ca] };
+}
+
+/** Uses only codes, because a message may quote the URL, or the password of a proxy. */
+function reasonOf({ code, message, responseCode }: Error & { code?: string; responseCode?: number }): string {
+  const cause = /certificate/.test(message)
+    ? 'CERT_NOT_ACCEPTED'
+    : /\bE(CONN|HOST|NET)[A-Z]+/.exec(message)?.[0];
+  return [(code === 'ESOCKET' ? cause : null) ?? code ?? 'invalid answer', responseCode ?? []]
+    .flat()
+    .join(' ');
+}
+
+function remedyFor(reason: string): string {
+  if (/CERT|VERIFY/.test(reason)) return 'the clock, and the setting ca';
+  if (/EAUTH|status 40[13]/.test(reason)) return 'the user and the password';
+  if (/ETLS/.test(reason)) return 'that the server offers TLS';
+  if (/EENVELOPE/.test(reason)) return 'the settings emailTo and emailFrom';
+  return /HTTP status/.test(reason) ? 'the URL and the receiver' : 'the URL and the network';
+}

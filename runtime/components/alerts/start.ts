@@ -1,0 +1,104 @@
+/** Starts the addon `alerts`. One node watches the site, and every node watches itself. */
+import { randomUUID } from 'node:crypto';
+import { within } from '../../base/within.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { perform } from '../../kubernetes/client/writes.ts';
+import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { problemOf } from '../problems/problem.ts';
+import { readStatuses } from '../problems/read-statuses.ts';
+import { type Alert, alertOf } from './alert.ts';
+import { LocalRecord } from './local-record.ts';
+import { Notifier, type NotifierOptions } from './notifier.ts';
+import { findReceivers, type Receivers } from './receivers.ts';
+import { send } from './send.ts';
+import { watchSelf } from './watch-self.ts';
+import { readRecord, recordRef, watchSite } from './watch-site.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'alerts.list': { params: Empty; result: { alerts: readonly Alert[]; warnings: readonly string[] } };
+    'alerts.test': { params: Empty; result: { sent: readonly string[]; failures: readonly string[] } };
+  }
+}
+
+const limitMilliseconds = 5_000;
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { config, clock, credentials } = context;
+  const client = clientOf(context.server);
+  const record = new LocalRecord(context, client);
+  await record.readSecrets();
+  const settings = () => addonSettings(config(), 'alerts');
+  const receivers = () => findReceivers(settings(), record.secrets);
+  const options: NotifierOptions = {
+    clock,
+    settings,
+    receivers: () => receivers().usable,
+    send: (receiver, alerts) => {
+      const site = settings().site || config().cluster.name;
+      return send(receiver, { site, clusterId: credentials().clusterId, alerts }, settings());
+    },
+  };
+  const withoutHeartbeat = () => receivers().usable.filter(({ kind }) => kind !== 'heartbeat');
+  const notifier = new Notifier({ ...options, receivers: withoutHeartbeat }, record.alerts);
+  let watchedAt = clock.now();
+  const status = () => {
+    watchedAt = clock.now();
+    return context.status();
+  };
+  void watchSelf(context, { notifier, record, settings, watchedAt: () => watchedAt });
+  return {
+    lead: (term, tracked) =>
+      void watchSite(term, {
+        ...options,
+        client: clientOf(tracked),
+        readStatuses: () => readStatuses({ ...context, status }, 'alerts/status'),
+      }),
+    pages: { alerts: async () => jsonAnswer(200, await status()) },
+    onConfig: () => void record.readSecrets(),
+    warnings: () => [...receivers().faults, ...notifier.failures()],
+    clusterWarnings: async () => (await readRecord(client)).failures,
+    methods: {
+      'alerts.list': () => listAlerts(client, notifier),
+      'alerts.test': () => record.readSecrets().then(() => sendTest(receivers(), options)),
+    },
+    stop: (reason) => (reason === 'disabled' ? record.erase() : undefined),
+  };
+}
+
+export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
+  if (deleteData) await perform(clientOf(server), { kind: 'remove', ref: recordRef });
+}
+
+async function listAlerts(client: ApiClient, own: Notifier) {
+  const ofSite = await within(limitMilliseconds, readRecord(client)).catch(() => null);
+  return {
+    alerts: [...own.alerts, ...(ofSite?.alerts ?? [])].filter(({ isSilent }) => !isSilent),
+    warnings: [
+      ...own.failures(),
+      ...(ofSite?.failures ?? ['This node reaches no quorum, so it shows only its own alerts.']),
+    ],
+  };
+}
+
+async function sendTest({ usable, faults }: Receivers, options: NotifierOptions) {
+  const problem = problemOf('Test', randomUUID(), {
+    title: 'This is a test.',
+    advice: 'Alerts reach you. No action is needed.',
+  });
+  const alerts = [alertOf(problem, options.clock.wallNow())];
+  const results = await Promise.all(usable.map((receiver) => options.send(receiver, alerts)));
+  return {
+    sent: usable
+      .filter((_, index) => results[index] === null)
+      .map(({ kind, url }) => `${kind} at ${url.host}`),
+    failures: [...faults, ...results.filter((failure) => failure !== null)],
+  };
+}
+
+function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: 'trivet-alerts/1' }, masterUser);
+}

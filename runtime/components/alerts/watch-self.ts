@@ -1,0 +1,48 @@
+/** Lets a node report by itself when the cluster cannot do so for it. */
+import { pause } from '../../base/clock.ts';
+import type { ComponentContext } from '../component.ts';
+import { type Problem, problemOf } from '../problems/problem.ts';
+import { statusProblems, warningsOf } from '../problems/status-problems.ts';
+import type { LocalRecord } from './local-record.ts';
+import { type Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
+
+interface SelfOptions extends Pick<NotifierOptions, 'settings'> {
+  readonly notifier: Notifier;
+  readonly record: LocalRecord;
+  /** When the node that watches the site last read this node's status, on the monotonic clock. */
+  readonly watchedAt: () => number;
+}
+
+const unwatchedMilliseconds = 300_000;
+
+export async function watchSelf(context: ComponentContext, options: SelfOptions): Promise<void> {
+  const { clock, signal, members } = context;
+  const { notifier, record, settings, watchedAt } = options;
+  let leaderlessAt = clock.now();
+  while (!signal.aborted) {
+    // A removed machine no longer speaks for the site.
+    if (members.ownRole() === 'refused') return await record.erase();
+    const hasLeader = members.known() !== null;
+    if (!hasLeader) leaderlessAt = clock.now();
+    const isWatched = clock.now() - Math.max(watchedAt(), leaderlessAt) < unwatchedMilliseconds;
+    const problems = hasLeader && isWatched ? [] : await ownProblems(context, isWatched);
+    await notifier.step({ problems, isHeld: () => false });
+    await record.keepAlerts(notifier.alerts);
+    await record.readSecrets();
+    await pause(clock, roundMilliseconds(settings()), signal);
+  }
+}
+
+async function ownProblems(context: ComponentContext, isWatched: boolean): Promise<readonly Problem[]> {
+  const status = await context.status();
+  const { name } = status.self;
+  const unwatched = problemOf('MachineUnwatched', name, {
+    title: `No node reads the status of ${name}, so its problems cause no alerts.`,
+    advice: 'Check that the nodes reach each other at the port of the Kubernetes API.',
+    command: 'trivet status',
+    nodes: [name],
+  });
+  const problem =
+    statusProblems(status, []).find(({ kind }) => kind === 'NoQuorum') ?? (isWatched ? null : unwatched);
+  return problem === null ? [] : [{ ...problem, advice: [problem.advice, ...warningsOf(status)].join(' ') }];
+}

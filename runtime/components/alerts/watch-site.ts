@@ -1,0 +1,86 @@
+/** Watches the whole site from one node. A ConfigMap tells the next such node what was already sent. */
+import { pause } from '../../base/clock.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import type { Workloads } from '../problems/application-problems.ts';
+import type { Statuses } from '../problems/read-statuses.ts';
+import { type Alert, parseAlerts } from './alert.ts';
+import { Notifier, type NotifierOptions, roundMilliseconds } from './notifier.ts';
+import { observeSite } from './observe-site.ts';
+
+interface WatchOptions extends NotifierOptions {
+  readonly client: ApiClient;
+  readonly readStatuses: () => Promise<Statuses>;
+}
+
+export interface AlertsRecord {
+  readonly alerts: readonly Alert[];
+  /** Full sentences about receivers that fail. */
+  readonly failures: readonly string[];
+}
+
+const metadata = { namespace: 'kube-system', name: 'trivet-alerts' };
+export const recordRef = refIn(resources.configMaps, metadata);
+
+export async function readRecord(client: ApiClient): Promise<AlertsRecord> {
+  const found = await client.find(recordRef);
+  const failures = stringAt(found, 'data', 'failures').split('\n').filter(Boolean);
+  return { alerts: parseAlerts(stringAt(found, 'data', 'alerts')), failures };
+}
+
+export async function watchSite(context: ControllerContext, options: WatchOptions): Promise<void> {
+  const { clock, signal, log } = context;
+  const { client } = options;
+  const workloads = followWorkloads(context);
+  let notifier: Notifier | null = null;
+  let written = '';
+  const round = async (): Promise<void> => {
+    notifier ??= new Notifier(options, (await readRecord(client)).alerts);
+    const statuses = await options.readStatuses();
+    // Only the leader of the datastore knows which machines are offline.
+    if (signal.aborted || statuses.own.time === null) return;
+    // Send before storing, so that a full disk can still be reported.
+    await notifier.step(observeSite(statuses, workloads()));
+    const data = { alerts: JSON.stringify(notifier.alerts), failures: notifier.failures().join('\n') };
+    if (data.alerts + data.failures === written) return;
+    const body = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data };
+    await client.patch(recordRef, { kind: 'apply', force: true, body });
+    written = data.alerts + data.failures;
+  };
+  let hasFailed = false;
+  while (!signal.aborted) {
+    try {
+      await round();
+      hasFailed = false;
+    } catch (error) {
+      if (!hasFailed && !signal.aborted)
+        log.warn({ error: String(error) }, 'the list of alerts is not available');
+      hasFailed = true;
+    }
+    await pause(clock, roundMilliseconds(options.settings()), signal);
+  }
+}
+
+function followWorkloads({ informers }: ControllerContext): () => Workloads | null {
+  const all = {
+    deployments: informers.of(resources.deployments),
+    statefulSets: informers.of(resources.statefulSets),
+    daemonSets: informers.of(resources.daemonSets),
+    cronJobs: informers.of(resources.cronJobs),
+    jobs: informers.of(resources.jobs),
+    pods: informers.of(resources.pods),
+  };
+  return () =>
+    Object.values(all).every((informer) => informer.hasSynced())
+      ? {
+          deployments: all.deployments.lister.all(),
+          statefulSets: all.statefulSets.lister.all(),
+          daemonSets: all.daemonSets.lister.all(),
+          cronJobs: all.cronJobs.lister.all(),
+          jobs: all.jobs.lister.all(),
+          pods: all.pods.lister.all(),
+        }
+      : null;
+}

@@ -1,0 +1,17 @@
+/** Checks a setting that holds the CA of a private server. */
+import { X509Certificate } from 'node:crypto';
+
+export function validateCa(setting: string): (text: string) => string | null {
+  return (text) =>
+    text === '' || isCertificate(text)
+      ? null
+      : `must be a certificate in PEM, without a key; --set ${setting}=@FILE reads it from a file`;
+}
+
+function isCertificate(text: string): boolean {
+  try {
+    return new X509Certificate(text).raw.length > 0 && !text.includes('PRIVATE KEY');
+  } catch {
+    return false;
+  }
+}
