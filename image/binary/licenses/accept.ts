@@ -21,6 +21,7 @@ const accepted: ReadonlySet<string> = new Set([
   'ICU',
   'ISC',
   'MIT',
+  'MIT-0',
   'Unicode-3.0',
   'Zlib',
   'blessing',
