@@ -23,6 +23,15 @@ export interface Target {
   readonly host?: string;
   /** Whether each request opens a new connection. */
   readonly closes?: boolean;
+  /** Whether the client runs in a pod of `node`, instead of on the node itself. */
+  readonly isFromPod?: boolean;
+}
+
+export interface Result {
+  /** The median of the requests a second. */
+  readonly rate: number;
+  /** The median, over the rounds, of this target's rate divided by that of the first target. */
+  readonly ratio: number;
 }
 
 export interface Bench {
@@ -35,8 +44,8 @@ export interface Bench {
   readonly backend: string;
   /** Returns the command line of Debian's program. */
   readonly program: (name: 'nginx' | 'wrk') => string[];
-  /** Returns the median requests a second from `node` to each target. Rejects if a request fails. */
-  readonly compare: (targets: readonly Target[]) => Promise<number[]>;
+  /** Rejects if a request fails. */
+  readonly compare: (targets: readonly Target[]) => Promise<Result[]>;
 }
 
 export interface BenchOptions {
@@ -45,6 +54,8 @@ export interface BenchOptions {
   readonly teardown: Bench['teardown'];
 }
 
+/** A file that the backend serves. It is about as large as the average answer on the web. */
+export const page = { name: 'page', bytes: 30_000 };
 const files = { nginx: 'usr/sbin/nginx', wrk: 'usr/bin/wrk' };
 /** Runs a program until the benchmark ends. */
 const holder = `const child = require('node:child_process').spawn(process.argv[1], process.argv.slice(2), { stdio: 'inherit' });
@@ -60,10 +71,21 @@ export async function openBench({ rounds, directory, teardown }: BenchOptions): 
   } as unknown as Test);
   const [node] = machines;
   const backend = `${(await node.startPod('backend'))[0]}:80`;
+  await node.startPod('client');
+  const { pid } = await node.runInPod('client', "process.on('disconnect', process.exit)");
+  const wrkFor = ({ isFromPod }: Target) => [
+    ...(isFromPod ? ['nsenter', `--target=${pid}`, '--net'] : []),
+    ...program('wrk'),
+  ];
+  writeFileSync(path.join(directory, page.name), 'x'.repeat(page.bytes));
   const file = path.join(directory, 'backend.conf');
   writeFileSync(
     file,
-    nginxConfiguration(directory, 'server { listen 80; listen 81; listen 82; return 200 $server_port; }'),
+    nginxConfiguration(
+      directory,
+      `server { listen 80; listen 81; listen 82; root "${directory}"; open_file_cache max=1;
+      location = / { return 200 $server_port; } }`,
+    ),
   );
   await node.runInPod('backend', holder, [...program('nginx'), '-e', 'stderr', '-c', file]);
   await until('nginx answers', async () => (await node.get(backend)) === '80');
@@ -72,10 +94,18 @@ export async function openBench({ rounds, directory, teardown }: BenchOptions): 
     // Short rounds in changing order spread a slowdown of the machine over all targets.
     for (let round = 0; round < rounds; round += 1)
       for (const { target, rates } of round % 2 === 0 ? runs : runs.toReversed())
-        rates.push(await requestRate(node, program('wrk'), target));
-    return runs.map(({ rates }) => median(rates));
+        rates.push(await requestRate(node, wrkFor(target), target));
+    return runs.map(({ rates }) => ({
+      rate: median(rates),
+      ratio: median(rates.map((rate, round) => rate / runs[0]!.rates[round]!)),
+    }));
   };
   return { teardown, node, outside, client, backend, program, compare };
+}
+
+export function ratioRow(name: string, { rate, ratio }: Result, minRatio?: number): Row {
+  const value = `${ratio.toFixed(2)} (${Math.round(rate).toLocaleString('en')} requests/s)`;
+  return { name, value, ...(minRatio && { goal: `at least ${minRatio}`, isMet: ratio >= minRatio }) };
 }
 
 /** Configures a single process that writes only into `directory`. */

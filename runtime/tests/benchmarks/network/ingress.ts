@@ -6,13 +6,26 @@ import { ProxyFiles } from '../../../components/ingress/haproxy/files.ts';
 import { planConfig } from '../../../components/ingress/haproxy/plan-config.ts';
 import { configText } from '../../../components/ingress/haproxy/servers.ts';
 import { planRoutes } from '../../../components/ingress/routes/plan-routes.ts';
-import { ingressOf, objectsOf } from '../../../components/ingress/testing/objects.ts';
+import { ingressOf, objectsOf, pemFor } from '../../../components/ingress/testing/objects.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { referenceProgram } from '../../../datastore/testing/reference-program.ts';
 import { until } from '../../../testing/until.ts';
-import { type Bench, nginxConfiguration, type Row } from './bench.ts';
+import { type Bench, nginxConfiguration, page, type Row, ratioRow } from './bench.ts';
 
-const ports = { ingress: 8001, minimal: 8002, nginx: 8003, comparable: 8004 };
+const ports = { minimal: 8002, ingress: 8001, comparable: 8004, nginx: 8003 };
+const titles = [
+  'minimal HAProxy',
+  'the ingress with 100 hosts',
+  'HAProxy with its headers and retries',
+  'minimal nginx',
+];
+/** Each proxy serves HTTPS this far above its port. */
+const tlsOffset = 400;
+/** The first load is like that of a site. The second shows the cost of each request most clearly. */
+const loads = {
+  'HTTPS, 30 kB': (port: number) => `https://127.0.0.1:${port + tlsOffset}/${page.name}`,
+  'HTTP, 2 bytes': (port: number) => `http://127.0.0.1:${port}/`,
+};
 const hosts = 100;
 const minShare = 0.9;
 /** Shows how much of the difference is caused by these duties, and how much by routing. */
@@ -36,17 +49,18 @@ export async function measureIngress({
     writeFileSync(path.join(directory, name), text);
     return path.join(directory, name);
   };
+  const pem = write('site.pem', pemFor('shop-50.test'));
   const haproxy = [referenceProgram('haproxy'), '-db', '-f'];
   for (const [command = '', ...words] of [
     [...haproxy, await writeIngress(directory, backend)],
-    [...haproxy, write('minimal.cfg', minimalConfiguration(backend, ports.minimal))],
-    [...haproxy, write('comparable.cfg', minimalConfiguration(backend, ports.comparable) + sameDuties)],
+    [...haproxy, write('minimal.cfg', minimalConfiguration(backend, ports.minimal, pem))],
+    [...haproxy, write('comparable.cfg', minimalConfiguration(backend, ports.comparable, pem) + sameDuties)],
     [
       ...program('nginx'),
       '-e',
       'stderr',
       '-c',
-      write('nginx.conf', nginxConfiguration(directory, nginxProxy(backend))),
+      write('nginx.conf', nginxConfiguration(directory, nginxProxy(backend, pem))),
     ],
   ]) {
     const child = node.spawnInNetwork(command, words);
@@ -55,20 +69,18 @@ export async function measureIngress({
   const addresses = Object.values(ports).map((port) => `127.0.0.1:${port}`);
   for (const address of addresses)
     await until(`${address} answers`, async () => (await node.get(address)) === '80');
-  const [ingress = 0, minimal = 0, nginx = 0, comparable = 0] = await compare(
-    addresses.map((address) => ({ url: `http://${address}/`, host: 'shop-50.test' })),
-  );
-  return [
-    { name: 'HAProxy with a minimal configuration, requests/s', value: minimal.toFixed(0) },
-    { name: 'the same with forwarding headers and retries, requests/s', value: comparable.toFixed(0) },
-    { name: 'nginx with a minimal configuration, requests/s', value: nginx.toFixed(0) },
-    {
-      name: `the ingress with ${hosts} hosts, requests/s`,
-      value: `${ingress.toFixed(0)} (${(ingress / minimal).toFixed(2)} of minimal HAProxy)`,
-      goal: `at least ${minShare}`,
-      isMet: ingress >= minShare * minimal,
-    },
-  ];
+  const rows: Row[] = [];
+  for (const [load, urlOf] of Object.entries(loads)) {
+    const results = await compare(
+      Object.values(ports).map((port) => ({ url: urlOf(port), host: 'shop-50.test' })),
+    );
+    rows.push(
+      ...results.map((result, index) =>
+        ratioRow(`${load}: ${titles[index]}`, result, index === 1 ? minShare : undefined),
+      ),
+    );
+  }
+  return rows;
 }
 
 async function writeIngress(directory: string, backend: string): Promise<string> {
@@ -81,11 +93,11 @@ async function writeIngress(directory: string, backend: string): Promise<string>
     ...addonSettings({ addons: {} }, 'ingress'),
     directory,
     addresses: ['127.0.0.1'],
-    ports: { http: ports.ingress, https: 0 },
-    schemes: ['http'],
+    ports: { http: ports.ingress, https: ports.ingress + tlsOffset },
+    schemes: ['http', 'https'],
     threads: 1,
     isRoot: true,
-    fallbackPem: await files.prepare(async () => ''),
+    fallbackPem: await files.prepare(async () => pemFor('shop-50.test')),
   });
   const [address = '', port] = backend.split(':');
   return files.write(
@@ -95,7 +107,7 @@ async function writeIngress(directory: string, backend: string): Promise<string>
   );
 }
 
-function minimalConfiguration(backend: string, port: number): string {
+function minimalConfiguration(backend: string, port: number, pem: string): string {
   return `global
     nbthread 1
     maxconn 1000
@@ -105,11 +117,13 @@ function minimalConfiguration(backend: string, port: number): string {
     timeout client 60s
     timeout server 60s
     bind 127.0.0.1:${port}
+    bind 127.0.0.1:${port + tlsOffset} ssl crt ${pem}
     server pod ${backend}\n`;
 }
 
-function nginxProxy(backend: string): string {
+function nginxProxy(backend: string, pem: string): string {
   return `upstream pod { server ${backend}; keepalive 64; keepalive_requests 1000000; }
-    server { listen 127.0.0.1:${ports.nginx};
+    server { listen 127.0.0.1:${ports.nginx}; listen 127.0.0.1:${ports.nginx + tlsOffset} ssl;
+      ssl_certificate ${pem}; ssl_certificate_key ${pem};
       location / { proxy_pass http://pod; proxy_http_version 1.1; proxy_set_header Connection ""; } }`;
 }

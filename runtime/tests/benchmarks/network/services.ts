@@ -4,7 +4,7 @@ import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { object } from '../../../kubernetes/network/testing/lab.ts';
 import { until } from '../../../testing/until.ts';
 import { median } from '../statistics.ts';
-import type { Bench, Row } from './bench.ts';
+import { type Bench, type Row, ratioRow, type Target } from './bench.ts';
 
 const minRatio = 0.95;
 const changes = 20;
@@ -20,10 +20,10 @@ const poller = `process.on('message', async (port) => {
 export async function measureServices(bench: Bench): Promise<readonly Row[]> {
   const address = await createService(bench, 'measured', bench.backend.split(':').slice(0, 1));
   await until('the Service answers', async () => (await bench.node.get(address)) === '81');
-  const rows = [
-    await compareWithDirect(bench, address, false),
-    await compareWithDirect(bench, address, true),
-  ];
+  const rows: Row[] = [];
+  for (const isFromPod of [true, false])
+    for (const closes of [false, true])
+      rows.push(await compareWithDirect(bench, address, { closes, isFromPod }));
   const change = await openChanger(bench, address);
   let count = 1;
   for (const wanted of [1_000, 10_000]) {
@@ -47,17 +47,11 @@ export async function measureServices(bench: Bench): Promise<readonly Row[]> {
 async function compareWithDirect(
   { compare, backend }: Bench,
   address: string,
-  closes: boolean,
+  how: Pick<Target, 'closes' | 'isFromPod'>,
 ): Promise<Row> {
-  const rates = await compare([address, backend].map((host) => ({ url: `http://${host}/`, closes })));
-  const [service = 0, direct = 0] = rates;
-  const shown = rates.map((rate) => Math.round(rate).toLocaleString('en')).join(' / ');
-  return {
-    name: `Service / direct, ${closes ? 'a new connection for each request' : 'open connections'}`,
-    value: `${(service / direct).toFixed(2)} (${shown} requests/s)`,
-    goal: `at least ${minRatio}`,
-    isMet: service / direct >= minRatio,
-  };
+  const [, service] = await compare([backend, address].map((host) => ({ url: `http://${host}/`, ...how })));
+  const name = `Service / direct, from ${how.isFromPod ? 'a pod' : 'the node'}, ${how.closes ? 'new' : 'open'} connections`;
+  return ratioRow(name, service!, minRatio);
 }
 
 /** The returned function gives the milliseconds from a request to the API until a pod sees its effect. */
