@@ -73,6 +73,8 @@ export interface ApiAccessOptions {
   readonly nodeName: (id: string) => Promise<string | null>;
   /** How many seconds new pods tolerate a lost node, unless they set their own time. */
   readonly evictAfterSeconds: () => number;
+  /** Whether the addon `load-balancer` is enabled. Default: false. */
+  readonly hasLoadBalancer?: (() => boolean) | undefined;
   readonly config: Config['api'];
   /** Milliseconds since 1970. */
   readonly nowMilliseconds: () => number;
@@ -123,6 +125,7 @@ export function openApiAccess(options: ApiAccessOptions): ApiAccess {
     kinds,
     dependencies,
     authorizer,
+    hasLoadBalancer: options.hasLoadBalancer,
     evictAfterSeconds: options.evictAfterSeconds,
     more: [
       { validate: (asked) => refuseEscalation({ authorizer, reader: rules.reader }, asked.user)(asked) },

@@ -31,6 +31,8 @@ export interface ApiAdmissionOptions {
   readonly authorizer: () => Promise<Authorizer>;
   /** How many seconds new pods tolerate a lost node, unless they set their own time. */
   readonly evictAfterSeconds: () => number;
+  /** Whether the addon `load-balancer` is enabled. Default: false. */
+  readonly hasLoadBalancer?: (() => boolean) | undefined;
   /** Admission plugins that run before the webhooks. */
   readonly more: readonly Plugin[];
 }
@@ -47,6 +49,7 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     reads,
     authorizer,
     evictAfterSeconds,
+    hasLoadBalancer: options.hasLoadBalancer,
     more,
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),

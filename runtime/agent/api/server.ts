@@ -40,6 +40,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     credentials,
     keys,
     operatorKeys,
+    hasLoadBalancer: () => services.config().addons['load-balancer']?.enabled === true,
     evictAfterSeconds: () => services.config().cluster.evictAfterSeconds,
     config: config.api,
     nodeName: members.nodeName,

@@ -36,6 +36,8 @@ export interface AdmissionOptions {
   readonly authorizer: () => Promise<Authorizer>;
   /** The `tolerationSeconds` that the plugin `defaultTolerationSeconds` adds to pods. */
   readonly evictAfterSeconds: () => number;
+  /** Whether the addon `load-balancer` is enabled. Default: false. */
+  readonly hasLoadBalancer?: (() => boolean) | undefined;
   readonly quotas: QuotaStore;
   readonly webhooks: Omit<WebhookOptions, 'reads' | 'evaluate'>;
   readonly findParams: FindParams;
@@ -96,7 +98,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(reads),
-    warnOfUnusedObjects(reads),
+    warnOfUnusedObjects(reads, options.hasLoadBalancer),
     ...more,
     mutating,
     admissionPolicies({ reads, authorizer, equivalents, findParams: options.findParams }),

@@ -25,6 +25,8 @@ t.test('a new object gets a warning unless the cluster has a controller for it',
   t.equal(await warned('services', {}), '');
   t.match(await warned('services', balanced, {}, { operation: 'UPDATE', old: {} }), /no load balancer/);
   t.equal(await warned('services', balanced, { 'services d/b': { status } }), '');
+  const withAddon = warnOfUnusedObjects(readsOf({}), () => true);
+  await withAddon.validate?.(ask('services', balanced, { warn: (text) => void t.fail(text) }));
   const classes = 'storageclasses.storage.k8s.io';
   t.match(await warned(classes, { provisioner: 'kubernetes.io/aws-ebs' }), /creates no volumes/);
   t.equal(await warned(classes, { provisioner: 'kubernetes.io/no-provisioner' }), '');

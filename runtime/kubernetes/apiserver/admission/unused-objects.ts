@@ -8,7 +8,8 @@ import { builtInGroupVersions } from '../resources/built-in.ts';
 import { type Asked, isOf, type Plugin } from './plugin.ts';
 import type { Reads } from './reads.ts';
 
-export function warnOfUnusedObjects(reads: Reads): Plugin {
+export function warnOfUnusedObjects(reads: Reads, hasLoadBalancer = () => false): Plugin {
+  const cluster = { ...reads, hasLoadBalancer };
   return {
     validate: async (asked) => {
       const { object, resource, warn } = asked;
@@ -16,7 +17,7 @@ export function warnOfUnusedObjects(reads: Reads): Plugin {
       // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
       if (!builtInGroupVersions.some(({ group }) => group === resource.group)) return;
       for (const { kinds, text, when } of unusedKinds) {
-        if (kinds.includes(resource.kind) && (when === undefined || (await when.applies(object, reads))))
+        if (kinds.includes(resource.kind) && (when === undefined || (await when.applies(object, cluster))))
           warn(text);
       }
       if (isOf(asked, 'persistentvolumeclaims')) await warnOfClaim(object.spec as JsonObject, reads, warn);

@@ -17,6 +17,7 @@ export interface UnusedKind {
 }
 
 interface Cluster {
+  readonly hasLoadBalancer: () => boolean;
   readonly get: (resource: 'ingressClasses', namespace: '', name: string) => Promise<ApiObject | null>;
   readonly list: (resource: 'ingressClasses' | 'services', namespace: '') => Promise<readonly ApiObject[]>;
 }
@@ -77,6 +78,7 @@ async function lacksIngressClass(ingress: ApiObject, cluster: Cluster): Promise<
 async function lacksLoadBalancer(service: ApiObject, cluster: Cluster): Promise<boolean> {
   if (stringAt(service, 'spec', 'type') !== 'LoadBalancer') return false;
   const classOf = (one: ApiObject): string => stringAt(one, 'spec', 'loadBalancerClass');
+  if (cluster.hasLoadBalancer() && /^$|^trivet/.test(classOf(service))) return false;
   const all = await cluster.list('services', '');
   return !all.some(
     (one) => classOf(one) === classOf(service) && isSet(one, 'status', 'loadBalancer', 'ingress'),
