@@ -50,13 +50,17 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     return context.status();
   };
   void watchSelf(context, { notifier, record, settings, watchedAt: () => watchedAt });
+  let leading: AbortSignal | null = null;
   return {
-    lead: (term, tracked) =>
+    lead: (term, tracked) => {
+      leading = term.signal;
       void watchSite(term, {
         ...options,
         client: clientOf(tracked),
         readStatuses: () => readStatuses({ ...context, status }, 'alerts/status'),
-      }),
+      });
+    },
+    details: () => (leading?.aborted === false ? [`${context.nodeName()} sends the alerts`] : []),
     pages: { alerts: async () => jsonAnswer(200, await status()) },
     onConfig: () => void record.readSecrets(),
     warnings: () => [...receivers().faults, ...notifier.failures()],

@@ -54,14 +54,13 @@ t.test('Alertmanager takes an alert, and its own webhook message equals ours', a
   const address = `127.0.0.1:${await freePorts(1)}`;
   start(t, [
     // Debian's build reads its templates from a fixed path.
-    ...[
-      'unshare',
-      '-rm',
-      'sh',
-      '-c',
-      'mount --bind "$0" /usr/share && exec "$@"',
-      program('usr/share').at(-1)!,
-    ],
+
+    'unshare',
+    '-rm',
+    'sh',
+    '-c',
+    'mount --bind "$0" /usr/share && exec "$@"',
+    program('usr/share').at(-1)!,
     ...program('usr/bin/prometheus-alertmanager'),
     '--config.file=config.yml',
     '--storage.path=.',

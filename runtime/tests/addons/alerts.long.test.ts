@@ -42,8 +42,11 @@ t.test('a lost machine and a lost quorum are each sent once, and so is their end
   t.match(await run('alerts test'), `Sent to webhook at ${host}.`);
   t.same(await messages(), ['firing This is a test.']);
 
-  const holder = await kubectl('-n kube-system get lease trivet-alerts -o jsonpath={.spec.holderIdentity}');
-  const index = names.findIndex((name) => holder.startsWith(name));
+  const sender = await until(
+    'one node sends',
+    async () => /(\S+) sends the alerts/.exec(await run('addons'))?.[1],
+  );
+  const index = names.indexOf(sender);
   await nodes[index]!.stop('SIGKILL');
   t.same(await messages(), [`firing ${names[index]} is offline.`], 'even if that machine sent the alerts');
   nodes[index]!.start();

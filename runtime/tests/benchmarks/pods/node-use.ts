@@ -1,8 +1,12 @@
-/** Measures the memory and processor time of a node's programs, without those of its pods. */
+/** Measures the memory and processor time of a node's programs. */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { BenchNode } from './bench-node.ts';
 
-const commandsOf = { Kubernetes: /trivet\.cjs|^\S*trivet\/helper |^kube|\/etcd /, engine: /^\S*containerd/ };
+const commandsOf = {
+  Kubernetes: /trivet\.cjs|^\S*trivet\/helper |^kube|\/etcd /,
+  engine: /^\S*containerd/,
+  all: /./,
+};
 export type Group = keyof typeof commandsOf;
 
 /** The proportional set size, in which a shared page counts only once. */
@@ -19,6 +23,24 @@ export function processorMeter(bench: BenchNode, group: Group): () => number {
   const total = (): number => pids.reduce((sum, pid) => sum + processorSecondsOf(pid), 0);
   const before = total();
   return () => total() - before;
+}
+
+/** The sums over all programs of a node and of its pods. */
+export function totalUse(bench: BenchNode) {
+  const pids = new Set(processesOf(bench, 'all'));
+  const all = readdirSync('/proc').map(Number).filter(Boolean);
+  const children = Map.groupBy(all, (pid) => Number(/^PPid:\s+(\d+)/m.exec(readProcess(pid, 'status'))?.[1]));
+  for (const pid of pids) for (const child of children.get(pid) ?? []) pids.add(child);
+  const sum = (read: (pid: number) => number): number =>
+    [...pids].reduce((total, pid) => total + read(pid), 0);
+  const field = (file: string, name: string): number =>
+    sum((pid) => Number(new RegExp(`^${name}: +(\\d+)`, 'm').exec(readProcess(pid, file))?.[1] ?? 0));
+  return {
+    pssBytes: field('smaps_rollup', 'Pss') * 1024,
+    anonymousBytes: field('smaps_rollup', 'Pss_Anon') * 1024,
+    processorSeconds: sum(processorSecondsOf),
+    writtenBytes: field('io', 'write_bytes'),
+  };
 }
 
 /** Includes the threads that have ended. The kernel counts in hundredths of a second. */

@@ -1,0 +1,78 @@
+/** `npm run bench:addons -- [--minutes N]`: measures idle nodes with different addons, side by side. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { formatTable } from '../../../image/host/tables.ts';
+import { agentDirectory } from '../../../image/up/cluster-plan.ts';
+import { endCluster } from '../../../image/up/remove-cluster.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { runScript } from '../../base/private-host/private-host.ts';
+import { until } from '../../testing/until.ts';
+import { type BenchNode, startTrivet } from './pods/bench-node.ts';
+import { totalUse } from './pods/node-use.ts';
+import { median } from './statistics.ts';
+
+/** An idle node has no problem, so it sends nothing to the webhook. */
+const setups: Readonly<Record<string, readonly string[]>> = {
+  none: [],
+  'load-balancer, ingress, certificates': [
+    'load-balancer --set addresses=192.168.77.200',
+    'ingress',
+    'certificates',
+  ],
+  alerts: ['alerts --set webhook=http://127.0.0.1:9093/'],
+  dashboard: ['dashboard'],
+  monitoring: ['monitoring'],
+};
+/** Node.js needs this long to return the memory that it used while starting. */
+const settleMilliseconds = 180_000;
+
+async function main(): Promise<void> {
+  const { minutes } = parseArgs({ options: { minutes: { type: 'string', default: '15' } } }).values;
+  if (!/^[1-9]\d{0,3}$/.test(minutes))
+    throw new Error(`--minutes ${minutes}: it must be a whole number from 1 to 9999`);
+  await using running = new AsyncDisposableStack();
+  const nodes: BenchNode[] = [];
+  for (const [title, addons] of Object.entries(setups)) {
+    process.stderr.write(`starting a node: ${title}\n`);
+    const directory = mkdtempSync(path.join(tmpdir(), 'trivet-bench-'));
+    running.defer(() => endCluster(directory).then(() => rmSync(directory, { recursive: true })));
+    const bench = running.use(await startTrivet(directory));
+    await enable(bench, addons);
+    nodes.push(bench);
+  }
+  await sleep(settleMilliseconds);
+  const results = await Promise.all(nodes.map((bench) => measure(bench, Number(minutes))));
+  const rows = Object.keys(setups).map((title, index) => [title, ...(results[index] ?? [])]);
+  process.stdout.write(
+    formatTable([['Addons', 'PSS, MB', 'anonymous, MB', '% of a core', 'writes, MB a day'], ...rows]),
+  );
+}
+
+async function enable({ node }: BenchNode, addons: readonly string[]): Promise<void> {
+  const trivet = (words: string) => runScript(node.host, `node /${agentDirectory}/trivet.cjs ${words}`);
+  for (const words of addons) await trivet(`enable ${words} --timeout 120`);
+  await until('the addons run', async () => {
+    const shown = await trivet('addons');
+    return /^\S+ +(starting|waiting|degraded)/m.test(shown) ? Promise.reject(shown) : true;
+  });
+}
+
+async function measure(bench: BenchNode, minutes: number): Promise<readonly string[]> {
+  const samples = [totalUse(bench)];
+  while (samples.length <= minutes * 2) samples.push(await sleep(30_000).then(() => totalUse(bench)));
+  const [first, last] = [samples[0]!, samples.at(-1)!];
+  return [
+    median(samples.map(({ pssBytes }) => pssBytes)) / 1e6,
+    median(samples.map(({ anonymousBytes }) => anonymousBytes)) / 1e6,
+    ((last.processorSeconds - first.processorSeconds) / minutes / 60) * 100,
+    ((last.writtenBytes - first.writtenBytes) / minutes / 1e6) * 24 * 60,
+  ].map((value) => value.toFixed(1));
+}
+
+await main().catch((error: unknown) => {
+  process.stderr.write(`bench:addons: ${messageOf(error)}\n`);
+  process.exitCode = 1;
+});
