@@ -3,8 +3,10 @@
  * never ahead of the log. If the disk is full, the queue retries until there is space. Nothing is lost
  * meanwhile, because the entries are still in the log.
  */
+
 import { decodeConfiguration } from '../raft/configuration.ts';
 import type { Entry, LogIndex, SnapshotMeta } from '../raft/types.ts';
+import { addDuration, noDurations } from './activity.ts';
 import { ApplyPacing } from './apply-pacing.ts';
 import type { Cancel, StoreClock } from './clock.ts';
 import type { CommandResult } from './state-machine/commands.ts';
@@ -38,6 +40,7 @@ const retryMilliseconds = 1_000;
 const commitMilliseconds = 15 * 60_000;
 
 export class ApplyQueue {
+  readonly commitDurations = noDurations();
   readonly #options: ApplyQueueOptions;
   readonly #pacing: ApplyPacing;
   #machine: StateMachine;
@@ -94,7 +97,9 @@ export class ApplyQueue {
     this.#cancelCommit = null;
     if (this.#closed) return;
     try {
+      const began = this.#options.clock.now();
       this.#machine.commit();
+      addDuration(this.commitDurations, this.#options.clock.now() - began);
     } catch (error) {
       this.#failed(error);
     }

@@ -4,7 +4,9 @@
  * waits for space and writes the batch again, because nothing in it has been confirmed yet. Any other failure
  * stops the node.
  */
+
 import type { Entry, HardState, LogIndex, Ready, SnapshotMeta } from '../raft/types.ts';
+import { addDuration, noDurations } from './activity.ts';
 import { pause, type StoreClock } from './clock.ts';
 import { type LogStorage, LogStorageError } from './log/log-storage.ts';
 
@@ -21,6 +23,7 @@ export interface PersistHandlers {
 const retryMilliseconds = 1_000;
 
 export class PersistQueue {
+  readonly durations = noDurations();
   readonly #log: LogStorage;
   readonly #clock: StoreClock;
   readonly #handlers: PersistHandlers;
@@ -110,6 +113,7 @@ export class PersistQueue {
       this.#writingSince ??= this.#clock.now();
       try {
         await this.#log.append(batch);
+        addDuration(this.durations, this.waitingMilliseconds);
         this.#writingSince = null;
         this.#hardState = batch.hardState ?? this.#hardState;
         this.#durableIndex = batch.entries.at(-1)?.index ?? batch.base?.index ?? this.#durableIndex;

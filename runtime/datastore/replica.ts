@@ -4,6 +4,7 @@
  * send the messages that depend on these writes, apply entries. Entries are applied only after they are
  * durable in this node's own log. Only a snapshot can put the state ahead of the log.
  */
+
 import type { Log } from '../base/logging/log.ts';
 import { messageOf } from '../base/message-of.ts';
 import { Raft } from '../raft/raft.ts';
@@ -19,6 +20,7 @@ import type {
   Ready,
   SnapshotMeta,
 } from '../raft/types.ts';
+import type { StoreActivity } from './activity.ts';
 import { AdaptiveTiming } from './adaptive-timing.ts';
 import { AlarmPause } from './alarm-pause.ts';
 import { ApplyQueue } from './apply-queue.ts';
@@ -90,6 +92,8 @@ export class Replica {
   #closed = false;
   #actingSoon = false;
   #paused = false;
+  #appliedTerm = 0;
+  #leaderChanges = 0;
 
   /** Recovers the node's storage and starts the replica. Throws the same errors as `recoverStorage`. */
   static async open(options: ReplicaOptions): Promise<Replica> {
@@ -209,6 +213,14 @@ export class Replica {
   /** How long the log's last writes took until they were durable. */
   get syncMilliseconds(): readonly number[] {
     return this.#log.statistics().syncMilliseconds;
+  }
+
+  get activity(): Pick<StoreActivity, 'logWrites' | 'stateCommits' | 'leaderChanges'> {
+    return {
+      logWrites: this.#persisting.durations,
+      stateCommits: this.#applying.commitDurations,
+      leaderChanges: this.#leaderChanges,
+    };
   }
 
   status(): RaftStatus {
@@ -504,7 +516,10 @@ export class Replica {
   }
 
   #applied(entries: readonly Entry[], results: ReadonlyMap<LogIndex, CommandResult>): void {
-    const { index } = this.machine.applied();
+    const { index, term } = this.machine.applied();
+    // Every leader begins its term with an entry.
+    if (term !== this.#appliedTerm) this.#leaderChanges += 1;
+    this.#appliedTerm = term;
     this.#raft.applied(index);
     this.#pending.applied(index, results, entries);
     this.#options.onApplied();

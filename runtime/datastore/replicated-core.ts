@@ -111,6 +111,7 @@ export class ReplicatedCore implements StoreCore {
   readonly #live: LiveStream;
   readonly #snapshots: SnapshotReaders;
   readonly #service: StoreService;
+  readonly #writes = { pendingWrites: 0, failedWrites: 0 };
 
   constructor(replica: Replica, network: StoreNetwork, options: CoreOptions) {
     this.#replica = replica;
@@ -187,12 +188,15 @@ export class ReplicatedCore implements StoreCore {
   async executeEncoded(body: Uint8Array): Promise<CommandResult> {
     const command = this.#commands.begin(body);
     let result: CommandResult | null = null;
+    this.#writes.pendingWrites += 1;
     try {
       result = await this.#leader.untilWritten(() =>
         this.#local.leads ? this.#local.tryToPropose(command.data) : this.#forward(command.data),
       );
       return result;
     } finally {
+      this.#writes.pendingWrites -= 1;
+      if (result === null) this.#writes.failedWrites += 1;
       command.end(result);
     }
   }
@@ -261,6 +265,7 @@ export class ReplicatedCore implements StoreCore {
       learner: !status.configuration.voters.includes(status.id),
       alarms: view.alarms(),
       members: this.#network.members(),
+      activity: { ...this.#replica.activity, ...this.#writes, quotaBytes: this.#options.spaceLimitBytes },
     };
   }
 

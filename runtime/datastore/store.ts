@@ -3,6 +3,7 @@
  * embedded, replicated store and an external etcd. The tests in `testing/store-suite.ts` check both against
  * this contract.
  */
+import type { StoreActivity } from './activity.ts';
 import type {
   Change,
   Comparison,
@@ -157,6 +158,8 @@ export interface StoreStatus {
   readonly learner: boolean;
   readonly alarms: readonly { readonly member: string; readonly alarm: Alarm }[];
   readonly members: readonly StoreMember[];
+  /** Missing for an external etcd. */
+  readonly activity?: StoreActivity;
 }
 
 export interface StoreHash {

@@ -57,7 +57,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     credentials,
     onUnreachable: (name) => void reportFailure(name),
   });
-  const connections = openConnections(components, kinds, openMetricPages(components));
+  const connections = openConnections(components, kinds, openMetricPages(components, queues.metrics));
   const { claimOf, usesClaims } = candidate;
   const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
   const server = apiServer({

@@ -10,6 +10,7 @@ import type { UserInfo } from '../api/user.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { HttpAnswer } from '../apiserver/http/exchange.ts';
 import { errorOf, objectOf, readAnswer } from './answers.ts';
+import { countRequest } from './client-metrics.ts';
 import { type ObjectList, readList, type WatchEvent, watchFrames } from './lists.ts';
 import { type ObjectRef, pathOf, type Resource } from './object-ref.ts';
 
@@ -150,6 +151,7 @@ async function ask(
 ): Promise<HttpAnswer> {
   const words = Object.entries(query).map(([name, value]): [string, string] => [name, String(value)]);
   const headers = { accept, 'user-agent': userAgent, 'content-type': contentType };
+  const began = performance.now();
   const answer = await server.handleAs(user, {
     method,
     path,
@@ -160,6 +162,7 @@ async function ask(
     certificates: () => [],
     readBody: async () => Buffer.from(body === undefined ? '' : stringifyJson(body)),
   });
+  countRequest(userAgent, method, answer.code, (performance.now() - began) / 1000);
   if (answer.code >= 400) throw errorOf(await whole(answer, signal));
   return query.watch === undefined ? await whole(answer, signal) : answer;
 }

@@ -22,6 +22,7 @@ import { preempt } from './preemption/preempt.ts';
 import { followProfiles } from './profiles/follow-profiles.ts';
 import { defaultSettings } from './profiles/read-profiles.ts';
 import { waitingReports } from './report-waiting.ts';
+import { type AttemptResult, measureScheduler, type SchedulerMeter } from './scheduler-metrics.ts';
 import { schedulingLoop } from './scheduling-loop.ts';
 import { schedulingQueue } from './scheduling-queue.ts';
 
@@ -40,6 +41,7 @@ export function runScheduler(
   context: ControllerContext,
   server: Pick<ApiServer, 'handleAs'>,
   settings: () => SchedulerSettings = () => defaultSettings,
+  meter: SchedulerMeter = measureScheduler(),
 ): void {
   const { clock, log, random, signal, informers } = context;
   const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler/v1.32' });
@@ -77,6 +79,8 @@ export function runScheduler(
   let hasSynced = false;
 
   const queue = schedulingQueue({ clock, signal, onReady: () => loop.run() });
+  meter.follow(queue, signal);
+  const secondsSince = (milliseconds: number): number => (clock.now() - milliseconds) / 1000;
   const work = (): boolean => {
     profiles.refresh();
     const key = hasSynced ? queue.take() : null;
@@ -101,9 +105,17 @@ export function runScheduler(
       queue.remove(key);
       return;
     }
+    const [began, history] = [clock.now(), queue.historyOf(key)];
+    const end = (result: AttemptResult): void => {
+      meter.attempted(stringAt(pod, 'spec', 'schedulerName'), result, secondsSince(began));
+      if (result === 'scheduled' && history)
+        meter.placed(history.failures + 1, secondsSince(history.addedAtMilliseconds));
+    };
     const facts = podFacts(pod);
     const choice = nominations.respect(facts, () => chooseNode(facts, state.snapshot, profile, random));
+    meter.chose(secondsSince(began));
     if (choice.kind === 'none') {
+      end('unschedulable');
       const { refusal, run } = preempt(pod, facts, choice, {
         ...preemption,
         profile,
@@ -120,6 +132,7 @@ export function runScheduler(
     if (!nominations.isEmpty() && !fitsOn(facts, choice.name, state.snapshot, profile)) {
       // The pod will fit on this node only after a nominated pod has started there, for example because of a
       // pod affinity. Try again later.
+      end('unschedulable');
       queue.retry(key, null);
       return;
     }
@@ -127,13 +140,20 @@ export function runScheduler(
     assumed.add(facts.uid);
     state.putPod(facts, choice.name);
     queue.wake('podPlaced');
-    loop.write(key, () => assign(pod, choice.name, explainVolumes(facts, state.snapshot)));
+    loop.write(key, () => assign(pod, choice.name, explainVolumes(facts, state.snapshot), end));
   };
-  const assign = async (pod: ApiObject, nodeName: string, notes: readonly EventText[]): Promise<void> => {
+  const assign = async (
+    pod: ApiObject,
+    nodeName: string,
+    notes: readonly EventText[],
+    end: (result: AttemptResult) => void,
+  ): Promise<void> => {
     const { name, namespace, uid = '' } = pod.metadata;
     try {
       await bind(client, pod, nodeName);
+      end('scheduled');
     } catch (error) {
+      end('error');
       // If the pod is no longer assumed, the informer has shown its node or its deletion meanwhile.
       if (assumed.delete(uid)) {
         state.removePod(uid);

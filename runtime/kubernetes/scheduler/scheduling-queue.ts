@@ -16,6 +16,10 @@ export interface SchedulingQueue {
   /** @param helpedBy changes after which the pod may fit; null to try again after the pause in any case */
   readonly retry: (key: string, helpedBy: ReadonlySet<ClusterChange> | null) => void;
   readonly wake: (change: ClusterChange) => void;
+  /** When a pod was added, and how often it has failed since then. */
+  readonly historyOf: (key: string) => Readonly<Pick<Entry, 'addedAtMilliseconds' | 'failures'>> | undefined;
+  /** The numbers of pods that are ready, that only pause, and that wait for a change. */
+  readonly sizes: () => Readonly<Record<'active' | 'backoff' | 'unschedulable', number>>;
 }
 
 export interface SchedulingQueueOptions {
@@ -33,6 +37,7 @@ const maxWaitMilliseconds = 300_000;
 interface Entry {
   readonly key: string;
   readonly priority: number;
+  readonly addedAtMilliseconds: number;
   failures: number;
   /** The end of the pause. */
   pausedUntilMilliseconds: number;
@@ -81,6 +86,7 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
       const entry = {
         key,
         priority,
+        addedAtMilliseconds: clock.now(),
         failures: 0,
         pausedUntilMilliseconds: 0,
         helpedBy: nothing,
@@ -90,6 +96,12 @@ export function schedulingQueue({ clock, signal, onReady }: SchedulingQueueOptio
       makeReady(entry);
     },
     remove,
+    historyOf: (key) => entries.get(key),
+    sizes: () => {
+      const backoff = [...waiting].filter(({ helpedBy }) => helpedBy === nothing).length;
+      const active = [...ready.values()].reduce((sum, { size }) => sum + size, 0);
+      return { active, backoff, unschedulable: waiting.size - backoff };
+    },
     take: () => {
       if (ready.size === 0) return null;
       const [key] = ready.get(Math.max(...ready.keys())) as Set<string>;

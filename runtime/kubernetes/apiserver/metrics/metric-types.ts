@@ -115,17 +115,30 @@ function distributionCell(name: string, bounds: readonly number[]): ReadableCell
   return {
     observe,
     add: (by = 1) => observe(by),
-    read: (labels) => {
-      let total = 0;
-      const buckets = [...bounds.map(String), '+Inf'].map((le, index): Sample => {
-        total += counts[index] as number;
-        return { metricName: `${name}_bucket`, labels: { ...labels, le }, value: total };
-      });
-      return [
-        ...buckets,
-        { metricName: `${name}_sum`, labels, value: sum },
-        { metricName: `${name}_count`, labels, value: total },
-      ];
-    },
+    read: (labels) => histogramSamples(name, labels, { bounds, counts, sum }),
   };
+}
+
+interface Distribution {
+  readonly bounds: readonly number[];
+  /** The number of values in each bucket alone, and then above the last bound. */
+  readonly counts: ArrayLike<number>;
+  readonly sum: number;
+}
+
+export function histogramSamples(
+  name: string,
+  labels: Sample['labels'],
+  { bounds, counts, sum }: Distribution,
+): readonly Sample[] {
+  let total = 0;
+  const buckets = [...bounds.map(String), '+Inf'].map((le, index): Sample => {
+    total += counts[index] as number;
+    return { metricName: `${name}_bucket`, labels: { ...labels, le }, value: total };
+  });
+  return [
+    ...buckets,
+    { metricName: `${name}_sum`, labels, value: sum },
+    { metricName: `${name}_count`, labels, value: total },
+  ];
 }

@@ -38,11 +38,16 @@ export function measureRequests(kinds: Kinds, nowMilliseconds: () => number): Re
     const key = Object.values(seen).join('\n');
     const cells = counted.get(key) ?? openCells(families, seen);
     if (counted.size < maxRemembered) counted.set(key, cells);
-    const end = (): void => cells.duration.observe((nowMilliseconds() - beganMilliseconds) / 1000);
+    const end = (): void => {
+      const seconds = (nowMilliseconds() - beganMilliseconds) / 1000;
+      cells.duration.observe(seconds);
+      cells.objective?.observe(seconds);
+    };
     cells.code(answer.code).add();
     const { body } = answer;
     if (typeof body === 'function') return { ...answer, body: followed(body, cells, end) };
     end();
+    if (answer.code === 429 || answer.code === 504) cells.terminated(answer.code);
     if (seen.verb === 'GET' || seen.verb === 'LIST') cells.size.observe(lengthOf(body));
     return answer;
   };
@@ -76,6 +81,9 @@ interface Seen {
 interface Counted {
   readonly code: (code: number) => Cell;
   readonly duration: Cell;
+  /** Null for requests that last as long as the client wants. */
+  readonly objective: Cell | null;
+  readonly terminated: (code: number) => void;
   readonly size: Cell;
   readonly running: Cell;
   readonly events: Cell | null;
@@ -96,6 +104,19 @@ function openFamilies() {
       },
       secondBounds,
     ),
+    objectives: openHistogram(
+      {
+        name: 'apiserver_request_sli_duration_seconds',
+        help: 'Seconds until a request was answered, without watches, logs and connections.',
+        labels: place,
+      },
+      secondBounds.slice(2),
+    ),
+    terminations: openCounter({
+      name: 'apiserver_request_terminations_total',
+      help: 'Number of requests that were refused because of load, or took too long.',
+      labels: [...place, 'code'],
+    }),
     sizes: openHistogram(
       {
         name: 'apiserver_response_sizes',
@@ -125,6 +146,7 @@ function openFamilies() {
 function openCells(families: ReturnType<typeof openFamilies>, seen: Seen): Counted {
   const { verb, group, version, resource, subresource, scope, dryRun, kind } = seen;
   const where = [group, version, resource, subresource, scope, component];
+  const isLasting = verb === 'WATCH' || verb === 'CONNECT' || subresource === 'log';
   const codes = new Map<number, Cell>();
   return {
     code: (code) => {
@@ -133,6 +155,11 @@ function openCells(families: ReturnType<typeof openFamilies>, seen: Seen): Count
       return cell;
     },
     duration: families.durations.of(verb, dryRun, ...where),
+    objective: isLasting ? null : families.objectives.of(verb, ...where),
+    // A disruption budget also refuses with the code 429.
+    terminated: (code) => {
+      if (subresource !== 'eviction') families.terminations.of(verb, ...where, String(code)).add();
+    },
     size: families.sizes.of(verb, ...where),
     running: families.running.of(verb, ...where),
     events: verb === 'WATCH' && kind !== '' ? families.events.of(group, version, kind) : null,

@@ -23,6 +23,7 @@ import { dnsBackupElements } from './dns-rules.ts';
 import { serveHealthChecks } from './health-checks.ts';
 import { hasHostPorts, hostPortElements } from './host-ports.ts';
 import { linkElements, podRangeElements, serviceRangeElements } from './node-elements.ts';
+import { proxyMetrics } from './proxy-metrics.ts';
 import { openServiceTable } from './service-table.ts';
 import { nodePortAddresses } from './udp-routes.ts';
 
@@ -45,6 +46,8 @@ export function runServices(options: ServicesOptions): void {
   const nodes = informers.of(resources.nodes);
   const tables = options.ranges.map((range) => openTable(options, range));
   const changed = new Set<string>();
+  /** When each Service with outdated rules has changed. */
+  const changedAt = new Map<string, number>();
   let view = viewOf(options, nodes.lister.all());
   let writtenAtMilliseconds = Number.NEGATIVE_INFINITY;
   serveHealthChecks({
@@ -54,6 +57,7 @@ export function runServices(options: ServicesOptions): void {
 
   const work = async (): Promise<void> => {
     await Promise.all([services.synced, nodes.synced, pods?.synced, options.probed]);
+    const [began, waiting] = [clock.now(), [...changedAt]];
     const all = nodes.lister.all();
     const next = viewOf(options, all);
     if (next.key !== view.key) for (const key of services.keys()) changed.add(key);
@@ -77,6 +81,12 @@ export function runServices(options: ServicesOptions): void {
       });
     }
     writtenAtMilliseconds = clock.now();
+    proxyMetrics.syncs.of().observe((writtenAtMilliseconds - began) / 1000);
+    proxyMetrics.lastSync.of().observe(clock.wallNow() / 1000);
+    for (const [key, at] of waiting) {
+      proxyMetrics.programming.of().observe((writtenAtMilliseconds - at) / 1000);
+      changedAt.delete(key);
+    }
     // Delete conntrack entries only after the rules have changed. Otherwise, the next packets of these
     // connections would go to the old endpoint again.
     for (const table of tables) {
@@ -91,12 +101,14 @@ export function runServices(options: ServicesOptions): void {
     work,
     signal,
     onFailure: (_key, error, retryInMs) => {
+      proxyMetrics.failures.of().add();
       const fields = { error: messageOf(error), retryInMs: Math.round(retryInMs) };
       log.warn(fields, 'the rules for Services could not be written; trying again');
     },
   });
   services.listen((key) => {
     changed.add(key);
+    if (!changedAt.has(key)) changedAt.set(key, clock.now());
     queue.add(rules);
   });
   nodes.listen(() => queue.add(rules));
