@@ -1,5 +1,6 @@
 /** Makes the parts of a disk image: executable, root file system, initrd, kernel image and boot partition. */
-import { readFile, writeFile } from 'node:fs/promises';
+
+import { readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { buildExecutable, type Executable } from './binary/binary.ts';
 import type { BootFile } from './boot/boot-file.ts';
@@ -11,6 +12,8 @@ import { uefiFiles } from './boot/uefi.ts';
 import { buildUki } from './boot/uki.ts';
 import { type Cache, cacheKey } from './cache/cache.ts';
 import { checkout } from './checkout.ts';
+import { makeAddonImages } from './containers/addon-images.ts';
+import { fitAddons } from './containers/fit-addons.ts';
 import { archivesOf, type MadeImage, makeImages } from './containers/make-images.ts';
 import { sha256OfFile } from './disk/write-disk.ts';
 import { buildNative } from './native/build.ts';
@@ -76,7 +79,7 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
   );
 
   const native = await buildNative({ cache, architecture });
-  const images = await progress.stage('container images', () =>
+  const ownImages = await progress.stage('container images', () =>
     makeImages({
       images: plan.images,
       packages: inputs.lock.images,
@@ -88,6 +91,9 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
       cache,
     }),
   );
+  const addonImages = await progress.stage('addons', () =>
+    makeAddonImages({ cache, architecture, sourceDateEpoch }, inputs.lock.images),
+  );
 
   const at = (name: string): string => path.join(workDirectory, name);
   const description = describeImage(plan, signer);
@@ -96,41 +102,47 @@ export async function makeParts(options: PartsOptions): Promise<ImageParts> {
       ? await rootLoaderFiles({ packageTree, architecture, signer, encryptsData })
       : {};
   const tree = at('root');
-  await progress.stage('root tree', () =>
-    composeRoot({
+  const makeRoot = async (ofAddons: readonly MadeImage[]) => {
+    const images = [...ownImages, ...ofAddons];
+    await rm(tree, { recursive: true, force: true });
+    await progress.stage('root tree', () =>
+      composeRoot({
+        plan,
+        description,
+        tools,
+        base,
+        packageTree,
+        extraTree,
+        images,
+        native: native.native,
+        bootLoader,
+        output: tree,
+        sources: sourcesOf(inputs),
+        binary: binary.file,
+        licensesText: binary.notices.text,
+      }),
+    );
+    const identity = await identityOf({
       plan,
       description,
-      tools,
+      inputs,
+      programs: [binary.file, native.native],
       base,
-      packageTree,
-      extraTree,
       images,
-      native: native.native,
-      bootLoader,
-      output: tree,
-      sources: sourcesOf(inputs),
-      binary: binary.file,
-      licensesText: binary.notices.text,
-    }),
-  );
-  const identity = await identityOf({
-    plan,
-    description,
-    inputs,
-    programs: [binary.file, native.native],
-    base,
-    images,
-  });
-  const root = await progress.stage('file system', () =>
-    makeRootFileSystem({
-      tools,
-      tree,
-      archives: archivesOf(images),
-      storedFiles: [engineFile],
-      outputDirectory: workDirectory,
-      ...identity,
-    }),
-  );
+    });
+    const root = await progress.stage('file system', () =>
+      makeRootFileSystem({
+        tools,
+        tree,
+        archives: archivesOf(images),
+        storedFiles: [engineFile],
+        outputDirectory: workDirectory,
+        ...identity,
+      }),
+    );
+    return { images, root };
+  };
+  const { images, root } = await fitAddons(plan, addonImages, makeRoot, (text) => progress.warn(text));
 
   const initrdFile = await progress.stage('initrd', () =>
     buildInitrd({

@@ -150,8 +150,12 @@ async function writeDocuments(options: PublishOptions, files: Files, sha256: Dig
       ...(inputs.extraTree === null ? [] : await readPackageFacts(options.cache, extra, inputs.extraTree)),
     ];
     const { imageOnly } = inputs;
-    const inImages =
-      imageOnly === null ? [] : await readPackageFacts(options.cache, imageOnly.packages, imageOnly.tree);
+    // The lock file also names the packages of addons that were left out.
+    const shipped = inputs.lock.images
+      .filter(({ name }) => parts.images.some((image) => image.name === name))
+      .flatMap((image) => image.packages.map((item) => item.sha256));
+    const used = imageOnly?.packages.filter((item) => shipped.includes(item.sha256)) ?? [];
+    const inImages = imageOnly === null ? [] : await readPackageFacts(options.cache, used, imageOnly.tree);
     const recipeFiles = plan.files.map((file) => file.path);
     const packed = packedPrograms(inputs.packageTree);
     const records = await recordFiles({ tree: parts.tree, packages, recipeFiles, packed });

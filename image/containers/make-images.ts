@@ -2,21 +2,29 @@
  * Makes the container images of an appliance image, and adds them to the root file system. Each image has the
  * directory `/usr/lib/trivet/images/NAME`, with its files in `rootfs` and its description beside it.
  */
+
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../architecture.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import type { ImagePackages } from '../packages/lock.ts';
+import { run } from '../process/run.ts';
 import { localReference, pauseName, type RecipeImage } from '../recipe/images-schema.ts';
 import type { AddedArchive } from '../root/erofs.ts';
-import { placeCopy } from '../root/place.ts';
+import { placeCopy, placeDirectory } from '../root/place.ts';
 import { readArchiveImage } from './archive-image.ts';
 import { makeDebianImage } from './debian-image.ts';
 import { makePauseImage } from './pause-image.ts';
 import { type ImageContent, imageFiles, writeImage } from './write-image.ts';
 
-export interface MakeImagesOptions {
+export interface ImageTarget {
+  readonly architecture: Architecture;
+  readonly sourceDateEpoch: number;
+  readonly cache: Cache;
+}
+
+export interface MakeImagesOptions extends ImageTarget {
   readonly images: readonly RecipeImage[];
   /** The packages of each image that is made from Debian packages. */
   readonly packages: readonly ImagePackages[];
@@ -26,9 +34,6 @@ export interface MakeImagesOptions {
   readonly pause: string;
   /** The directory of the recipe, to which the paths of archives are relative. */
   readonly recipeDirectory: string;
-  readonly architecture: Architecture;
-  readonly sourceDateEpoch: number;
-  readonly cache: Cache;
 }
 
 export interface MadeImage {
@@ -48,7 +53,7 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
   const { pause } = options;
   const program = await sha256OfFile(pause);
   const made = [
-    await make(options, pauseName, localReference(pauseName), program, () => makePauseImage(pause)),
+    await makeImage(options, pauseName, localReference(pauseName), program, () => makePauseImage(pause)),
   ];
   for (const image of options.images) {
     const packages = options.packages.find(({ name }) => name === image.name)?.packages ?? [];
@@ -61,14 +66,14 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
       const file = path.resolve(recipeDirectory, image.archive);
       return readArchiveImage({ file, architecture, workDirectory });
     };
-    made.push(await make(options, image.name, image.reference, inputs, read));
+    made.push(await makeImage(options, image.name, image.reference, inputs, read));
   }
   return made;
 }
 
 /** @param inputs everything from which `read` makes the content. */
-async function make(
-  { cache, architecture, sourceDateEpoch }: MakeImagesOptions,
+export async function makeImage(
+  { cache, architecture, sourceDateEpoch }: ImageTarget,
   name: string,
   reference: string,
   inputs: unknown,
@@ -89,12 +94,23 @@ async function make(
   };
 }
 
-const imagePathOf = (name: string): string => path.join('usr/lib/trivet/images', name);
+export const imagesDirectory = 'usr/lib/trivet/images';
+const imagePathOf = (name: string): string => path.join(imagesDirectory, name);
+const documents = [imageFiles.description, imageFiles.config, imageFiles.manifest];
+
+/** Writes an image's directory below `output`, as the root file system has it. */
+export async function extractImage({ name, directory }: MadeImage, output: string): Promise<void> {
+  for (const file of documents) await placeCopy(output, path.join(name, file), path.join(directory, file));
+  await placeDirectory(output, path.join(name, 'rootfs'));
+  const exactly = ['--numeric-owner', '--preserve-permissions', '--xattrs', '--xattrs-include=*'];
+  const [layer, target] = [path.join(directory, imageFiles.layer), path.join(output, name, 'rootfs')];
+  await run('tar', ['--extract', ...exactly, '--file', layer, '--directory', target]);
+}
 
 /** Adds the images' descriptions to the tree of the root file system. */
 export async function placeDescriptions(tree: string, images: readonly MadeImage[]): Promise<void> {
   for (const { name, directory } of images) {
-    for (const file of [imageFiles.description, imageFiles.config, imageFiles.manifest])
+    for (const file of documents)
       await placeCopy(tree, path.join(imagePathOf(name), file), path.join(directory, file));
   }
 }

@@ -89,9 +89,13 @@ function guidOf(hex: string): string {
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, '$1-$2-$3-$4-$5');
 }
 
+export function fitsSlot(slotBytes: number, rootBytes: number): boolean {
+  return slotBytes - rootBytes >= slotBytes * minFreeShare;
+}
+
 function checkSlot(slotBytes: number, rootBytes: number): void {
   const free = slotBytes - rootBytes;
-  if (free >= slotBytes * minFreeShare) return;
+  if (fitsSlot(slotBytes, rootBytes)) return;
   const [root, slot] = [Math.ceil(rootBytes / mebibyte), slotBytes / mebibyte];
   const left = free < 0 ? 'does not fit in' : `leaves only ${Math.floor((free / slotBytes) * 100)} % free of`;
   const wanted = Math.ceil(rootBytes / (1 - advisedFreeShare) / mebibyte);

@@ -6,6 +6,7 @@
 import { findToolchain } from '../binary/static/toolchain.ts';
 import type { Cache } from '../cache/cache.ts';
 import { checkout } from '../checkout.ts';
+import { resolveAddonPackages } from '../containers/addon-images.ts';
 import type { ImagePlan } from '../plan/plan.ts';
 import { hostArchitecture, toolPackages } from '../tools/tools.ts';
 import { openApt, updateLists } from './apt.ts';
@@ -88,6 +89,7 @@ async function resolveAll({ plan, cache, offline }: InputOptions): Promise<Input
   for (const { name, debian } of plan.images)
     if (debian !== undefined)
       images.push({ name, packages: [...(await resolvePackages(target, cache, debian))] });
+  images.push(...(await resolveAddonPackages(target, cache)));
   const host = await openApt(cache, hostArchitecture.debian);
   await updateLists(host, offline);
   const tools = await resolvePackages(host, cache, toolPackages);

@@ -28,7 +28,7 @@ const lockSchema = z.strictObject({
   /** Debian packages of the image: `base` for every image, `extra` for what the recipe adds. */
   base: z.array(packageSchema),
   extra: z.array(packageSchema),
-  /** Debian packages of the container images that the recipe describes. */
+  /** Debian packages of the container images of the recipe and of the addons. */
   images: z.array(imagePackagesSchema).default([]),
   /** Debian packages of the programs that built the image. */
   tools: z.array(packageSchema),

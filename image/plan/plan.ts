@@ -56,6 +56,8 @@ export interface ImagePlan {
   readonly files: readonly RecipeFile[];
   /** Container images that are part of the appliance image, besides the built-in ones. */
   readonly images: readonly RecipeImage[];
+  /** The addons that the recipe enables. Their programs are never left out. */
+  readonly enabledAddons: readonly string[];
   /** Kernel modules in addition to those of the target. */
   readonly extraModules: readonly string[];
   /** How the data partition is encrypted. Absent if it is not encrypted. */
@@ -120,6 +122,7 @@ export function planImage(
     updates: { ...recipe.update, source: recipe.update.source ?? null },
     files: recipe.files,
     images: recipe.images,
+    enabledAddons: Object.entries(recipe.addons).flatMap(([addon, { enabled }]) => (enabled ? addon : [])),
     extraModules: [
       ...recipe.kernel.modules,
       ...modulesOf(recipe.kernel.moduleSets, architectureName),

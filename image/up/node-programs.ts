@@ -1,12 +1,15 @@
 /** Provides the programs of a local node: containerd and other tools from Debian, and Trivet's C programs. */
+
 import { globSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import path from 'node:path';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { temporaryDirectory } from '../cache/temporary.ts';
 import { version } from '../checkout.ts';
+import { extractAddonImages } from '../containers/addon-images.ts';
+import { addonPrograms } from '../containers/addon-programs.ts';
 import { buildNative, type NativePrograms } from '../native/build.ts';
-import { openApt, updateLists } from '../packages/apt.ts';
+import { type Apt, openApt, updateLists } from '../packages/apt.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
 import type { Package } from '../packages/package.ts';
 import { resolvePackages } from '../packages/resolve.ts';
@@ -57,6 +60,13 @@ export async function provideNodePrograms(cache: Cache): Promise<NodePrograms> {
   return { ...native, debian };
 }
 
+/** Returns a directory with the unpacked images of the addons. It is made once for each version, too. */
+export function provideAddonImages(cache: Cache): Promise<string> {
+  return cached(cache, 'addon-images', cacheKey({ version, addonPrograms }), async (output) =>
+    extractAddonImages({ cache, architecture: hostArchitecture }, await openLists(cache), output),
+  );
+}
+
 /** Puts the programs into `root`, at the same places as in the image of a device. */
 export async function placeNodePrograms(
   root: string,
@@ -81,12 +91,17 @@ export async function providePackages(
   names: readonly string[],
   components?: readonly string[],
 ): Promise<Package[]> {
-  const apt = await openApt(cache, hostArchitecture.debian, components);
-  // Without a network, use the lists of an earlier start.
-  await updateLists(apt, false).catch((error) => updateLists(apt, true).catch(() => Promise.reject(error)));
+  const apt = await openLists(cache, components);
   const packages = await resolvePackages(apt, cache, names);
   await fetchPackages(cache, packages, { offline: false, apt: async () => apt });
   return [...packages];
+}
+
+async function openLists(cache: Cache, components?: readonly string[]): Promise<Apt> {
+  const apt = await openApt(cache, hostArchitecture.debian, components);
+  // Without a network, use the lists of an earlier start.
+  await updateLists(apt, false).catch((error) => updateLists(apt, true).catch(() => Promise.reject(error)));
+  return apt;
 }
 
 async function unpack(cache: Cache, output: string): Promise<void> {

@@ -3,17 +3,22 @@ import { existsSync } from 'node:fs';
 import { readFile, rename } from 'node:fs/promises';
 import path from 'node:path';
 import type { Cache } from '../cache/cache.ts';
-import { archivesOf, makeImages, placeDescriptions } from '../containers/make-images.ts';
+import { extractImage, imagesDirectory, makeImages } from '../containers/make-images.ts';
 import { packageFile } from '../packages/fetch.ts';
 import { requireHostPackages } from '../packages/host-packages.ts';
 import type { ImagePackages } from '../packages/lock.ts';
 import type { ImagePlan } from '../plan/plan.ts';
-import { run } from '../process/run.ts';
 import { addCertificates } from '../root/certificates.ts';
 import { placeExpectedFiles } from '../root/expected-files.ts';
 import { placeCopy, placeDirectory, placeText } from '../root/place.ts';
 import { hostArchitecture } from '../tools/tools.ts';
-import { placeNodePrograms, provideNodePrograms, providePackages } from './node-programs.ts';
+import {
+  placeNodePrograms,
+  placeTree,
+  provideAddonImages,
+  provideNodePrograms,
+  providePackages,
+} from './node-programs.ts';
 
 export interface SystemOptions {
   readonly cache: Cache;
@@ -86,17 +91,7 @@ async function placeImages(
     sourceDateEpoch: image.sourceDateEpoch,
     cache,
   });
-  await placeDescriptions(system, images);
-  for (const { directory, archive } of archivesOf(images)) {
-    await placeDirectory(system, directory);
-    const exactly = ['--numeric-owner', '--preserve-permissions', '--xattrs', '--xattrs-include=*'];
-    await run('tar', [
-      '--extract',
-      ...exactly,
-      '--file',
-      archive,
-      '--directory',
-      path.join(system, directory),
-    ]);
-  }
+  const directory = path.join(system, imagesDirectory);
+  for (const made of images) await extractImage(made, directory);
+  await placeTree(directory, await provideAddonImages(cache));
 }

@@ -39,6 +39,12 @@ export const components: readonly Component[] = [
     load: () => import('./ingress/start.ts'),
   },
   {
+    name: 'monitoring',
+    isEnabled: ({ addons }) => addons.monitoring?.enabled === true,
+    methods: ['monitoring.grafana'],
+    load: () => import('./monitoring/start.ts'),
+  },
+  {
     name: 'alerts',
     isEnabled: ({ addons }) => addons.alerts?.enabled === true,
     methods: ['alerts.list', 'alerts.test'],

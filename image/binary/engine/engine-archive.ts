@@ -1,12 +1,14 @@
 /**
  * Writes the archive with the container engine for `trivet install --engine`: the programs that an appliance
- * has, from the same Debian packages, with all their libraries.
+ * has, from the same Debian packages, with all their libraries, and the container images of the addons.
  */
+
 import { chmod, copyFile, mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Architecture } from '../../architecture.ts';
 import type { Cache } from '../../cache/cache.ts';
 import { temporaryDirectory } from '../../cache/temporary.ts';
+import { extractAddonImages } from '../../containers/addon-images.ts';
 import { openApt, updateLists } from '../../packages/apt.ts';
 import { fetchPackages } from '../../packages/fetch.ts';
 import { resolvePackages } from '../../packages/resolve.ts';
@@ -48,6 +50,7 @@ export async function writeEngineArchive(options: EngineArchiveOptions): Promise
   const tree = work.directory;
   await fillTree(tree, packageTree, architecture);
   await addCopyrights(tree, [{ tree: packageTree, packages: found.map(({ name }) => name) }]);
+  await extractAddonImages({ cache, architecture }, apt, path.join(tree, 'images'));
   const description = { architecture: nodeNames[architecture.name], packages: versionsOf(found) };
   await writeFile(path.join(tree, 'engine.json'), `${JSON.stringify(description, null, 2)}\n`);
   // `trivet install` reads the description before it unpacks the archive.

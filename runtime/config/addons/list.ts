@@ -1,14 +1,17 @@
 /** The descriptions of all addons, in the order of the help. Their code is in `runtime/components/`. */
+
 import { alerts } from './alerts.ts';
 import { certificates } from './certificates.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
+import { monitoring } from './monitoring.ts';
 
 const all = {
   'load-balancer': loadBalancer,
   ingress,
   certificates,
+  monitoring,
   alerts,
 };
 

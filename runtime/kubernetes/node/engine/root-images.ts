@@ -43,8 +43,8 @@ const digestPattern = /^sha256:[0-9a-f]{64}$/;
 export function readRootImages(directory: string): RootImages {
   const images: RootImage[] = [];
   const problems: string[] = [];
-  for (const entry of entriesOf(directory)) {
-    const place = path.join(directory, entry);
+  // The archive of `trivet install --engine` brings the images of addons.
+  for (const place of [directory, path.join(directory, '../engine/images')].flatMap(entriesOf)) {
     try {
       const image = readImage(place);
       const other = images.find(({ name }) => name === image.name);
@@ -60,9 +60,11 @@ export function readRootImages(directory: string): RootImages {
 
 function entriesOf(directory: string): readonly string[] {
   try {
-    return readdirSync(directory).sort();
+    return readdirSync(directory)
+      .sort()
+      .map((entry) => path.join(directory, entry));
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
+    if (['ENOENT', 'ENOTDIR'].includes((error as NodeJS.ErrnoException).code ?? '')) return [];
     throw error;
   }
 }

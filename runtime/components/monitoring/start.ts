@@ -1,0 +1,136 @@
+/** Starts the addon `monitoring`. Every node offers its programs, and one node looks after the copies. */
+import { AdminRefusal } from '../../admin/server.ts';
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { addonSettings } from '../../config/addons/list.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { explainMissingPrograms } from '../addons/missing-programs.ts';
+import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
+import { removeObjects } from './clean-up.ts';
+import { explainCopies, findCopies } from './copies.ts';
+import { grantGrafana } from './grafana-access.ts';
+import { runHistory } from './history/run-history.ts';
+import { namespace, noImage, ownName, queryPath, queryPort } from './names.ts';
+import { problemsOf, refOf } from './objects/shared-objects.ts';
+import { findImage, labelNode } from './own-node.ts';
+import { runCopies } from './run-copies.ts';
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'monitoring.grafana': { params: Empty; result: GrafanaAccess };
+  }
+}
+
+export interface GrafanaAccess {
+  readonly cluster: string;
+  /** The cluster's floating address, or else the address of the node that answers. */
+  readonly host: string;
+  readonly isFloating: boolean;
+  readonly port: number;
+  readonly path: string;
+  readonly token: string;
+  readonly ca: string;
+  readonly intervalSeconds: number;
+}
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { config, server, members } = context;
+  const { node, problem } = await context.use('containers');
+  const settings = () => addonSettings(config(), 'monitoring');
+  const { images } = config().containers;
+  const image = node === null ? noImage : findImage(images);
+  // The engine knows a new image only when it is ready.
+  void keepLabel(context, image, () => node === null || problem() === '');
+  let wake: (() => void) | null = null;
+  return {
+    lead: (term, tracked) => {
+      const client = clientOf(tracked);
+      const names = () => members.known()?.map(({ name }) => name) ?? null;
+      const running = runCopies(term, {
+        client,
+        settings,
+        clusterName: config().cluster.name,
+        members: names,
+      });
+      void runHistory(term, { client, server, settings, running, isOnline: members.isOnline });
+      wake = running.wake;
+      term.signal.addEventListener('abort', () => {
+        wake = null;
+      });
+    },
+    onConfig: () => wake?.(),
+    waitsFor: () =>
+      node !== null && image === noImage ? explainMissingPrograms('monitoring', images) : null,
+    details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
+    clusterWarnings: () => readProblems(clientOf(server)),
+    methods: { 'monitoring.grafana': () => grafanaAccess(context) },
+  };
+}
+
+export function cleanUp(
+  { server }: NodeServices,
+  { deleteData }: { readonly deleteData: boolean },
+): Promise<void> {
+  return removeObjects(clientOf(server), deleteData);
+}
+
+async function keepLabel(
+  { server, nodeName, clock, signal, log }: ComponentContext,
+  image: string,
+  isReady: () => boolean,
+): Promise<void> {
+  while (!signal.aborted) {
+    const name = isReady() ? nodeName() : null;
+    try {
+      if (name !== null) await labelNode(clientOf(server), name, image);
+      await pause(clock, name === null ? 2_000 : 60_000, signal);
+    } catch (error) {
+      log.debug({ error: messageOf(error) }, 'the Node could not be labelled yet');
+      await pause(clock, 5_000, signal);
+    }
+  }
+}
+
+async function readProblems(client: ApiClient): Promise<readonly string[]> {
+  const [claims, pods, volumes, stored] = await Promise.all([
+    client.list({ ...resources.persistentVolumeClaims, namespace }),
+    client.list({ ...resources.pods, namespace }),
+    client.list({ ...resources.persistentVolumes, namespace: '' }),
+    client.find(refOf(problemsOf([]))),
+  ]);
+  const lasting = stringAt(stored, 'data', 'problems').split('\n');
+  return [
+    ...explainCopies(findCopies(claims.items, pods.items, volumes.items)),
+    ...lasting.filter((line) => line !== ''),
+  ];
+}
+
+async function grafanaAccess({
+  config,
+  server,
+  serving,
+  observeNode,
+  clock,
+  signal,
+}: ComponentContext): Promise<GrafanaAccess> {
+  const { cluster, api } = config();
+  const host = cluster.address ?? observeNode()?.addresses[0];
+  if (serving.obstacle !== null || host === undefined)
+    throw new AdminRefusal('unavailable', 'A credential for Grafana needs a quorum: see trivet status.');
+  return {
+    ...(await grantGrafana(clientOf(server), clock, signal)),
+    cluster: cluster.name,
+    host,
+    isFloating: cluster.address !== undefined,
+    port: api.port,
+    path: queryPath,
+    intervalSeconds: addonSettings(config(), 'monitoring').intervalSeconds,
+  };
+}
+
+function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: `${ownName}/1` }, masterUser);
+}
