@@ -176,7 +176,7 @@ t.test('remove and measure work on trees of any depth', { skip: cannotCreate }, 
   t.ok(bytes >= 1_000_000);
   await ask({ operation: 'remove', path: `${pods}/a` });
   t.equal(await shell('ls'), '');
-  t.same(await ask({ operation: 'measure', path: `${pods}/a` }), { ok: true, bytes: 0 });
+  t.same(await ask({ operation: 'measure', path: `${pods}/a` }), { ok: true, bytes: 0, files: 0 });
 });
 
 t.test('checkHostPath compares types, and creates missing paths', { skip: cannotCreate }, async (t) => {

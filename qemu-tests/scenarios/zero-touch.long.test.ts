@@ -181,13 +181,13 @@ await t.test('kubectl on the host gets answers from each machine', (t) =>
   checkApiFromHost(t as Test, lab, router),
 );
 
-await t.test('a port scan finds only the ports for peers, for the API and for multicast DNS', async (t) => {
+await t.test('a port scan finds only the ports for peers, the API, metrics and multicast DNS', async (t) => {
   const status = await waitForHa(machines, { limitSeconds: formingLimitSeconds });
   await putKey(first, 'story/first', 'kept');
   const [address = '', ...others] = hostsOf(status);
   const scan = await PortScan.open(await lab.virtualSwitch.addPort('stranger'), address, others);
   t.teardown(() => scan.close());
-  t.same(await scan.tcp(), [6443, 7443]);
+  t.same(await scan.tcp(), [6443, 7443, 10250]);
   const known = [1900, 4500, 5353, 5355, 6081, 6443, 7443, 8472, 10250, 51820];
   t.same(await scan.udp([...range(1, 1024), ...known]), [5353], 'only the UDP port of multicast DNS is open');
   await waitForHa(machines, { limitSeconds: repairLimitSeconds });

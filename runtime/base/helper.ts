@@ -103,6 +103,7 @@ export class HelperError extends Error {
 export interface HelperAnswer {
   /** Set only in the answer to `measure`. */
   readonly bytes?: number;
+  readonly files?: number;
 }
 
 export type AskHelper = (request: HelperRequest) => Promise<HelperAnswer>;

@@ -235,6 +235,14 @@ const apiSchema = z.strictObject({
     .max(65535)
     .default(6443)
     .describe('The TCP port of the Kubernetes API. 0 means any free port, which is then written to the log.'),
+  metricsPort: z
+    .int()
+    .min(0)
+    .max(65535)
+    .optional()
+    .describe(
+      'The TCP port at which Prometheus reads this node’s metrics, as from a kubelet. 0 closes it. Default: 10250, or 0 if `api.address` is a loopback address.',
+    ),
   names: z
     .array(
       z.string().refine((name) => isHostName(name) || isIP(name) !== 0, {

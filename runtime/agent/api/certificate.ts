@@ -49,6 +49,7 @@ const usages = ['digital signature', 'server auth'];
  * can give a machine hundreds of addresses.
  */
 const maxAddresses = 200;
+const fileName = 'api-server.crt';
 const loopback = ['127.0.0.1', '::1'];
 
 export class ApiCertificate {
@@ -65,8 +66,8 @@ export class ApiCertificate {
 
   constructor(options: ApiCertificateOptions) {
     this.#options = options;
-    this.#file = path.join(options.dataDirectory, 'api-server.crt');
-    this.#serving = readIfThere(this.#file);
+    this.#file = path.join(options.dataDirectory, fileName);
+    this.#serving = readServingCertificate(options.dataDirectory);
   }
 
   /**
@@ -176,9 +177,9 @@ function isUpToDate(pem: string, credentials: Credentials, wanted: OwnNames): bo
   );
 }
 
-function readIfThere(file: string): string | null {
+export function readServingCertificate(dataDirectory: string): string | null {
   try {
-    const text = readFileSync(file, 'utf8');
+    const text = readFileSync(path.join(dataDirectory, fileName), 'utf8');
     // Throws if the file is not a certificate.
     new X509Certificate(text).checkHost('kubernetes');
     return text;

@@ -2,7 +2,7 @@
 
 import { ownAddons } from '../../components/addons/serve-addons.ts';
 import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
-import { type AgentPagesOptions, answerAgentPage } from '../../kubernetes/node/connections/agent-pages.ts';
+import { type AgentPagesOptions, agentPages } from '../../kubernetes/node/connections/agent-pages.ts';
 import {
   type PodConnectionsOptions,
   podConnections,
@@ -12,6 +12,7 @@ import { logUnits } from '../../machine/journal/read-journal.ts';
 import { answerLogs } from '../administration/device-log.ts';
 import { openForwarding, portOfNode } from './forwarding.ts';
 import type { NodeComponents } from './node-components.ts';
+import { openNodeStatistics } from './node-statistics.ts';
 import { identityHeadersOf } from './providers.ts';
 import type { ApiStorage } from './storage.ts';
 
@@ -27,11 +28,13 @@ export function openConnections(
     local: () => components.node()?.localPods() ?? null,
     forward: forwarding.forward,
   };
+  const statistics = openNodeStatistics(components);
   const pages: AgentPagesOptions = {
     server,
     nodeName,
     problem: components.problem,
-    metrics,
+    metrics: (name) => [...statistics.metrics(name), ...metrics(name)],
+    stats: statistics.stats,
     logs: Object.keys(logUnits),
     folder: (name) =>
       name === 'addons'
@@ -39,6 +42,7 @@ export function openConnections(
         : components.runner.pageFolder(name),
     readLog: async (unit, lines) => (await answerLogs(config(), { unit, lines })).text,
   };
+  const askAgent = agentPages(pages);
   const handlers = {
     ...podConnections(ofPods),
     ...proxies({
@@ -46,9 +50,9 @@ export function openConnections(
       addresses: () => members.member(credentials().nodeId)?.addresses ?? [],
       isOnline: members.isOnline,
       identityHeaders: identityHeadersOf(config().api),
-      askAgent: (path, request) => answerAgentPage(pages, path, request),
+      askAgent,
       random: Math.random,
     }),
   };
-  return { handlers, close: forwarding.close };
+  return { handlers, askAgent, close: forwarding.close };
 }

@@ -5,7 +5,6 @@
 
 import { messageOf } from '../../base/message-of.ts';
 import { decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
-import { numberAt } from '../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
 import { passRequest } from '../../kubernetes/apiserver/aggregation/proxy.ts';
@@ -19,6 +18,7 @@ import { storageKeyOf } from '../../kubernetes/apiserver/handlers/served-kind.ts
 import type { HttpAnswer, HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import { forwardedHeaders, headersToPassOn } from '../../kubernetes/apiserver/outgoing/pass-on.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
+import { apiPortOf } from '../../kubernetes/controllers/nodes/node-ports.ts';
 import { endpointHeader } from '../../kubernetes/node/connections/choose-endpoint.ts';
 import type { Credentials } from '../../peers/trust.ts';
 
@@ -46,7 +46,7 @@ export function portOfNode(kinds: Kinds): ForwardingOptions['portOf'] {
     const kind = kinds.served(kinds.resource(nodes) as Resource);
     const stored = await kind.objects.get(storageKeyOf(kind, '', name));
     const node = stored === null ? null : decodeFromStore(stored.bytes, stored.revision);
-    return numberAt(node, 'status', 'daemonEndpoints', 'kubeletEndpoint', 'Port');
+    return apiPortOf(node);
   };
 }
 

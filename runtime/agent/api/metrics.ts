@@ -20,7 +20,7 @@ export function openApiMetrics(store: Store, kinds: Kinds, counted: readonly Met
   ]);
 }
 
-function buildInfo(): Metric {
+export function buildInfo(): Metric {
   const { major, minor, gitVersion, gitCommit, gitTreeState, buildDate, goVersion, compiler, platform } =
     kubernetesVersion() as Record<string, string>;
   const labels = {

@@ -36,7 +36,8 @@ export interface NodeComponents {
   readonly connect: (api: ConnectedApi) => void;
 }
 
-export function startComponents(options: Options): NodeComponents {
+/** @param metricsPort returns null while that port is closed */
+export function startComponents(options: Options, metricsPort: () => number | null): NodeComponents {
   const { config, members, credentials } = options;
   const connection = Promise.withResolvers<Server>();
   let api: ConnectedApi | null = null;
@@ -53,7 +54,12 @@ export function startComponents(options: Options): NodeComponents {
       const own = members.member(credentials().nodeId);
       const engine = { engineVersion: node()?.engineVersion() ?? '', devices: node()?.devices() ?? {} };
       const running = { ...engine, port: config().api.port, problem: problem() };
-      return own && observeMachine(own, config().dataDirectory, running, config().node);
+      return (
+        own && {
+          ...observeMachine(own, config().dataDirectory, running, config().node),
+          metricsPort: metricsPort(),
+        }
+      );
     },
     reportNode: () => api?.reportNode(),
     tokenKeyIds: () => api?.tokenKeyIds() ?? [],

@@ -25,6 +25,7 @@ import type { Credentials } from '../../peers/trust.ts';
 import { startWorker } from '../core/start-worker.ts';
 import { ApiCertificate } from './certificate.ts';
 import { LatestWarnings } from './latest-warnings.ts';
+import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
 import type { ApiCluster, ApiService } from './service.ts';
 
@@ -68,6 +69,7 @@ export class ApiPort {
   readonly #cluster: ApiCluster;
   readonly #certificates = certificateThread(() => startWorker({ role: 'certificates' }));
   readonly #certificate: ApiCertificate;
+  readonly #metricsPort: MetricsPort;
   readonly #warnings = new LatestWarnings(
     async () => (await this.#running?.warnings()) ?? [],
     warningsMilliseconds,
@@ -103,7 +105,19 @@ export class ApiPort {
       log,
       onChange: (certificate) => this.#renew(certificate),
     });
+    this.#metricsPort = new MetricsPort({
+      config: config.api,
+      pods: () =>
+        this.#components
+          ?.node()
+          ?.stats()
+          ?.records.running()
+          .map(({ pod }) => pod) ?? [],
+      handle: (request) => this.#handle(request, 'handleMetricsPort'),
+      upgrades: (...request) => this.#running?.upgrades(...request) === true,
+    });
     this.#sendingAway = setInterval(() => {
+      void this.#metricsPort.update();
       if (cluster.serving.obstacle !== null) void this.#opening?.then((listener) => listener?.sendAway());
     }, sendAwayMilliseconds);
   }
@@ -123,6 +137,7 @@ export class ApiPort {
 
   #renew(certificate: ServerCertificate): void {
     void this.#opening?.then((listener) => listener?.renew(certificate));
+    void this.#metricsPort.use(certificate);
   }
 
   takeKeys(keys: ApiKeys): void {
@@ -202,7 +217,7 @@ export class ApiPort {
   /** Returns the warnings for `trivet status`. Without a leader, there are only those about this node. */
   async warnings(hasLeader: boolean): Promise<readonly string[]> {
     const ofApi = hasLeader ? await this.#warnings.get() : [];
-    return [...ofApi, ...(this.#components?.runner.warnings() ?? [])];
+    return [...ofApi, ...(this.#components?.runner.warnings() ?? []), ...this.#metricsPort.warnings()];
   }
 
   failingComponents(): readonly string[] {
@@ -222,6 +237,7 @@ export class ApiPort {
     await this.#certificates.close();
     const listener = await this.#opening;
     await listener?.close();
+    await this.#metricsPort.close();
     await Promise.all([
       this.#components?.runner.close(),
       within(closingMilliseconds, Promise.resolve(this.#running?.close())),
@@ -246,7 +262,7 @@ export class ApiPort {
         address,
         port,
         certificate,
-        handle: (request) => this.#handle(request),
+        handle: (request) => this.#handle(request, 'handle'),
         upgrades: (...request) => this.#running?.upgrades(...request) === true,
         onEvicted,
       });
@@ -269,9 +285,9 @@ export class ApiPort {
    * Answers 503 if the service does not start in time. A node that has just joined its cluster needs some
    * time to get the keys.
    */
-  async #handle(request: HttpRequest): Promise<HttpAnswer> {
+  async #handle(request: HttpRequest, handler: 'handle' | 'handleMetricsPort'): Promise<HttpAnswer> {
     const service = await within(startLimitMilliseconds, this.#load());
-    if (service !== null) return await service.handle(request);
+    if (service !== null) return await service[handler](request);
     const text =
       'This node does not know the keys and addresses of the Kubernetes API yet: try again, or ask another node.\n';
     const headers = { 'content-type': 'text/plain; charset=utf-8', 'retry-after': '1' };
@@ -292,16 +308,19 @@ export class ApiPort {
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
     if (this.#isClosed) throw new Error('the agent is stopping');
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
-    this.#components = startComponents({
-      config: () => this.#config,
-      store: this.#store,
-      serving: this.#cluster.serving,
-      members: this.#members,
-      status: this.#cluster.status,
-      credentials: () => this.#credentials as Credentials,
-      ranges,
-      log: this.#log,
-    });
+    this.#components = startComponents(
+      {
+        config: () => this.#config,
+        store: this.#store,
+        serving: this.#cluster.serving,
+        members: this.#members,
+        status: this.#cluster.status,
+        credentials: () => this.#credentials as Credentials,
+        ranges,
+        log: this.#log,
+      },
+      () => this.#metricsPort.port,
+    );
     const first = await this.#keys.promise;
     if (this.#isClosed) throw new Error('the agent is stopping');
     this.#running = openApiService({

@@ -2,13 +2,17 @@
 
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
-import { apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import { type ApiServerOptions, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
 import { measureAccess } from '../../kubernetes/apiserver/metrics/access-metrics.ts';
 import { measureHealth } from '../../kubernetes/apiserver/metrics/health-metrics.ts';
 import { measureQueues } from '../../kubernetes/apiserver/metrics/queue-metrics.ts';
 import { writeMetrics } from '../../kubernetes/apiserver/metrics/write-metrics.ts';
 import { subresources } from '../../kubernetes/apiserver/subresources/all.ts';
+import { apiClient } from '../../kubernetes/client/api-client.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { reportUnreachable } from '../../kubernetes/controllers/api-services/report-unreachable.ts';
+import { kubeletRequests } from '../../kubernetes/node/connections/kubelet-requests.ts';
+import { withMetricsApi } from '../../kubernetes/node/metrics-api/group.ts';
 import { openApiAccess } from './access.ts';
 import { openApiAggregation } from './aggregation.ts';
 import { openApiMiddleware } from './around.ts';
@@ -60,6 +64,14 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
   const connections = openConnections(components, kinds, openMetricPages(components, queues.metrics));
   const { claimOf, usesClaims } = candidate;
   const claims = { controllers: claimOf('controllers'), workloads: claimOf('workloads') };
+  const onFault: ApiServerOptions['onFault'] = (error, { method, path }) => {
+    const fault = error instanceof Error ? error.stack : String(error);
+    log.error(
+      { method, path, fault },
+      'a request to the Kubernetes API failed because of an error in the server',
+    );
+  };
+  const client = apiClient({ server: services.server, user: masterUser, userAgent: 'trivet-metrics' });
   const server = apiServer({
     registry,
     store,
@@ -77,18 +89,12 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
       ...componentStatuses({ kinds, askStore: () => askStore(store), claims, usesClaims }),
     },
     serving,
-    aggregation,
+    aggregation: withMetricsApi(aggregation, { registry, client, isOnline: members.isOnline }),
     documents: access.issuerDocuments,
     version: kubernetesVersion(),
     ownAddress: () => `127.0.0.1:${config.api.port}`,
     around: middleware.around,
-    onFault: (error, { method, path }) => {
-      const fault = error instanceof Error ? error.stack : String(error);
-      log.error(
-        { method, path, fault },
-        'a request to the Kubernetes API failed because of an error in the server',
-      );
-    },
+    onFault,
   });
   const check = aggregation.forControllers.checkApiService;
   const reportFailure = reportUnreachable({ server, log, clock, check });
@@ -99,5 +105,11 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     access.close();
     await middleware.close();
   };
-  return { server, storage, access, aggregation, claims, meterOf: queues.meterOf, close };
+  const handleKubelet = kubeletRequests({
+    access,
+    nodeName: services.nodeName,
+    askAgent: connections.askAgent,
+    onFault,
+  });
+  return { server, handleKubelet, storage, access, aggregation, claims, meterOf: queues.meterOf, close };
 }

@@ -15,6 +15,7 @@ import { startNodeAgentApi } from '../../kubernetes/controllers/nodes/own-node.t
 import { startControllers } from '../../kubernetes/controllers/start-controllers.ts';
 import { startWorkloads } from '../../kubernetes/controllers/start-workloads.ts';
 import { explainRestart, readBoot } from '../unplanned-restart.ts';
+import { nodeIdOfClient } from './clients.ts';
 import type { NodeComponents } from './node-components.ts';
 import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
@@ -23,6 +24,8 @@ import { type OpenServer, openServer } from './server.ts';
 import { supportReport } from './support-reports.ts';
 
 export interface ApiService extends ApiServer {
+  /** Answers a request to the port for metrics. */
+  readonly handleMetricsPort: ApiServer['handle'];
   /** Returns full sentences about failed updates, and about manifests and settings that are not applied. */
   warnings(): Promise<readonly string[]>;
   /** Returns a part of the support bundle. */
@@ -64,6 +67,13 @@ export function openApiService(options: ApiServiceOptions): ApiService {
   const stopCompacting = datastore.etcd ? compactHistory(store, storeClock) : () => {};
   return {
     ...server,
+    handleMetricsPort: (request) => {
+      // Members of version 0.2.0 forward logs, exec and proxy requests to the port that the Node names.
+      const isForwarded =
+        request.path.startsWith('/api/') &&
+        nodeIdOfClient(request.certificates()[0], components.services.credentials()) !== null;
+      return isForwarded ? server.handle(request) : api.handleKubelet(request);
+    },
     warnings: async () => [
       ...(await components.runner.clusterWarnings()),
       ...settingsWarnings(dataDirectory, node),

@@ -148,7 +148,9 @@ function usersOf({ cluster }: LiveConfig, nodes: readonly Typed<Node>[], others:
 
 /** A Service at one of these ports would cut the machines off: 22 is SSH, 68 DHCP, and 5353 multicast DNS. */
 function hostPortsOf({ api, peers, datastore }: LiveConfig): ReadonlyMap<string, string> {
-  const tcp = [22, 10_250, api.port, peers.port, datastore.etcdApi.port].map((port) => `${port}/TCP`);
+  const tcp = [22, api.metricsPort ?? 10_250, api.port, peers.port, datastore.etcdApi.port].map(
+    (port) => `${port}/TCP`,
+  );
   const udp = [68, 5353, tunnelPort].map((port) => `${port}/UDP`);
   return new Map([...tcp, ...udp].map((port) => [port, 'the machines themselves']));
 }

@@ -39,7 +39,11 @@ export interface ApiClient {
   readonly remove: (ref: ObjectRef, options?: RemoveOptions) => Promise<void>;
   readonly removeAll: (of: Listed) => Promise<void>;
   /** Reads a document that is not an object of a resource, such as a discovery document. */
-  readonly document: (path: string, accept: string) => Promise<unknown>;
+  readonly document: (
+    path: string,
+    accept: string,
+    more?: Pick<Sent, 'query' | 'signal'>,
+  ) => Promise<unknown>;
 }
 
 export interface ApiClientOptions {
@@ -56,6 +60,7 @@ export interface Listed<Type = unknown> extends Resource<Type> {
   readonly metadataOnly?: boolean;
   /** In the syntax of the API's query parameter. Default: all objects. */
   readonly fieldSelector?: string;
+  readonly labelSelector?: string;
 }
 
 export interface ListOptions {
@@ -130,7 +135,7 @@ export function apiClient(options: ApiClientOptions): ApiClient {
     removeAll: async (of) => {
       await send('DELETE', pathOf(of, of), { body: deleteOptions({}) });
     },
-    document: async (path, accept) => readAnswer(await send('GET', path, { accept })),
+    document: async (path, accept, more) => readAnswer(await send('GET', path, { ...more, accept })),
   };
 }
 
@@ -184,8 +189,8 @@ function acceptOf({ metadataOnly = false }: Listed, suffix: string): string {
     : 'application/json';
 }
 
-function selectionOf({ fieldSelector }: Listed): { readonly fieldSelector?: string } {
-  return fieldSelector === undefined ? {} : { fieldSelector };
+function selectionOf({ fieldSelector, labelSelector }: Listed): Readonly<Record<string, string>> {
+  return { ...(fieldSelector && { fieldSelector }), ...(labelSelector && { labelSelector }) };
 }
 
 function deleteOptions({ uid, resourceVersion, propagation, graceSeconds }: RemoveOptions): object {

@@ -65,6 +65,8 @@ import { PodEnds } from './pressure/pod-ends.ts';
 import type { UseReports } from './pressure/resource-use.ts';
 import { Probes } from './probes/run-probes.ts';
 import type { EngineGuard } from './repair/engine-guard.ts';
+import { PodRecords, type StatsSources } from './stats/pod-records.ts';
+import { openWorkMeters } from './stats/work-meters.ts';
 import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, maxRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
@@ -123,6 +125,7 @@ export interface RunningPods {
   /** Returns full sentences for `trivet status`. */
   readonly warnings: () => readonly string[];
   readonly use: UseReports;
+  readonly stats: StatsSources;
   /** Ends all containers before the machine shuts down. Abort the signal of `runPods` first. */
   readonly stopAll: (limitMilliseconds: number) => Promise<void>;
 }
@@ -133,7 +136,11 @@ export function podsOfNode(informers: Informers, nodeName: string): Informer<Pod
 }
 
 export function runPods(options: RunPodsOptions): RunningPods {
-  const { nodeName, api, pods, services, copy, engine, directories, clock, log, signal } = options;
+  const { nodeName, api, pods, services, copy, directories, clock, log, signal } = options;
+  const meters = openWorkMeters(clock.now);
+  const records = new PodRecords(clock.now, meters.podStarted);
+  const engine = meters.engine(options.engine);
+  const ask = meters.helper(options.ask);
   const apiOrCopy = copy.withFallback(copy.recording(api));
   const allPods = () => pods.lister.all();
   const findPod = (uid: string): Pod | null =>
@@ -157,11 +164,19 @@ export function runPods(options: RunPodsOptions): RunningPods {
   // A pod of the copy has no resource version, so its status could overwrite a newer one.
   const findConfirmed = (uid: string) => (copy.state === 'confirmed' ? findPod(uid) : null);
   const statuses = new StatusWriter({ api, findPod: findConfirmed, hostAddresses, clock, log, signal });
-  const { ask, allowedSysctls = [] } = options;
+  const { allowedSysctls = [] } = options;
   const earlier = new EarlierWorkloads(directories, tell);
   const admission = new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell });
   const allocatable = () => options.node().allocatable;
-  const volumes = new PodVolumes({ api: apiOrCopy, ask, tell, directories, earlier, allocatable });
+  const volumes = new PodVolumes({
+    api: apiOrCopy,
+    ask,
+    tell,
+    directories,
+    earlier,
+    allocatable,
+    timed: meters.mount,
+  });
   const notices = new PodNotices(tell);
   const stuck = new StuckPods(tell, clock.now);
   const ready = Promise.all([pods.synced, services.synced]).then(() => {
@@ -179,7 +194,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     runs: new RunRecords(directories),
     directories,
     exits,
-    probes: new Probes(duties),
+    probes: new Probes({ ...duties, onResult: (report) => records.countProbe(report) }),
     startHooks,
     problems,
     sources,
@@ -251,12 +266,14 @@ export function runPods(options: RunPodsOptions): RunningPods {
           admission,
           volumes,
           notices,
+          records,
           actor.shims,
           observer.runs,
         ];
         for (const memory of memories) memory.forget(uid);
         return await removeLeftovers(directories, uid, ask);
       }
+      records.put(seen);
       options.onObserved?.(seen);
       // The API may have answered during the observation, and may no longer have this pod.
       if (copy.state !== state) continue;
@@ -278,7 +295,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     workers,
     maxRetryMilliseconds,
     signal,
-    work: (uid) => work(uid).then(() => stuck.forget(uid)),
+    work: (uid) => meters.sync(work(uid)).then(() => stuck.forget(uid)),
     onFailure: (uid, error, retryInMs) => {
       const isUsual = isOutage(error) || (error instanceof CriError && error.code === 'unavailable');
       const fields = { uid, retryInMs: Math.round(retryInMs), error: messageOf(error) };
@@ -297,7 +314,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
   });
   for (const uid of podsWithFiles(directories)) queue.add(uid);
   void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
-  void followEngine({ engine, podEngine, clock, signal }, onChange);
+  const all = () => meters.relist(podEngine.all());
+  void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);
   const { readState = () => readMachineState(directories.logs) } = options;
   const collector = new ImageCollector({ ...duties, readState });
   void collector.run();
@@ -311,6 +329,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     readState,
     podEnds,
     earlier,
+    onEviction: meters.evicted,
     tidyDisk: () => removeFinishedContainers(engine, allPods()).finally(() => collector.collect()),
     onWarnings: (warnings) => {
       diskWarnings = warnings;
@@ -320,6 +339,15 @@ export function runPods(options: RunPodsOptions): RunningPods {
   return {
     warnings: () => [...diskWarnings, ...stuck.warnings(), ...held.warnings()],
     use,
+    stats: {
+      records,
+      workMetrics: meters.metrics,
+      volumesOf: (pod) => volumes.of(pod),
+      allocatable,
+      engine,
+      directories,
+      ask,
+    },
     stopAll: (limitMilliseconds) =>
       stopPods({
         engine,

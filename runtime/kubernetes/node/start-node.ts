@@ -114,6 +114,7 @@ export interface RunningNode {
   readonly devices: () => CountedResources;
   /** Null until the pods run. */
   readonly use: () => RunningPods['use'] | null;
+  readonly stats: () => RunningPods['stats'] | null;
   readonly localPods: () => LocalPods;
   /**
    * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
@@ -216,6 +217,7 @@ export function startNode(options: NodeOptions): RunningNode {
       state.connected?.network.isRunning(name) ?? clock.now() - beganMilliseconds < firstProbeMilliseconds,
     devices: () => state.devices?.counts() ?? {},
     use: () => pods?.use ?? null,
+    stats: () => pods?.stats ?? null,
     localPods: () => ({
       engine,
       directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },

@@ -31,8 +31,13 @@ t.test('writeConfig refuses a secret that is too short', async (t) => {
 });
 
 t.test('readConfigFacts knows the ports and whether containers are wanted', async (t) => {
-  t.same(readConfigFacts('# nothing\n'), { ports: [7443, 6443], containers: true, hasCluster: false });
+  t.same(readConfigFacts('# nothing\n'), {
+    ports: [7443, 6443],
+    metricsPort: 10_250,
+    containers: true,
+    hasCluster: false,
+  });
   const text =
     'cluster: { name: a }\nnode: { containers: off }\napi: { enabled: false }\npeers: { port: 7000 }\n';
-  t.same(readConfigFacts(text), { ports: [7000], containers: false, hasCluster: true });
+  t.same(readConfigFacts(text), { ports: [7000], metricsPort: 0, containers: false, hasCluster: true });
 });

@@ -44,6 +44,8 @@ function nameOperator(key: string, index: number): { readonly name: string; read
 interface ConfigFacts {
   /** The TCP ports on which the node will listen. */
   readonly ports: readonly number[];
+  /** 0 for none. The node also works if another program has this port. */
+  readonly metricsPort: number;
   readonly containers: boolean;
   /** Whether the configuration names a cluster. */
   readonly hasCluster: boolean;
@@ -54,12 +56,13 @@ export function readConfigFacts(text: string): ConfigFacts {
   const config = (parse(text) ?? {}) as {
     readonly cluster?: unknown;
     readonly peers?: { readonly port?: number };
-    readonly api?: { readonly port?: number; readonly enabled?: boolean };
+    readonly api?: { readonly port?: number; readonly metricsPort?: number; readonly enabled?: boolean };
     readonly node?: { readonly containers?: string };
   };
   const api = config.api?.enabled === false ? [] : [config.api?.port ?? 6443];
   return {
     ports: [config.peers?.port ?? 7443, ...api].filter((port) => port !== 0),
+    metricsPort: api.length === 0 ? 0 : (config.api?.metricsPort ?? 10_250),
     containers: config.node?.containers !== 'off',
     hasCluster: config.cluster !== undefined,
   };

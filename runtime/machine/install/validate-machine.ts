@@ -16,6 +16,8 @@ export interface MachineVerdict {
 export interface MachineOptions {
   /** The TCP ports on which the node will listen. */
   readonly ports: readonly number[];
+  /** Default: none. */
+  readonly metricsPort?: number;
   /** Whether the configuration allows containers. */
   readonly containers: boolean;
   /** Whether the user has given an archive with the container engine, or has already installed one. */
@@ -30,7 +32,14 @@ const megabyte = 1_000_000;
 export function validateMachine(facts: MachineFacts, options: MachineOptions): MachineVerdict {
   const refusals = refuse(facts, options.ports);
   const withoutContainers = whyNoContainers(facts, options);
-  const hints = adviseFirewall(facts, options.ports, withoutContainers === null);
+  const { ports, metricsPort } = options;
+  const hints = [
+    ...adviseFirewall(facts, metricsPort ? [...ports, metricsPort] : ports, withoutContainers === null),
+  ];
+  if (facts.listeners.some(({ port }) => port === metricsPort))
+    hints.push(
+      `TCP port ${metricsPort} is in use, so Prometheus cannot read this node: stop the program that listens there, or choose another port with --config (api.metricsPort).`,
+    );
   const needsTunnel = refusals.length === 0 && withoutContainers === null;
   return { refusals: needsTunnel ? refuseTunnel(facts) : refusals, withoutContainers, hints };
 }

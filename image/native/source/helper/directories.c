@@ -83,6 +83,7 @@ static bool add_size(const struct visited *visited, const void *context, struct 
   (void)context;
   (void)problem;
   measured_bytes += (long long)visited->status.st_blocks * 512;
+  measured_files += 1;
   return true;
 }
 
@@ -98,6 +99,7 @@ static bool skip(int parent, const char *name, const void *context, struct probl
 bool measure(const struct json *request, struct problem *problem) {
   struct place place;
   measured_bytes = 0;
+  measured_files = 0;
   if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
   int file = open_place(&place, problem);
   if (file < 0) return problem->code == ENOENT;

@@ -109,6 +109,7 @@ static bool check_fields(const struct operation *operation, const struct json *r
 }
 
 long long measured_bytes;
+long long measured_files;
 
 bool run_operation(const struct json *request, struct problem *problem) {
   measured_bytes = -1;

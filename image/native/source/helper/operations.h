@@ -11,6 +11,8 @@ bool has_flag(const struct json *request, const char *name);
 
 /* The result of `measure` in bytes. -1 after other operations. */
 extern long long measured_bytes;
+/* The files and directories that `measure` has seen. */
+extern long long measured_files;
 
 /*
  * Each function performs one operation. The request has all required fields, and their values were checked.

@@ -65,7 +65,7 @@ static int inherited_socket(void) {
 
 static void answer(FILE *output, const struct problem *problem) {
   if (problem == NULL && measured_bytes >= 0) {
-    fprintf(output, "{\"ok\":true,\"bytes\":%lld}\n", measured_bytes);
+    fprintf(output, "{\"ok\":true,\"bytes\":%lld,\"files\":%lld}\n", measured_bytes, measured_files);
   } else if (problem == NULL) {
     fputs("{\"ok\":true", output);
     report_floating(output);

@@ -16,7 +16,10 @@ import type { ServiceCaller } from './service-caller.ts';
 
 /** The discovery data of one group-version. */
 export interface RemoteVersion {
-  readonly service: RemoteService;
+  readonly service: Pick<
+    RemoteService,
+    'group' | 'version' | 'groupPriority' | 'versionPriority' | 'isAvailable'
+  >;
   /** Items in the format `APIResourceDiscovery`. */
   readonly resources: readonly object[];
   readonly freshness: 'Current' | 'Stale';

@@ -18,7 +18,7 @@ t.test(
   async (t) => {
     const places = [...defaultRoles, ...defaultBindings].map(placeOf);
     t.equal(new Set(places).size, places.length, 'the names are unique');
-    t.equal(defaultRoles.filter(({ kind }) => kind === 'ClusterRole').length, 64);
+    t.equal(defaultRoles.filter(({ kind }) => kind === 'ClusterRole').length, 65);
     t.equal(defaultRoles.filter(({ kind }) => kind === 'Role').length, 7);
     t.equal(defaultBindings.length, 52);
     for (const binding of defaultBindings) {

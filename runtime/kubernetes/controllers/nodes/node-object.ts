@@ -7,6 +7,7 @@ import { isIP } from 'node:net';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { NodeCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
+import { formatPorts, portsAnnotation } from './node-ports.ts';
 import type { NodeMarks } from './plan-node-marks.ts';
 
 /** The report of a machine about itself. */
@@ -39,6 +40,8 @@ export interface NodeObservation {
   readonly conditions: readonly ObservedCondition[];
   /** The port of the machine's API, which also answers requests about its pods. */
   readonly port: number;
+  /** The port for metrics that the Node names in place of `port`. Default: none. */
+  readonly metricsPort?: number | null;
 }
 
 export interface NodeCapacity {
@@ -74,7 +77,7 @@ export function newNode(observation: NodeObservation, now: string): ApiObject {
     ...(observation.marks?.taints ?? []),
     ...(isReady(observation) ? [] : [{ key: notReadyKey, effect: 'NoSchedule' }]),
   ];
-  const annotations = { [memberAnnotation]: observation.memberId };
+  const annotations = annotationsOf(observation);
   return {
     kind: 'Node',
     apiVersion: 'v1',
@@ -85,6 +88,10 @@ export function newNode(observation: NodeObservation, now: string): ApiObject {
 }
 
 export const notReadyKey = 'node.kubernetes.io/not-ready';
+
+export function annotationsOf({ memberId, port, metricsPort = null }: NodeObservation) {
+  return { [memberAnnotation]: memberId, [portsAnnotation]: formatPorts(port, metricsPort) };
+}
 
 export function labelsOf({
   name,
@@ -125,7 +132,7 @@ export function statusOf(observation: NodeObservation, before: readonly NodeCond
     capacity: { ...quantitiesOf(capacity), ...countsOf('capacity') },
     allocatable: { ...quantitiesOf(allocatable), ...countsOf('allocatable') },
     conditions: [...others, ...own],
-    daemonEndpoints: { kubeletEndpoint: { Port: observation.port } },
+    daemonEndpoints: { kubeletEndpoint: { Port: observation.metricsPort ?? observation.port } },
     nodeInfo: {
       architecture: observation.architecture,
       operatingSystem: 'linux',

@@ -7,6 +7,7 @@ import { resources } from '../../client/object-ref.ts';
 import { namespaceOf, runControllers } from '../testing/open-cluster.ts';
 import { clock, openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { type NodeObservation, newNode } from './node-object.ts';
+import { apiPortOf, kubeletPortOf } from './node-ports.ts';
 import { startNodeAgentApi } from './own-node.ts';
 import { planNodeHealth } from './plan-node-health.ts';
 import { planOwnNode } from './plan-own-node.ts';
@@ -273,4 +274,34 @@ t.test('planOwnNode keeps a Node ready while its agent resumes, but not after a 
   const observed = { node: newNode(observation, now), isResuming: true, nowMilliseconds, now };
   t.same(planOwnNode({ ...observed, observation: unready }), []);
   t.equal(planOwnNode({ ...observed, observation: { ...unready, bootId: 'next' } }).length, 1);
+});
+
+t.test('a Node names the port for metrics once all members are updated, and then keeps it', async (t) => {
+  const { client, server } = await openVirtualCluster(t);
+  const earlier = {
+    apiVersion: 'v1',
+    kind: 'Node',
+    metadata: { name: 'old', annotations: { 'trivet-member-id': '2' } },
+  };
+  await client.create(resources.nodes, earlier);
+  let metricsPort: number | null = 10_250;
+  const agent = startNodeAgentApi({
+    clock,
+    server,
+    log: createLog(() => {}),
+    observe: () => ({ ...observation, metricsPort }),
+  });
+  t.teardown(() => agent.stop());
+  const ports = async () => {
+    await clock.advance(25_000);
+    const node = await client.get({ ...resources.nodes, namespace: '', name: 'pi-1' });
+    return [kubeletPortOf(node), apiPortOf(node)];
+  };
+  t.same(await ports(), [6443, 6443]);
+  await client.remove({ ...resources.nodes, namespace: '', name: 'old' });
+  t.same(await ports(), [10_250, 6443]);
+  await client.create(resources.nodes, earlier);
+  t.same(await ports(), [10_250, 6443]);
+  metricsPort = null;
+  t.same(await ports(), [6443, 6443]);
 });

@@ -10,7 +10,7 @@ import type { NodeCondition } from '../../api/schemas/generated/types/api-core-v
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
 import { refIn, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
-import { labelsOf, memberAnnotation, type NodeObservation, newNode, statusOf } from './node-object.ts';
+import { annotationsOf, labelsOf, type NodeObservation, newNode, statusOf } from './node-object.ts';
 
 /**
  * An unchanged status is written at this interval. The lease, which is renewed more often, shows that the
@@ -56,13 +56,16 @@ function isReadyInBoot(node: ApiObject, bootId: string): boolean {
   return isReady && stringAt(node, 'status', 'nodeInfo', 'bootID') === bootId;
 }
 
-/** Updates the labels and the annotation that the machine sets. All others are kept. */
+/** Updates the labels and the annotations that the machine sets. All others are kept. */
 function describe(observation: NodeObservation, { metadata }: ApiObject): readonly Write[] {
   const labels = labelsOf(observation);
   const isLabelled = Object.entries(labels).every(([name, value]) => metadata.labels?.[name] === value);
-  const isOurs = stringAt(metadata, 'annotations', memberAnnotation) === observation.memberId;
+  const annotations = annotationsOf(observation);
+  const isOurs = Object.entries(annotations).every(
+    ([name, value]) => stringAt(metadata, 'annotations', name) === value,
+  );
   if (isLabelled && isOurs) return [];
-  const body = { metadata: { labels, annotations: { [memberAnnotation]: observation.memberId } } };
+  const body = { metadata: { labels, annotations } };
   return [{ kind: 'patch', ref: refIn(resources.nodes, metadata), patch: { kind: 'merge', body } }];
 }
 

@@ -17,6 +17,7 @@ import type { SpecialHandler } from '../../apiserver/handlers/special.ts';
 import type { ApiServerOptions } from '../../apiserver/http/api-server.ts';
 import { openServer } from '../../apiserver/http/testing/open-server.ts';
 import { mirrorObjects } from '../../apiserver/storage/mirror.ts';
+import { subresources } from '../../apiserver/subresources/all.ts';
 import { type ApiClient, apiClient } from '../../client/api-client.ts';
 import { type ControllersOptions, startControllers } from '../start-controllers.ts';
 import { startWorkloads, type WorkloadsOptions } from '../start-workloads.ts';
@@ -35,7 +36,10 @@ export async function openCluster(t: Test, more: Partial<ApiServerOptions> = {})
   const currentAuthorizer = () => authorizer ?? Promise.resolve(allowMasters);
   const opened = await openServer(t, {
     ...more,
-    special: { 'authorization.k8s.io/subjectaccessreviews': reviewsOf(currentAuthorizer, index) },
+    special: {
+      ...subresources,
+      'authorization.k8s.io/subjectaccessreviews': reviewsOf(currentAuthorizer, index),
+    },
     access: {
       authenticate: async () => ({ kind: 'user', user: root, audiences: [] }),
       authorizer: currentAuthorizer,

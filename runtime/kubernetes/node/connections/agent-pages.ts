@@ -1,14 +1,16 @@
 /**
- * Answers requests to `nodes/proxy` that are for the node agent. The agent has only some of the pages that a
- * kubelet serves. (pkg/kubelet/server/server.go)
+ * The pages of the node agent, for `nodes/proxy` and for the kubelet's port. The caller authorizes the
+ * request. (pkg/kubelet/server/server.go)
  */
 
 import { messageOf } from '../../../base/message-of.ts';
+import { sharedResults } from '../../../base/shared-results.ts';
 import type { ApiServer } from '../../apiserver/http/api-server.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
-import { textAnswer } from '../../apiserver/http/plain-answers.ts';
+import { compressed, jsonAnswer, takesGzip, textAnswer } from '../../apiserver/http/plain-answers.ts';
 import { type MetricPage, metricsAnswer } from '../../apiserver/metrics/metric-page.ts';
 import { masterUser } from '../../client/open-context.ts';
+import type { NodeStats } from '../stats/node-stats.ts';
 
 export type PageFolder = (name: string, query: URLSearchParams) => HttpAnswer | Promise<HttpAnswer>;
 
@@ -23,51 +25,98 @@ export interface AgentPagesOptions {
   readonly folder: (name: string) => PageFolder | null;
   /** Returns the parts of the page `/metrics/NAME`. */
   readonly metrics: (name: string) => readonly MetricPage[];
+  readonly stats: (name: keyof NodeStats['documents']) => Promise<object>;
   /** Rejects with the reason if the log cannot be read, or if the number of lines is invalid. */
   readonly readLog: (name: string, lines: number | undefined) => Promise<string>;
 }
 
-/** Sends a request to this node's API server, and returns the answer as the page. */
-type Ask = (path: string, query?: Readonly<Record<string, string>>) => Promise<HttpAnswer>;
-type Page = (options: AgentPagesOptions, ask: Ask) => Promise<HttpAnswer>;
-
-const pages: Readonly<Record<string, Page>> = {
-  '/healthz': async ({ problem }) =>
-    problem() === '' ? textAnswer(200, 'ok') : textAnswer(503, `no containers run: ${problem()}\n`),
-  '/logs': async ({ logs }) => textAnswer(200, logs.map((name) => `${name}\n`).join('')),
-  '/metrics': (_, ask) => ask('/metrics'),
-  '/pods': ({ nodeName }, ask) => ask('/api/v1/pods', { fieldSelector: `spec.nodeName=${nodeName()}` }),
-};
-
 /** @param path the part of the request's path after `/proxy` */
-export async function answerAgentPage(
+export type AskAgent = (path: string, request: HttpRequest) => Promise<HttpAnswer>;
+type Page = () => HttpAnswer | Promise<HttpAnswer>;
+
+/**
+ * A measured page is reused for ten times as long as it took, up to this limit. So any number of clients
+ * together cause little more work than one.
+ */
+const maxReuseMilliseconds = 5_000;
+const pageNames =
+  '/healthz, /pods, /stats/summary, /metrics, /metrics/{cadvisor,node,probes,resource}, /logs';
+
+export function agentPages(options: AgentPagesOptions): AskAgent {
+  const share = sharedResults<SharedAnswer>((took) => Math.min(10 * took, maxReuseMilliseconds));
+  return async (path, request) => {
+    if (request.method !== 'GET' && request.method !== 'HEAD')
+      return textAnswer(405, '405 method not allowed: use GET\n');
+    const name = nameOf(path, request.query);
+    const page = measuredPage(options, name);
+    if (page === null) return await answerOther(options, name, request);
+    const shared = await share(name, async () => ({ plain: await page() }));
+    if (!takesGzip(request.headers['accept-encoding'])) return shared.plain;
+    shared.packed ??= compressed(shared.plain, 'gzip');
+    return await shared.packed;
+  };
+}
+
+interface SharedAnswer {
+  readonly plain: HttpAnswer;
+  packed?: Promise<HttpAnswer>;
+}
+
+function nameOf(path: string, query: URLSearchParams): string {
+  const name = path.replace(/(?<!\/)\/+$/, '');
+  if (name === '/metrics') return '/metrics/kubelet';
+  return name === '/stats/summary' && query.get('only_cpu_and_memory') === 'true' ? '/stats/short' : name;
+}
+
+function measuredPage({ server, nodeName, metrics, stats }: AgentPagesOptions, name: string): Page | null {
+  switch (name) {
+    case '/pods':
+      return () => askApi(server, '/api/v1/pods', { fieldSelector: `spec.nodeName=${nodeName()}` });
+    case '/metrics/apiserver':
+      return () => askApi(server, '/metrics');
+    case '/metrics/slis':
+      return () => askApi(server, name);
+    case '/stats/summary':
+      return async () => jsonAnswer(200, await stats('summary'));
+    case '/stats/short':
+      return async () => jsonAnswer(200, await stats('shortSummary'));
+    case '/stats/usage':
+      return async () => jsonAnswer(200, await stats('usage'));
+  }
+  const parts = metrics(/^\/metrics\/(.+)/.exec(name)?.[1] ?? '');
+  if (parts.length === 0) return null;
+  return async () => await metricsAnswer((await Promise.all(parts.map((part) => part()))).flat());
+}
+
+/** Takes nothing from the client's request, because other clients get the same answer. */
+function askApi(server: AgentPagesOptions['server'], path: string, query = {}): Promise<HttpAnswer> {
+  return server.handleAs(masterUser, {
+    method: 'GET',
+    path,
+    query: new URLSearchParams(query),
+    headers: {},
+    rawHeaders: [],
+    certificates: () => [],
+    readBody: async () => new Uint8Array(),
+    signal: new AbortController().signal,
+  });
+}
+
+async function answerOther(
   options: AgentPagesOptions,
-  path: string,
+  name: string,
   request: HttpRequest,
 ): Promise<HttpAnswer> {
-  const name = path.replace(/\/+$/, '');
-  const [, first = '', below] = /^\/([^/]+)\/(.+)$/s.exec(name) ?? [];
+  const { problem, logs } = options;
+  if (name === '/healthz')
+    return problem() === '' ? textAnswer(200, 'ok') : textAnswer(503, `no containers run: ${problem()}\n`);
+  if (name === '/logs') return textAnswer(200, logs.map((log) => `${log}\n`).join(''));
+  const [, first = '', below = ''] = /^\/([^/]+)\/(.+)$/s.exec(name) ?? [];
+  if (first === 'logs' && logs.includes(below)) return await answerLog(options, below, request);
   const folder = request.method === 'GET' ? options.folder(first) : null;
-  if (folder !== null && below !== undefined) return folder(below, request.query);
-  const parts = first === 'metrics' ? options.metrics(below ?? '') : [];
-  if (parts.length > 0) return await metricsAnswer((await Promise.all(parts.map((part) => part()))).flat());
-  const log = options.logs.find((one) => name === `/logs/${one}`);
-  const page = log === undefined ? pages[name] : () => answerLog(options, log, request);
-  if (page === undefined) {
-    const all = [...Object.keys(pages), ...options.logs.map((one) => `/logs/${one}`)].join(', ');
-    return textAnswer(404, `404 page not found: the node agent has ${all}\n`);
-  }
-  if (request.method !== 'GET' && request.method !== 'HEAD')
-    return textAnswer(405, '405 method not allowed: use GET\n');
-  const { rawQuery: _, ...rest } = request;
-  return await page(options, (asked, query = {}) =>
-    options.server.handleAs(masterUser, {
-      ...rest,
-      method: 'GET',
-      path: asked,
-      query: new URLSearchParams(query),
-    }),
-  );
+  if (folder !== null) return await folder(below, request.query);
+  const all = [pageNames, ...logs.map((log) => `/logs/${log}`)].join(', ');
+  return textAnswer(404, `404 page not found: the node agent has ${all}\n`);
 }
 
 /** The memory of a run of `journalctl` and of its answer. */

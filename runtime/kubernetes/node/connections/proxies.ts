@@ -6,7 +6,8 @@
  * node asks its container engine for the pod's address. So a forged address in an API object is never used.
  */
 
-import type { Node, Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import {
   admitted,
@@ -16,6 +17,7 @@ import {
 import type { SpecialRequest } from '../../apiserver/handlers/special.ts';
 import type { HttpAnswer, HttpRequest } from '../../apiserver/http/exchange.ts';
 import { resources } from '../../client/object-ref.ts';
+import { apiPortOf, kubeletPortOf } from '../../controllers/nodes/node-ports.ts';
 import { isAllowedAddress, ownAddress } from './allowed-addresses.ts';
 import { endpointHeader, type PodEndpoint, podEndpoints, portNameOf } from './choose-endpoint.ts';
 import { findObject, findPod, type ObjectName, slicesOf } from './find-object.ts';
@@ -42,10 +44,7 @@ export interface ProxiesOptions extends PodConnectionsOptions {
   readonly dial?: Dial;
 }
 
-/**
- * The usual port of a kubelet. Trivet's node agent listens on no port, but answers proxy requests for this
- * port.
- */
+/** The usual port of a kubelet. The agent answers proxy requests for it, even if the port is closed. */
 const kubeletPort = 10_250;
 
 export function proxies(options: ProxiesOptions): ConnectionHandlers {
@@ -68,13 +67,13 @@ export function proxies(options: ProxiesOptions): ConnectionHandlers {
   };
   const toNode: ConnectionHandler = async (asked, request) => {
     const { scheme, name, port } = readProxyName('node', asked.request.info.name);
-    const { status } = await findObject<Node>(asked, resources.nodes, { namespace: '', name });
+    const node = await findObject<ApiObject>(asked, resources.nodes, { namespace: '', name });
     const path = pathOf({ asked, request });
     const redirection = redirectionOf(request, path);
     if (redirection !== null) return redirection;
     if (name !== options.nodeName()) return await options.forward(name, request, asked.request.user);
     const number = port === '' ? kubeletPort : readPort(port, 'nodes have no ports with names');
-    const isAgent = [kubeletPort, status?.daemonEndpoints?.kubeletEndpoint?.Port].includes(number);
+    const isAgent = [kubeletPort, kubeletPortOf(node), apiPortOf(node)].includes(number);
     if (isAgent) return await options.askAgent(path.rest, request);
     const server = { scheme, host: ownHost(options), port: number, name: `node ${name}` };
     return await passToServer(request, path, server, options.dial);

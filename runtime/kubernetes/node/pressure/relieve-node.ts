@@ -10,6 +10,7 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podUsage } from '../../apiserver/kinds/quota/pod-usage.ts';
 import { bytesOf } from '../container/resources.ts';
+import type { EvictionCause } from '../stats/work-meters.ts';
 import { chooseVictim } from './choose-victim.ts';
 import { explainDisk } from './explain-disk.ts';
 import type { LargeClaimsOptions } from './large-claims.ts';
@@ -35,6 +36,7 @@ export interface RelieveNodeOptions extends LargeClaimsOptions {
   readonly onWarnings: (warnings: readonly string[]) => void;
   /** Called with the UID of a pod that must end. */
   readonly onChange: (uid: string) => void;
+  readonly onEviction?: (cause: EvictionCause) => void;
   readonly log: Log;
   readonly signal: AbortSignal;
 }
@@ -165,7 +167,7 @@ function endOne(
     shortage.resource === 'pids'
       ? `The pod had ${victim.usedBytes}.`
       : `The pod was using ${mebibytes(victim.usedBytes)}, and requests ${mebibytes(victim.requestedBytes)}.`;
-  evict(options, pod, `${shortage.message} ${use}`);
+  evict(options, pod, shortage.resource, `${shortage.message} ${use}`);
   return true;
 }
 
@@ -176,7 +178,7 @@ async function enforceDiskLimits(options: RelieveNodeOptions): Promise<void> {
   for (const pod of limited) {
     const use = uses.get(pod.metadata?.uid ?? '');
     const why = use === undefined ? null : exceededDiskLimit(pod, use);
-    if (why !== null) evict(options, pod, why);
+    if (why !== null) evict(options, pod, 'limit', why);
   }
 }
 
@@ -184,10 +186,16 @@ function evictable({ pods, podEnds }: RelieveNodeOptions): readonly Pod[] {
   return pods().filter((pod) => podEnds.of(pod) === null);
 }
 
-function evict({ podEnds, tell, onChange, log }: RelieveNodeOptions, pod: Pod, message: string): void {
+function evict(
+  { podEnds, tell, onChange, onEviction, log }: RelieveNodeOptions,
+  pod: Pod,
+  cause: EvictionCause,
+  message: string,
+): void {
   const { uid = '', name, namespace } = pod.metadata ?? {};
   podEnds.evict(uid, message);
   tell(pod, { type: 'Warning', reason: 'Evicted', message });
   log.warn({ pod: `${namespace}/${name}` }, `this node ends a pod: ${message}`);
+  onEviction?.(cause);
   onChange(uid);
 }

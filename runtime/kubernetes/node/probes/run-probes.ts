@@ -8,7 +8,7 @@ import type { Container, Pod, Probe } from '../../api/schemas/generated/types/ap
 import type { CriClient } from '../engine/cri-client.ts';
 import type { TellEvent } from '../events.ts';
 import type { ObservedContainer, ProbeResults } from '../plan/observed.ts';
-import { askProbe } from './ask-probe.ts';
+import { askProbe, type ProbeResult } from './ask-probe.ts';
 import { countResult, type ProbeCount } from './probe-count.ts';
 import type { Probed } from './probed.ts';
 
@@ -18,7 +18,16 @@ export interface ProbesOptions {
   readonly tell: TellEvent;
   /** Called with the pod's UID when a result changes the state of a container. */
   readonly onChange: (uid: string) => void;
+  readonly onResult?: (report: ProbeReport) => void;
   readonly signal: AbortSignal;
+}
+
+export interface ProbeReport {
+  readonly pod: Pod;
+  readonly container: string;
+  readonly kind: Kind;
+  readonly result: Exclude<ProbeResult['kind'], 'skipped'>;
+  readonly seconds: number;
 }
 
 interface Followed {
@@ -152,7 +161,7 @@ export class Probes {
     onChange,
     signal,
   }: ProbeRun): Promise<void> {
-    const { engine, clock, tell } = this.#options;
+    const { engine, clock, tell, onResult } = this.#options;
     let count: ProbeCount = { isPassing, contrary: 0 };
     let atMilliseconds = beganMilliseconds + (probe.initialDelaySeconds ?? 0) * 1000;
     for (;;) {
@@ -160,12 +169,15 @@ export class Probes {
       await pause(clock, Math.max(0, atMilliseconds - clock.now()), signal);
       if (signal.aborted) return;
       const asked = probed();
+      const askedMilliseconds = clock.now();
       const result = await askProbe(engine, probe, asked);
       if (signal.aborted) return;
       const isEarly = result.kind === 'failed' && atMilliseconds < beganMilliseconds + earlyMilliseconds;
       atMilliseconds +=
         isEarly && kind === 'Readiness' ? earlyMilliseconds : (probe.periodSeconds ?? 10) * 1000;
       if (isEarly || result.kind === 'skipped') continue;
+      const seconds = (clock.now() - askedMilliseconds) / 1000;
+      onResult?.({ pod, container: asked.container.name, kind, result: result.kind, seconds });
       if ('why' in result)
         tell(pod, {
           type: 'Warning',

@@ -1,6 +1,6 @@
 /** Measures the load of this machine. It needs neither a quorum nor the container engine. */
 import { readDiskSpace } from '../../../base/files/disk-space.ts';
-import { fieldsOf, numberOf, rowsOf, type SystemFiles, systemFiles } from './system-files.ts';
+import { fieldsOf, numberOf, rowsOf, type SystemFiles, systemFiles, ticksPerSecond } from './system-files.ts';
 
 export interface MachineLoad {
   readonly uptimeSeconds: number;
@@ -15,9 +15,6 @@ export interface MachineLoad {
   /** The hottest thermal zone; null if the machine has no sensor. */
   readonly celsius: number | null;
 }
-
-/** The unit of the times in /proc/stat, on all supported architectures. */
-export const ticksPerSecond = 100;
 
 export function readMachineLoad(dataDirectory: string, files = systemFiles): MachineLoad {
   const stat = files.read('/proc/stat');

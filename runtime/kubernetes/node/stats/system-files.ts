@@ -9,6 +9,9 @@ export interface SystemFiles {
 
 export const systemFiles: SystemFiles = { read: readKernelFile, list: namesIn };
 
+/** The unit of the times in /proc/stat, on all supported architectures. */
+export const ticksPerSecond = 100;
+
 /** Splits a text into lines of words. */
 export function rowsOf(text: string): readonly (readonly string[])[] {
   return text.split('\n').flatMap((line) => (line.trim() === '' ? [] : [line.trim().split(/\s+/)]));

@@ -30,6 +30,8 @@ export interface PodVolumesOptions {
   readonly directories: PodDirectories;
   readonly earlier: EarlierWorkloads;
   readonly allocatable: () => Readonly<Record<string, string>>;
+  /** Measures the set-up of a volume. */
+  readonly timed: (plugin: string, work: Promise<ProvidedVolume>) => Promise<ProvidedVolume>;
 }
 
 /** By the name in the pod. */
@@ -48,6 +50,10 @@ export class PodVolumes {
     return this.#byPod.has(uid);
   }
 
+  of({ metadata }: Pod): ProvidedVolumes {
+    return this.#byPod.get(metadata?.uid ?? '') ?? new Map();
+  }
+
   forget(uid: string): void {
     this.#byPod.delete(uid);
   }
@@ -63,7 +69,8 @@ export class PodVolumes {
     for (const volume of usedVolumes(pod)) {
       const context = this.#contextOf(pod, volume, occasion);
       try {
-        const one = provided.get(volume.name) ?? (await setUp(context, volume));
+        const one =
+          provided.get(volume.name) ?? (await this.#options.timed(pluginOf(volume), setUp(context, volume)));
         provided.set(volume.name, one);
         if (one.kind === 'files') await updateFiles(context, volume, sources);
       } catch (error) {
@@ -113,7 +120,23 @@ export function failedMount(volume: string, error: unknown): StartError {
   );
 }
 
-function usedVolumes(pod: Pod): readonly Volume[] {
+const plugins = {
+  configMap: 'configmap',
+  downwardAPI: 'downward-api',
+  emptyDir: 'empty-dir',
+  ephemeral: 'local-volume',
+  hostPath: 'host-path',
+  persistentVolumeClaim: 'local-volume',
+  projected: 'projected',
+  secret: 'secret',
+};
+
+/** Returns the kind of a volume as a kubelet's metrics name it. */
+export function pluginOf(volume: Volume): string {
+  return `kubernetes.io/${Object.entries(plugins).find(([field]) => field in volume)?.[1] ?? 'unsupported'}`;
+}
+
+export function usedVolumes(pod: Pod): readonly Volume[] {
   const uses = allContainersOf(pod).flatMap((one) => [
     ...(one.volumeMounts ?? []),
     ...(one.volumeDevices ?? []),

@@ -37,7 +37,15 @@ function openVolumes(t: Test, volumes: readonly Volume[], more: Partial<Containe
   const tell: TellEvent = (_, { message }) => void told.push(message);
   const earlier = new EarlierWorkloads(directories, tell);
   const allocatable = () => ({ memory: '1Gi' });
-  const podVolumes = new PodVolumes({ api: {} as ApiClient, ask, tell, directories, earlier, allocatable });
+  const podVolumes = new PodVolumes({
+    timed: (_, work) => work,
+    api: {} as ApiClient,
+    ask,
+    tell,
+    directories,
+    earlier,
+    allocatable,
+  });
   const paths = podPathsOf(directories, pod);
   const mount = async (volumeMounts = all) =>
     prepareMounts({

@@ -82,6 +82,8 @@ export const userRoles: readonly DefaultRole[] = [
     ],
     'view',
   ),
+  // metrics-server installs the same rights as system:aggregated-metrics-reader, so that name must stay free.
+  clusterRole('system:trivet:metrics-reader', [rule(read, 'metrics.k8s.io', 'nodes pods')], 'view'),
   clusterRole('system:basic-user', [
     rule('create', 'authorization.k8s.io', 'selfsubjectaccessreviews selfsubjectrulesreviews'),
     rule('create', 'authentication.k8s.io', 'selfsubjectreviews'),

@@ -1,0 +1,83 @@
+/** Measures file systems, volumes and logs, in the form of a kubelet's summary. */
+import { readdir, statfs } from 'node:fs/promises';
+import { type Clock, timeOf } from '../../../base/clock.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { podPathsOf } from '../pods/paths.ts';
+import { diskUse } from '../pressure/disk-use.ts';
+import type { StatsSources } from './pod-records.ts';
+import { SlowReadings } from './slow-readings.ts';
+
+/** `usedBytes` and `inodesUsed` describe the directory, the other fields its whole file system. */
+export interface FsStats {
+  readonly time: string;
+  readonly availableBytes: number;
+  readonly capacityBytes: number;
+  readonly usedBytes: number;
+  readonly inodesFree: number;
+  readonly inodes: number;
+  readonly inodesUsed: number;
+}
+
+export interface VolumeStats extends FsStats {
+  readonly name: string;
+  readonly pvcRef?: { readonly name: string; readonly namespace: string };
+}
+
+export class StorageUse {
+  readonly #clock: Clock;
+  readonly #readings: SlowReadings<FsStats>;
+  /** A user's own path may be on a server that hangs. That must not stop the other measurements. */
+  readonly #foreign: SlowReadings<FsStats>;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#readings = new SlowReadings(clock.now);
+    this.#foreign = new SlowReadings(clock.now);
+  }
+
+  async ofFileSystem(path: string): Promise<FsStats> {
+    const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(path);
+    return {
+      time: timeOf(this.#clock.wallNow()),
+      availableBytes: bavail * bsize,
+      capacityBytes: blocks * bsize,
+      usedBytes: (blocks - bfree) * bsize,
+      inodesFree: ffree,
+      inodes: files,
+      inodesUsed: files - ffree,
+    };
+  }
+
+  /** Leaves out host paths and block devices, as a kubelet does. */
+  async ofVolumes(sources: StatsSources, pod: Pod, which: 'all' | 'claims'): Promise<readonly VolumeStats[]> {
+    const { namespace = '', name: podName } = pod.metadata ?? {};
+    const all = (pod.spec?.volumes ?? []).map(
+      async ({ name, hostPath, ephemeral, persistentVolumeClaim }) => {
+        const claim = ephemeral ? `${podName}-${name}` : persistentVolumeClaim?.claimName;
+        const provided = sources.volumesOf(pod).get(name);
+        if (!provided || provided.kind === 'device' || hostPath || (which === 'claims' && !claim)) return [];
+        const stats = await this.#ofVolume(sources, provided.path);
+        return stats ? [{ ...stats, name, ...(claim && { pvcRef: { name: claim, namespace } }) }] : [];
+      },
+    );
+    return (await Promise.all(all)).flat();
+  }
+
+  ofLogs({ directories }: StatsSources, pod: Pod, container: string): Promise<FsStats | null> {
+    const path = `${podPathsOf(directories, pod).logs}/${container}`;
+    return this.#readings.get(path, async () => ({
+      ...(await this.ofFileSystem(path)),
+      usedBytes: await diskUse(path),
+      inodesUsed: (await readdir(path)).length,
+    }));
+  }
+
+  #ofVolume({ directories, ask }: StatsSources, path: string): Promise<FsStats | null> {
+    if (!path.startsWith(`${directories.pods}/`))
+      return this.#foreign.get(path, () => this.ofFileSystem(path));
+    return this.#readings.get(path, async () => {
+      const { bytes = 0, files = 0 } = await ask({ operation: 'measure', path });
+      return { ...(await this.ofFileSystem(path)), usedBytes: bytes, inodesUsed: files };
+    });
+  }
+}
