@@ -11,6 +11,7 @@ export const components: readonly Component[] = [
     load: () => import('./rollout/start.ts'),
   },
   { name: 'manifests', lease: 'workloads', load: () => import('./manifests/start.ts') },
+  { name: 'autoscaler', load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',
     isEnabled: ({ cluster }) => cluster.address !== undefined,

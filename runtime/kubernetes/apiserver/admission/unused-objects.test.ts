@@ -14,7 +14,6 @@ t.test('a new object gets a warning unless the cluster has a controller for it',
   const drivers = 'csidrivers.storage.k8s.io';
   t.equal(await warned(drivers, {}, {}, { operation: 'UPDATE' }), '');
   t.equal(await warned(drivers, {}, {}, { resource: { group: 'ex.io', kind: 'CSIDriver' } }), '');
-  t.match(await warned('horizontalpodautoscalers.autoscaling', {}), /no autoscaler/);
   t.match(await warned(drivers, {}), /CSI/);
   const listener = { 'ingressClasses door': {} };
   t.match(await warned(ingresses, {}), /no IngressClass/);

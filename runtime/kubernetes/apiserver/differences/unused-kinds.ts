@@ -24,10 +24,6 @@ interface Cluster {
 
 export const unusedKinds: readonly UnusedKind[] = [
   {
-    kinds: ['HorizontalPodAutoscaler'],
-    text: "Trivet has no autoscaler: this object scales nothing, unless you run Kubernetes' controller for it; set the replicas yourself",
-  },
-  {
     kinds: ['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment'],
     text: 'Trivet does not call CSI drivers, so pods cannot mount their volumes; use the StorageClass "local"',
   },

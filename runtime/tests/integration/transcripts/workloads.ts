@@ -39,7 +39,6 @@ export const workloads: Transcript = {
     {
       command: 'autoscale deployment web -n {ns} --min=1 --max=5 --cpu-percent=50',
       says: /horizontalpodautoscaler.autoscaling\/web autoscaled/,
-      warns: /Trivet has no autoscaler/,
     },
     { command: 'get hpa web -n {ns} -o jsonpath={.spec.maxReplicas}', says: /^5$/ },
     {
