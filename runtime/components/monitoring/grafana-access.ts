@@ -1,9 +1,11 @@
 /** The credential of a Grafana outside of the cluster. It reaches only the Service, which only reads. */
+
 import { AdminRefusal } from '../../admin/server.ts';
 import { type Clock, pause } from '../../base/clock.ts';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import type { TokenReview } from '../../kubernetes/api/schemas/generated/types/api-authentication-v1.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
-import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { defineResource, refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform } from '../../kubernetes/client/writes.ts';
 import { metadataOf, ownName } from './names.ts';
 import { accountWith, applying } from './objects/shared-objects.ts';
@@ -30,11 +32,26 @@ export async function grantGrafana(
   clock: Clock,
   signal: AbortSignal,
 ): Promise<{ token: string; ca: string }> {
+  const ref = refIn(resources.secrets, metadata);
+  const earlier = (await client.find(ref))?.data?.token;
+  // The removal of a node replaces the key that has signed the token.
+  if (earlier && !(await isAccepted(client, atob(earlier)))) await perform(client, { kind: 'remove', ref });
   for (const object of grafanaObjects) await perform(client, applying(object));
   for (let tries = 0; tries < 40; tries += 1) {
-    const { token, 'ca.crt': ca } = (await client.find(refIn(resources.secrets, metadata)))?.data ?? {};
+    const { token, 'ca.crt': ca } = (await client.find(ref))?.data ?? {};
     if (token && ca) return { token: atob(token), ca: atob(ca) };
     await pause(clock, 200, signal);
   }
   throw new AdminRefusal('unavailable', 'The token for Grafana is not ready yet: try again.');
+}
+
+async function isAccepted(client: ApiClient, token: string): Promise<boolean> {
+  const reviews = defineResource<TokenReview>('authentication.k8s.io', 'v1', 'tokenreviews');
+  const { status } = await client.create(reviews, {
+    apiVersion: 'authentication.k8s.io/v1',
+    kind: 'TokenReview',
+    metadata: {},
+    spec: { token },
+  });
+  return status?.authenticated === true;
 }

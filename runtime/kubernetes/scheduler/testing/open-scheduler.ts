@@ -1,4 +1,5 @@
 /** A scheduler with a real API server and store. The default roles limit what it may do. */
+
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
 import { createLog } from '../../../base/logging/log.ts';
@@ -17,6 +18,7 @@ import { resources } from '../../client/object-ref.ts';
 import { namespaceOf, root } from '../../controllers/testing/open-cluster.ts';
 import { defaultSettings } from '../profiles/read-profiles.ts';
 import { runScheduler } from '../run-scheduler.ts';
+import { measureScheduler } from '../scheduler-metrics.ts';
 
 type Server = Pick<ApiServer, 'handleAs'>;
 
@@ -44,9 +46,10 @@ export async function openScheduler(t: Test, serverOf: (server: Server) => Serve
   const informers = openInformers({ client, ...dependencies });
   let settings = defaultSettings;
   const context = { ...dependencies, manager: client, informers, clientOf: () => client };
-  runScheduler(context, serverOf(server), () => settings);
+  const meter = measureScheduler();
+  runScheduler(context, serverOf(server), () => settings, meter);
   const setProfiles = (profiles: SchedulerSettings['profiles']): void => {
     settings = { ...settings, profiles };
   };
-  return { client, faults, warnings, setProfiles };
+  return { client, faults, warnings, setProfiles, metrics: meter.metrics };
 }
