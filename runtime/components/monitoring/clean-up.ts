@@ -27,5 +27,5 @@ export async function removeObjects(client: ApiClient, withData: boolean): Promi
   for (const ref of refs) await perform(client, { kind: 'remove', ref });
   for (const { metadata } of (await client.list({ ...resources.nodes, namespace: '' })).items)
     if (metadata.labels?.[nodeLabel] !== undefined)
-      await perform(client, labelWrite(metadata.name ?? '', null));
+      await perform(client, labelWrite(metadata.name ?? '', null, null));
 }

@@ -13,6 +13,8 @@ export const copyLabel = 'app.kubernetes.io/instance';
 /** Marks the Nodes that know the addon. Its value identifies the node's image, or is `noImage`. */
 export const nodeLabel = 'trivet/monitoring';
 export const noImage = 'none';
+/** The port of a node's metrics. The Node's status names it only when all members are updated. */
+export const portLabel = 'trivet/monitoring-port';
 /** Pods in a namespace with this label may send queries. */
 export const readerLabel = 'trivet/monitoring-reader';
 export const queryPort = 9090;

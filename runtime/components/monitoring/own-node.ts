@@ -1,10 +1,13 @@
-/** Tells the cluster whether this node has the addon's programs, by a label of its Node. */
+/**
+ * Tells the cluster whether this node has the addon's programs, and where its metrics are, by labels of its
+ * Node.
+ */
 import { addonImageReference } from '../../base/addon-images.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { perform, removalOf, type Write } from '../../kubernetes/client/writes.ts';
 import { readRootImages } from '../../kubernetes/node/engine/root-images.ts';
-import { nameLabel, namespace, nodeLabel, noImage, ownName } from './names.ts';
+import { nameLabel, namespace, nodeLabel, noImage, ownName, portLabel } from './names.ts';
 
 /** Returns the value for the label: the start of the image's digest, or `noImage`. */
 export function findImage(directory: string): string {
@@ -14,10 +17,21 @@ export function findImage(directory: string): string {
   return image?.config.digest.replace('sha256:', '').slice(0, 12) ?? noImage;
 }
 
-export async function labelNode(client: ApiClient, name: string, image: string): Promise<void> {
-  const before = (await client.get(refIn(resources.nodes, { name }))).metadata.labels?.[nodeLabel];
-  if (before === image) return;
+/** @param port null if the node's port for metrics is closed */
+export async function labelNode(
+  client: ApiClient,
+  name: string,
+  image: string,
+  port: string | null,
+): Promise<void> {
+  const { labels = {} } = (await client.get(refIn(resources.nodes, { name }))).metadata;
+  if (labels[nodeLabel] === image && (labels[portLabel] ?? null) === port) return;
   // `trivet install` updates a machine without a restart, so its copy would go on with the old programs.
+  if (labels[nodeLabel] !== image) await removeOwnPods(client, name);
+  await perform(client, labelWrite(name, image, port));
+}
+
+async function removeOwnPods(client: ApiClient, name: string): Promise<void> {
   const { items } = await client.list({
     ...resources.pods,
     namespace,
@@ -25,10 +39,9 @@ export async function labelNode(client: ApiClient, name: string, image: string):
   });
   for (const pod of items)
     if (pod.metadata.labels?.[nameLabel] === ownName) await perform(client, removalOf(resources.pods, pod));
-  await perform(client, labelWrite(name, image));
 }
 
-export function labelWrite(name: string, value: string | null): Write {
-  const body = { metadata: { labels: { [nodeLabel]: value } } };
+export function labelWrite(name: string, image: string | null, port: string | null): Write {
+  const body = { metadata: { labels: { [nodeLabel]: image, [portLabel]: port } } };
   return { kind: 'patch', ref: refIn(resources.nodes, { name }), patch: { kind: 'merge', body } };
 }

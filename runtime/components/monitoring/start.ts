@@ -36,6 +36,9 @@ export interface GrafanaAccess {
   readonly intervalSeconds: number;
 }
 
+const closedPort =
+  'The metrics history lacks this node, because its api.metricsPort is 0: remove that setting.';
+
 export async function start(context: ComponentContext): Promise<RunningComponent> {
   const { config, server, members } = context;
   const { node, problem } = await context.use('containers');
@@ -64,6 +67,7 @@ export async function start(context: ComponentContext): Promise<RunningComponent
     onConfig: () => wake?.(),
     waitsFor: () =>
       node !== null && image === noImage ? explainMissingPrograms('monitoring', images) : null,
+    warnings: () => (config().api.metricsPort === 0 ? [closedPort] : []),
     details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
     clusterWarnings: () => readProblems(clientOf(server)),
     methods: { 'monitoring.grafana': () => grafanaAccess(context) },
@@ -78,15 +82,16 @@ export function cleanUp(
 }
 
 async function keepLabel(
-  { server, nodeName, clock, signal, log }: ComponentContext,
+  { server, observeNode, clock, signal, log }: ComponentContext,
   image: string,
   isReady: () => boolean,
 ): Promise<void> {
   while (!signal.aborted) {
-    const name = isReady() ? nodeName() : null;
+    const own = isReady() ? observeNode() : null;
     try {
-      if (name !== null) await labelNode(clientOf(server), name, image);
-      await pause(clock, name === null ? 2_000 : 60_000, signal);
+      if (own !== null)
+        await labelNode(clientOf(server), own.name, image, own.metricsPort?.toString() ?? null);
+      await pause(clock, own === null ? 2_000 : 60_000, signal);
     } catch (error) {
       log.debug({ error: messageOf(error) }, 'the Node could not be labelled yet');
       await pause(clock, 5_000, signal);

@@ -1,5 +1,5 @@
 /** The targets of VictoriaMetrics. Jobs have the labels that kube-prometheus' dashboards select. Pure. */
-import { nodeLabel, type Settings } from '../names.ts';
+import { portLabel, type Settings } from '../names.ts';
 
 const account = '/var/run/secrets/kubernetes.io/serviceaccount';
 const withAccount = {
@@ -7,7 +7,6 @@ const withAccount = {
   bearer_token_file: `${account}/token`,
   tls_config: { ca_file: `${account}/ca.crt` },
 };
-const kubeletPort = 10_250;
 /** The pages of each node, and their jobs. */
 const nodePages = {
   '/metrics': 'kubelet',
@@ -54,8 +53,12 @@ const set = (label: string, replacement: string) => ({ target_label: label, repl
 
 /** Nodes of earlier versions lack the label and the pages. */
 const eachNode = [
-  keep(`node_label_${nodeLabel}`, '.+'),
-  { source_labels: ['__address__'], regex: '(.+):\\d+', ...set('__address__', `$1:${kubeletPort}`) },
+  keep(`node_label_${portLabel}`, '.+'),
+  {
+    source_labels: ['__address__', meta(`node_label_${portLabel}`)],
+    regex: '(.+):\\d+;(.+)',
+    ...set('__address__', '$1:$2'),
+  },
 ];
 
 function nodeJob(path: string, job: string) {

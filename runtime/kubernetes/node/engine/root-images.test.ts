@@ -68,3 +68,8 @@ t.test('readRootImages reads valid images, and names the file and the field of e
 t.test('readRootImages finds no images if the directory does not exist', async (t) => {
   t.same(readRootImages(path.join(t.testdir(), 'missing')), { images: [], problems: [] });
 });
+
+t.test('readRootImages also reads the images of an installed engine', async (t) => {
+  const directory = t.testdir({ engine: { images: { pause: entries(pause) } } });
+  t.match(readRootImages(path.join(directory, 'images')).images, [{ name: pause.reference }]);
+});
