@@ -27,6 +27,12 @@ t.test('bundleRuntime keeps rarely used libraries out of the bundles that an idl
   t.notOk(has('agent.cjs', metrics), 'the agent loads the metrics library only when metrics are requested');
   t.ok(has('certificates.cjs', 'require("./x509.cjs")') && !has('certificates.cjs', x509));
   t.notOk(has('trivet.cjs', zod) || has('trivet.cjs', grpc), 'trivet.cjs contains neither Zod nor gRPC');
+  t.ok(has('dashboard-page.cjs', 'uplot') && !has('agent.cjs', 'uplot'), 'only a browser loads the page');
+  for (const name of ['preact', 'uplot', 'uqr'])
+    t.ok(
+      used.some((file) => file.includes(`/node_modules/${name}/`)),
+      `the licence of ${name} is collected`,
+    );
   t.ok(
     used.includes(path.join(checkout, 'runtime/main.ts')),
     'bundleRuntime returns the source files that it bundled',

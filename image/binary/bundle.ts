@@ -2,10 +2,12 @@
  * Bundles the runtime into a few CommonJS files, one for each part that is loaded separately. So the
  * short-lived commands do not load the agent.
  */
+
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { build, type Plugin } from 'esbuild';
 import { messageOf } from '../../runtime/base/message-of.ts';
+import { buildPage } from '../../runtime/components/dashboard/build-page.ts';
 import type { Architecture } from '../architecture.ts';
 import { BuildError } from '../build-error.ts';
 
@@ -44,8 +46,11 @@ export const runtimeEntryPoints: EntryPoints = {
   trivet: 'runtime/main.ts',
   agent: 'runtime/cli/agent.ts',
   addons: 'runtime/cli/addons.ts',
+  alerts: 'runtime/cli/alerts.ts',
   backup: 'runtime/cli/backup.ts',
   config: 'runtime/cli/config.ts',
+  dashboard: 'runtime/cli/dashboard.ts',
+  'dashboard-page': 'runtime/components/dashboard/page-files.ts',
   update: 'runtime/cli/update.ts',
   remote: 'runtime/cli/remote.ts',
   console: 'runtime/cli/console.ts',
@@ -70,6 +75,7 @@ const linkedAddonPath = '/better_sqlite3.node';
 export async function bundleRuntime(options: BundleOptions): Promise<readonly string[]> {
   const entryPoints = options.entryPoints ?? runtimeEntryPoints;
   await mkdir(options.outputDirectory, { recursive: true });
+  const ofPage: string[] = [];
   try {
     const { metafile } = await build({
       metafile: true,
@@ -100,6 +106,7 @@ export async function bundleRuntime(options: BundleOptions): Promise<readonly st
       assetNames: '[name]',
       plugins: [
         separateBundles(options.checkout, entryPoints),
+        builtPage(options.checkout, ofPage),
         ...(options.linkage === 'static' ? [linkedAddon] : []),
       ],
       banner: { js: "const trivetImportMetaUrl = require('node:url').pathToFileURL(__filename).href;" },
@@ -117,7 +124,7 @@ export async function bundleRuntime(options: BundleOptions): Promise<readonly st
     });
     const outputs = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.entries(inputs));
     const used = outputs.filter(([, { bytesInOutput }]) => bytesInOutput > 0).map(([file]) => file);
-    return [...new Set(used)].map((file) => path.resolve(options.checkout, file));
+    return [...new Set([...used, ...ofPage])].map((file) => path.resolve(options.checkout, file));
   } catch (cause) {
     const reason = messageOf(cause);
     throw new BuildError('command-failed', `The runtime could not be bundled. ${reason}`, { cause });
@@ -147,6 +154,20 @@ function separateBundles(checkout: string, entryPoints: EntryPoints): Plugin {
           kind === 'entry-point' ? undefined : { path: `./${name}.cjs`, external: true },
         );
       }
+    },
+  };
+}
+
+/** Builds the dashboard's page now, because the executable has no bundler. Adds its files to `sources`. */
+function builtPage(checkout: string, sources: string[]): Plugin {
+  return {
+    name: 'built-page',
+    setup(hooks) {
+      hooks.onLoad({ filter: /\/dashboard\/page-files\.ts$/ }, async () => {
+        const page = await buildPage(checkout);
+        sources.push(...page.sources);
+        return { contents: `export const files = ${JSON.stringify(page.files)};`, loader: 'js' };
+      });
     },
   };
 }

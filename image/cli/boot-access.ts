@@ -2,12 +2,14 @@
  * Gives the user of `trivet boot` access to the machines from the host: a kubeconfig, and ports for
  * `--server`.
  */
+
 import { copyFileSync, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
+import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
 import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
@@ -50,7 +52,7 @@ export class BootAccess {
     }
     for (let problem = ''; !signal.aborted; await pause(againMilliseconds)) {
       try {
-        const servers = await this.#write();
+        const servers = await this.#write(signal);
         return [
           '',
           'The cluster is reachable from this computer:',
@@ -74,7 +76,7 @@ export class BootAccess {
    * Returns the addresses of the machines for `--server`, members first. Rejects until every machine is a
    * member or waits for a person's approval.
    */
-  async #write(): Promise<readonly { readonly name: string; readonly address: string }[]> {
+  async #write(signal: AbortSignal): Promise<readonly { readonly name: string; readonly address: string }[]> {
     const members = await findMembers(this.#lab.machines);
     const forwards = await Promise.all(members.map((machine) => findForward(this.#gateway, machine)));
     const accesses = [];
@@ -97,6 +99,9 @@ export class BootAccess {
       port: forwards[i]?.apiPort ?? 0,
     }));
     writePrivate(this.kubeconfig, formatKubeconfig({ ...own, cluster: answerer.cluster, nodes }));
+    const pages = new Map(nodes.map(({ name }, i) => [name, forwards[i]?.dashboardPort ?? 0]));
+    // Do not wait for this, because the API starts later, and a recipe can switch it off.
+    void repeat(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages), signal);
     // Do not look up waiting machines by address, because members may know an address that is not forwarded.
     // Instead, take all forwarded ports that do not belong to a member.
     const waiting = this.#gateway.forwards.filter((forward) => !forwards.includes(forward));
@@ -104,6 +109,17 @@ export class BootAccess {
       ...forwards.map(({ peerPort }, i) => ({ name: members[i]?.name ?? '', peerPort })),
       ...waiting.map(({ peerPort }) => ({ name: 'waiting machine', peerPort })),
     ].map(({ name, peerPort }) => ({ name, address: `127.0.0.1:${peerPort}` }));
+  }
+}
+
+/** Repeats `attempt` until it succeeds. */
+async function repeat(attempt: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      return await attempt();
+    } catch {
+      await pause(againMilliseconds, undefined, { ref: false });
+    }
   }
 }
 

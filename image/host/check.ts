@@ -22,6 +22,10 @@ interface Gate {
 
 const gates: readonly Gate[] = [
   { name: 'types (tsc)', run: () => program('tsc', ['-p', '.']) },
+  {
+    name: 'types of the dashboard’s page (tsc)',
+    run: () => program('tsc', ['-p', 'runtime/components/dashboard/page']),
+  },
   { name: 'format and lint (biome)', run: () => program('biome', ['check', '--error-on-warnings', '.']) },
   { name: 'import direction and import cycles', run: () => checkImports(readSources(checkout)).join('\n') },
   {

@@ -9,6 +9,7 @@
 #   sh image/host/prepare.sh demo       like `machines`, and Debian's kubectl to send requests
 #   sh image/host/prepare.sh tests      like `demo`, and the programs with which tests compare our results, such as
 #                                       Debian's etcd and readelf. Also the tools to build and run for arm64.
+#   sh image/host/prepare.sh long       like `tests`, and Chromium with a font for the dashboard
 #   sh image/host/prepare.sh datastore  to build images, and Debian's etcd and etcdctl
 set -eu
 cd "$(dirname "$0")/../.."
@@ -44,6 +45,7 @@ missing_packages() {
 	done
 	[ "$machines" = no ] || [ -r "$firmware" ] || printf 'ovmf '
 	[ "$machines" = no ] || [ -r "$arm_firmware" ] || printf 'qemu-efi-aarch64 '
+	[ "$job" != long ] || [ -d /usr/share/fonts/opentype/inter ] || printf 'fonts-inter '
 	[ -r /usr/share/keyrings/debian-archive-keyring.gpg ] || printf 'debian-archive-keyring '
 }
 
@@ -51,6 +53,7 @@ host_packages() {
 	tools=$build_tools
 	[ "$machines" = no ] || tools="$tools $machine_tools"
 	[ "$tests" = no ] || tools="$tools $test_tools"
+	[ "$job" != long ] || tools="$tools chromium=chromium"
 	# shellcheck disable=SC2086 # lists of words
 	missing=$(missing_packages $tools)
 	missing=${missing% }
@@ -82,9 +85,9 @@ build) ;;
 machines) machines=yes ;;
 demo) machines=yes reference=yes ;;
 datastore) reference=yes ;;
-tests) machines=yes reference=yes tests=yes ;;
+tests | long) machines=yes reference=yes tests=yes ;;
 *)
-	echo "usage: prepare.sh packages|build|machines|demo|tests|datastore" >&2
+	echo "usage: prepare.sh packages|build|machines|demo|tests|long|datastore" >&2
 	exit 2
 	;;
 esac

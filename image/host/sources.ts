@@ -14,7 +14,7 @@ const folders = ['runtime', 'image', 'qemu-tests'];
 export function readSources(checkout: string): SourceFile[] {
   const files = folders.flatMap((folder) =>
     readdirSync(path.join(checkout, folder), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts'))
+      .filter((name) => /\.tsx?$/.test(name))
       .map((name) => path.posix.join(folder, name)),
   );
   return files.sort().map((file) => ({ path: file, text: readFileSync(path.join(checkout, file), 'utf8') }));

@@ -35,7 +35,7 @@ export async function bundleAgent(cache: Cache, directory: string, commit: strin
 function listSources(): readonly string[] {
   const files = ['runtime', 'image/formats', 'image/binary', 'image/generate'].flatMap((folder) =>
     readdirSync(path.join(checkout, folder), { recursive: true, encoding: 'utf8' })
-      .filter((name) => name.endsWith('.ts') && !name.endsWith('.test.ts'))
+      .filter((name) => /\.(tsx?|css|html|svg)$/.test(name) && !name.endsWith('.test.ts'))
       .map((name) => path.join(checkout, folder, name)),
   );
   return [...files, path.join(checkout, 'package.json')]

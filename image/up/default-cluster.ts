@@ -10,7 +10,7 @@ import { clustersDirectory, isRunning, listClusters, readRecord } from './cluste
 /** Adds options only if the command names no node, this computer is none, and one local cluster runs. */
 export function withLocalCluster(words: readonly string[], say: (text: string) => void): readonly string[] {
   const namesNode = words.some((word) =>
-    /^(--(server|socket|keys|cluster|fingerprint|help)(=|$)|-h$)/.test(word),
+    /^(--(server|socket|keys|cluster|fingerprint|kubeconfig|context|help)(=|$)|-h$)/.test(word),
   );
   if (!addonCommands.some(({ name }) => name === words[0]) || namesNode) return words;
   if (process.env.TRIVET_SERVER || existsSync(defaultSocket)) return words;

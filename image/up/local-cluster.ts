@@ -2,7 +2,9 @@
  * Starts a prepared cluster (`prepare-cluster.ts`). `trivet up` and tests both use this file. The cluster
  * ends when it is closed, or when this process ends in any way.
  */
+
 import path from 'node:path';
+import { dashboard } from '../../runtime/config/addons/dashboard.ts';
 import { apiPort, type ClusterPlan, pathsOf, peerPort } from './cluster-plan.ts';
 import { anyPort, forwardPorts } from './forwarded-ports.ts';
 import { LocalNetwork } from './local-network.ts';
@@ -15,6 +17,8 @@ export interface NodeEndpoint {
   readonly name: string;
   readonly apiPort: number;
   readonly peerPort: number;
+  /** Missing if the node runs directly on this machine. */
+  readonly dashboardPort?: number;
 }
 
 export interface StartedCluster extends AsyncDisposable {
@@ -43,7 +47,10 @@ export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
   const forwards = [
     ...plan.ports.map((port) => ({ ...port, hosts: nodes.map(({ address }) => address) })),
     ...nodes.flatMap(({ address }) =>
-      [apiPort, peerPort].map((port) => ({ ...anyPort(port), hosts: [address] })),
+      [apiPort, peerPort, dashboard.settings.port.default].map((port) => ({
+        ...anyPort(port),
+        hosts: [address],
+      })),
     ),
   ];
   const { relay, ports } = await forwardPorts(
@@ -59,8 +66,9 @@ export async function startCluster(plan: ClusterPlan): Promise<LocalCluster> {
     network,
     endpoints: nodes.map(({ name }, index) => ({
       name,
-      apiPort: ofNodes[2 * index]!,
-      peerPort: ofNodes[2 * index + 1]!,
+      apiPort: ofNodes[3 * index]!,
+      peerPort: ofNodes[3 * index + 1]!,
+      dashboardPort: ofNodes[3 * index + 2]!,
     })),
     ports: plan.ports.map((published, index) => ({ ...published, port: ports[index]! })),
     programs: () => [relay, ...wayOut, ...nodes.flatMap((node) => node.programs)],

@@ -1,4 +1,5 @@
 /** Waits until pods can run in a local cluster, and writes its kubeconfig. */
+
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import tls from 'node:tls';
@@ -6,6 +7,7 @@ import { messageOf } from '../../runtime/base/message-of.ts';
 import { askAccess } from '../../runtime/cli/kubeconfig.ts';
 import { openSession } from '../../runtime/cli/remote-session.ts';
 import { type ApiAccess, readFromApi } from '../../runtime/cluster/operator/api-request.ts';
+import { publishDashboardPorts } from '../../runtime/cluster/operator/dashboard-addresses.ts';
 import { formatKubeconfig } from '../../runtime/cluster/operator/kubeconfig.ts';
 import { writePrivate } from '../../runtime/cluster/operator/merge-kubeconfig.ts';
 import type { Node } from '../../runtime/kubernetes/api/schemas/generated/types/api-core-v1.ts';
@@ -47,6 +49,10 @@ export async function untilReady(
   const nodes = cluster.endpoints.map(({ name, apiPort }) => ({ name, host: '127.0.0.1', port: apiPort }));
   for (const name of neededByPods)
     await retry(() => readFromApi({ ...own, node: nodes[0]! }, `/api/v1/namespaces/default/${name}`));
+  const pages = new Map(
+    cluster.endpoints.flatMap(({ name, dashboardPort }) => (dashboardPort ? [[name, dashboardPort]] : [])),
+  );
+  if (pages.size > 0) await retry(() => publishDashboardPorts({ ...own, node: nodes[0]! }, pages));
   if (runsContainers(plan)) for (const node of nodes) await retry(() => requireReady({ ...own, node }));
   writePrivate(kubeconfig, formatKubeconfig({ ...own, cluster: contextName(plan.name), nodes }));
 }

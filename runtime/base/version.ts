@@ -64,7 +64,7 @@ function digestOfSources(directory: string): string {
   const hash = createHash('sha256');
   for (const folder of ['image', 'runtime']) {
     const names = readdirSync(path.join(directory, folder), { recursive: true, encoding: 'utf8' });
-    for (const name of names.filter((name) => name.endsWith('.ts')).sort())
+    for (const name of names.filter((name) => /\.(tsx?|css|html|svg)$/.test(name)).sort())
       hash.update(`${name}\0`).update(readFileSync(path.join(directory, folder, name)));
   }
   return hash.digest('hex').slice(0, 12);

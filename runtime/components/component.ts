@@ -1,6 +1,7 @@
 /** A component is a part of the agent that starts, stops and fails by itself. `list.ts` names all of them. */
 
 import type { Worker } from 'node:worker_threads';
+import type { AddonsAnswer } from '../admin/addons.ts';
 import type { AdminMethod } from '../admin/methods.ts';
 import type { ClusterStatus } from '../admin/protocol.ts';
 import type { AdminHandlers } from '../admin/server.ts';
@@ -15,6 +16,7 @@ import type { ControllerContext } from '../kubernetes/client/controller-context.
 import type { NodeObservation } from '../kubernetes/controllers/nodes/node-object.ts';
 import type { PageFolder } from '../kubernetes/node/connections/agent-pages.ts';
 import type { QuorumSource } from '../kubernetes/node/local-copy/quorum.ts';
+import type { RunningNode } from '../kubernetes/node/start-node.ts';
 import type { Credentials } from '../peers/trust.ts';
 import type { FollowedMembers } from './runner/members.ts';
 
@@ -31,6 +33,8 @@ export interface Component {
   readonly lease?: 'workloads';
   /** The administration methods that it answers. They are refused while it does not run. */
   readonly methods?: readonly AdminMethod[];
+  /** The methods that it answers even before the API has started, which may need a quorum. */
+  readonly earlyMethods?: readonly AdminMethod[];
   readonly load: () => Promise<ComponentModule>;
 }
 
@@ -99,6 +103,10 @@ export interface NodeServices {
   readonly members: FollowedMembers;
   /** Returns what `trivet status` shows on this node. It works without a quorum. */
   readonly status: () => Promise<ClusterStatus>;
+  /** Returns what `trivet addons` shows. */
+  readonly addons: () => Promise<AddonsAnswer>;
+  /** Null while this machine runs no node agent. Unlike `use`, it never restarts the caller. */
+  readonly runningNode: () => RunningNode | null;
   readonly credentials: () => Credentials;
   readonly ranges: () => ClusterRanges;
   /** Null until the list of members has this machine. */

@@ -51,4 +51,11 @@ export const components: readonly Component[] = [
     methods: ['alerts.list', 'alerts.test'],
     load: () => import('./alerts/start.ts'),
   },
+  {
+    name: 'dashboard',
+    isEnabled: ({ addons }) => addons.dashboard?.enabled === true,
+    methods: ['dashboard.links', 'certificates.ca'],
+    earlyMethods: ['dashboard.links'],
+    load: () => import('./dashboard/start.ts'),
+  },
 ];

@@ -14,7 +14,7 @@ import { freePorts } from './free-ports.ts';
 const network = '10.77.0';
 const firstHost = 11;
 /** `page` is the port of a Service that a test can create. */
-const ports = { peer: 7443, api: 6443, page: 30080 } as const;
+const ports = { peer: 7443, api: 6443, page: 30080, dashboard: 8443 } as const;
 /** The machines reach a web server of the host at this address, port 80. */
 const webServer = `${network}.2`;
 /** DHCP never gives out this address, so the addon `load-balancer` can use it. */
@@ -35,6 +35,7 @@ export interface Forward {
   readonly apiPort: number;
   /** Forwarded to the node port 30080. */
   readonly pagePort: number;
+  readonly dashboardPort: number;
 }
 
 export class Gateway {
@@ -58,12 +59,13 @@ export class Gateway {
    * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Default: none.
    */
   static async open(socket: string, count: number, webPort: number | null = null): Promise<Gateway> {
-    const [httpsPort = 0, ...free] = await freePorts(3 * count + 1);
+    const [httpsPort = 0, ...free] = await freePorts(4 * count + 1);
     const forwards = Array.from({ length: count }, (_, i) => ({
       address: `${network}.${firstHost + i}`,
-      peerPort: free[3 * i] as number,
-      apiPort: free[3 * i + 1] as number,
-      pagePort: free[3 * i + 2] as number,
+      peerPort: free[4 * i] as number,
+      apiPort: free[4 * i + 1] as number,
+      pagePort: free[4 * i + 2] as number,
+      dashboardPort: free[4 * i + 3] as number,
     }));
     const { program } = boardOf('x86_64');
     // `setpriv` ends QEMU when this process ends, as it does for the machines.
@@ -100,10 +102,11 @@ function gatewayArguments(
   { forwards, httpsPort }: Pick<Gateway, 'forwards' | 'httpsPort'>,
   webPort: number | null,
 ): readonly string[] {
-  const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort }) => [
+  const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort, dashboardPort }) => [
     `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${ports.peer}`,
     `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${ports.api}`,
     `hostfwd=tcp:127.0.0.1:${pagePort}-${address}:${ports.page}`,
+    `hostfwd=tcp:127.0.0.1:${dashboardPort}-${address}:${ports.dashboard}`,
   ]);
   const outside = [
     'user,id=outside,restrict=on,ipv6=off',

@@ -16,7 +16,8 @@ import { untilReady } from '../until-ready.ts';
 /** Runs kubectl, and returns its trimmed output. Rejects if it fails. */
 export type Kubectl = (words: readonly string[], input?: string) => Promise<string>;
 
-export interface UpCluster extends Pick<LocalCluster, 'nodes' | 'network'> {
+export interface UpCluster extends Pick<LocalCluster, 'nodes' | 'network' | 'endpoints'> {
+  readonly paths: ReturnType<typeof pathsOf>;
   /** Uses the API of the first node. */
   readonly kubectl: Kubectl;
 }
@@ -52,7 +53,7 @@ export async function upCluster(t: Test, nodes: number): Promise<UpCluster> {
   });
   const cluster = running.use(await startCluster(plan));
   await untilReady(plan, cluster, 180);
-  return { ...cluster, kubectl: kubectlWith(kubeconfig) };
+  return { ...cluster, paths: pathsOf(directory), kubectl: kubectlWith(kubeconfig) };
 }
 
 /** @param prefix a command that runs kubectl, for example in another namespace */

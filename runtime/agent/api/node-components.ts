@@ -2,8 +2,10 @@
  * Connects the components with the rest of the agent. They start before the API, because a node without a
  * quorum may never get the API's keys, and must still run its pods.
  */
+
 import { once } from 'node:events';
 import { realClock } from '../../base/clock.ts';
+import { listAddons } from '../../components/addons/serve-addons.ts';
 import type { NodeServices, Server } from '../../components/component.ts';
 import { components } from '../../components/list.ts';
 import { ComponentRunner, type Elect } from '../../components/runner/component-runner.ts';
@@ -61,6 +63,8 @@ export function startComponents(options: Options, metricsPort: () => number | nu
         }
       );
     },
+    addons: () => listAddons({ runner, services }),
+    runningNode: node,
     reportNode: () => api?.reportNode(),
     tokenKeyIds: () => api?.tokenKeyIds() ?? [],
     startThread: (role) => startWorker({ role }),

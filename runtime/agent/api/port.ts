@@ -170,8 +170,10 @@ export class ApiPort {
 
   /** Answers the administration methods of the API and the components. Returns null for other methods. */
   answer(call: AdminCall): Promise<unknown> | null {
-    const owner = components.find(({ methods }) => methods?.some((method) => method === call.method));
-    if (owner !== undefined) return this.#started().components.runner.answer(owner.name, call);
+    const owners = components.filter(({ methods }) => methods?.some((method) => method === call.method));
+    const owner = owners.find(({ isEnabled }) => isEnabled?.(this.#config)) ?? owners[0];
+    const early = owner?.earlyMethods?.some((method) => method === call.method) ? this.#components : null;
+    if (owner !== undefined) return (early ?? this.#started().components).runner.answer(owner.name, call);
     return dispatch(
       {
         'support.report': ({ part }) => this.#started().service.supportReport(part),

@@ -3,6 +3,7 @@
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { askStore, type Serving } from '../../datastore/etcd/serving-condition.ts';
 import { type ApiServerOptions, apiServer } from '../../kubernetes/apiserver/http/api-server.ts';
+import { nested } from '../../kubernetes/apiserver/http/around.ts';
 import { measureAccess } from '../../kubernetes/apiserver/metrics/access-metrics.ts';
 import { measureHealth } from '../../kubernetes/apiserver/metrics/health-metrics.ts';
 import { measureQueues } from '../../kubernetes/apiserver/metrics/queue-metrics.ts';
@@ -18,6 +19,7 @@ import { openApiAggregation } from './aggregation.ts';
 import { openApiMiddleware } from './around.ts';
 import { componentStatuses } from './component-statuses.ts';
 import { openConnections } from './connections.ts';
+import { dashboardLinks } from './dashboard-links.ts';
 import { healthChecks } from './health-checks.ts';
 import { kubernetesVersion } from './kubernetes-version.ts';
 import { openMetricPages } from './metric-pages.ts';
@@ -93,7 +95,7 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     documents: access.issuerDocuments,
     version: kubernetesVersion(),
     ownAddress: () => `127.0.0.1:${config.api.port}`,
-    around: middleware.around,
+    around: nested([middleware.around, dashboardLinks(components.runner, access.authenticate)]),
     onFault,
   });
   const check = aggregation.forControllers.checkApiService;

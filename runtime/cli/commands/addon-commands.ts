@@ -49,6 +49,29 @@ export const addonCommands: readonly Command[] = [
     run: async (input) => (await import('../addons.ts')).disableCommand(agentOf(input), input),
   },
   {
+    name: 'dashboard',
+    summary: 'Open the dashboard, and print a sign-in link with its QR code',
+    details:
+      'A link works once, within five minutes, on the node that has issued it. If the command finds no node, it uses kubectl, and the link has the rights of your kubeconfig.',
+    options: [
+      ['--user <name>', 'Give the link only the rights of this Kubernetes user'],
+      ['--group <name>', 'A group of that user; can be repeated'],
+      ['--address <host>', 'The HOST or HOST:PORT at which the browser reaches the node'],
+      ['--print', 'trivet dashboard --server 192.0.2.11 --grafana', 'Do not open a browser'],
+      ['--kubeconfig <file>', 'Ask with this kubeconfig, instead of the operator’s key'],
+      ['--context <name>', 'Ask with this context of the kubeconfig'],
+      ['--grafana', 'Print a data source for Grafana instead; needs only the addon monitoring'],
+      json,
+      ...nodeOptions,
+    ],
+    examples: [
+      'trivet dashboard --server 192.0.2.11',
+      'trivet dashboard --server 192.0.2.11 --user alice --print',
+    ],
+    place: 'node',
+    run: async (input) => (await import('../dashboard.ts')).dashboardCommand(agentOf(input), input),
+  },
+  {
     name: 'site-ca',
     summary: 'Print the CA of the site, which devices must trust for HTTPS',
     options: nodeOptions,

@@ -27,7 +27,11 @@ export interface IssuerContext {
 const spreadMilliseconds = 5_000;
 
 /** Returns the Secret of the site's CA. A damaged one is never replaced, because devices trust it. */
-export async function provideAuthority({ client, thread, clusterName }: IssuerContext): Promise<ApiObject> {
+export async function provideAuthority({
+  client,
+  thread,
+  clusterName,
+}: Pick<IssuerContext, 'client' | 'thread' | 'clusterName'>): Promise<ApiObject> {
   const found = await client.find(authorityRef);
   if (found !== null) return found;
   const pair = await thread.run('createAuthority', clusterName);

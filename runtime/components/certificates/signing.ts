@@ -2,6 +2,7 @@
  * Makes the keys, certificates and requests of the site, all in PEM. Runs on a thread that ends when idle.
  */
 import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto';
+import { isIP } from 'node:net';
 // The dependency container of the certificate library needs this import once, before the library is loaded.
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
@@ -72,7 +73,9 @@ export async function createRequest(hosts: readonly string[]): Promise<{ key: st
 }
 
 function namesOf(hosts: readonly string[]): x509.Extension {
-  return new x509.SubjectAlternativeNameExtension(hosts.map((value) => ({ type: 'dns', value })));
+  return new x509.SubjectAlternativeNameExtension(
+    hosts.map((value) => ({ type: isIP(value) ? 'ip' : 'dns', value })),
+  );
 }
 
 async function newKeys() {

@@ -38,7 +38,7 @@ export function start({ config, server, members, startThread }: ComponentContext
         settings,
         clusterName: config().cluster.name,
         isTimeAgreed: members.isTimeAgreed,
-        isClockSet: () => existsSync(clockIsSetFile),
+        isClockSet,
       });
       context.signal.addEventListener('abort', () => {
         wake = null;
@@ -59,7 +59,11 @@ export function cleanUp(
   return removeOwnObjects(clientOf(server), deleteData);
 }
 
-async function exportAuthority(client: ApiClient): Promise<{ certificate: string }> {
+export function isClockSet(): boolean {
+  return existsSync(clockIsSetFile);
+}
+
+export async function exportAuthority(client: ApiClient): Promise<{ certificate: string }> {
   const secret = await client.find(authorityRef).catch((error: unknown) => {
     throw new AdminRefusal(
       'unavailable',

@@ -53,7 +53,7 @@ export function readPair({ chain, key }: KeyPair): SecretFacts['certificate'] {
       notAfter: leaf.validToDate.getTime(),
       hosts: (leaf.subjectAltName ?? '')
         .split(', ')
-        .map((name) => name.replace(/^DNS:/, ''))
+        .map((name) => name.replace(/^(DNS|IP Address):/, ''))
         .sort(),
       isCa: leaf.ca,
     };

@@ -92,7 +92,7 @@ function copyFilesOf({ config, credentials }: ComponentContext): CopyFiles {
 }
 
 /** Returns null if the answer depends on a role that is unknown now. */
-function isCopyWanted(
+export function isCopyWanted(
   setting: LiveConfig['localCopy'],
   role: ReturnType<FollowedMembers['ownRole']>,
 ): boolean | null {

@@ -72,11 +72,11 @@ function isWatched({ metadata }: Described): boolean {
   return !isOfAddon && !metadata?.deletionTimestamp;
 }
 
-function hasEnded({ status }: Pod): boolean {
+export function hasEnded({ status }: Pod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed';
 }
 
-function isReady({ status }: Pod): boolean {
+export function isReady({ status }: Pod): boolean {
   return status?.conditions?.some((one) => one.type === 'Ready' && one.status === 'True') === true;
 }
 
@@ -84,7 +84,7 @@ function counted(kind: string, { metadata }: Described, wanted = 0, ready = 0): 
   return { kind, namespace: metadata?.namespace ?? '', name: metadata?.name ?? '', wanted, ready };
 }
 
-function ownerOf({ metadata = {} }: Described): Application {
+export function ownerOf({ metadata = {} }: Described): Application {
   const { namespace = '', labels, ownerReferences } = metadata;
   const { kind = 'Pod', name = metadata.name ?? '' } =
     ownerReferences?.find(({ controller }) => controller) ?? {};
@@ -94,7 +94,7 @@ function ownerOf({ metadata = {} }: Described): Application {
     : { kind, namespace, name };
 }
 
-function idOf({ kind, namespace, name }: Application): string {
+export function idOf({ kind, namespace, name }: Application): string {
   return `${kind} ${namespace}/${name}`;
 }
 

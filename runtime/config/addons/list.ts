@@ -2,6 +2,7 @@
 
 import { alerts } from './alerts.ts';
 import { certificates } from './certificates.ts';
+import { dashboard } from './dashboard.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
@@ -13,6 +14,7 @@ const all = {
   certificates,
   monitoring,
   alerts,
+  dashboard,
 };
 
 export type AddonName = keyof typeof all;

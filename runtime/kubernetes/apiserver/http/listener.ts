@@ -19,7 +19,7 @@ export interface ServerCertificate {
   /** PEM. */
   readonly privateKey: string;
   readonly certificate: string;
-  /** The CA whose client certificates are requested in the handshake. */
+  /** The CA whose client certificates are requested in the handshake. With '', none are requested. */
   readonly caCertificate: string;
 }
 
@@ -65,7 +65,7 @@ export async function openListener({
   const server = https.createServer({
     ...contextOf(certificate),
     ALPNProtocols: ['h2', 'http/1.1'],
-    requestCert: true,
+    requestCert: certificate.caCertificate !== '',
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
     ...http1Limits,

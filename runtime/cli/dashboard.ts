@@ -1,0 +1,126 @@
+/**
+ * `trivet dashboard`: gets sign-in links from a node, opens one, and prints the other as text and QR code.
+ */
+
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import tls from 'node:tls';
+import { promisify } from 'node:util';
+import { type AgentAddress, askAgent, isAdminError } from '../admin/client.ts';
+import { type DashboardLinks, linksPath } from '../admin/dashboard.ts';
+import { messageOf } from '../base/message-of.ts';
+import { parseEndpoint } from '../peers/address-book.ts';
+import { type Endpoint, formatEndpoint } from '../peers/endpoint.ts';
+import { defaultSocket, remoteOf } from './commands/reach-node.ts';
+import { chooseEndpoint, formatLinks, readAddress } from './dashboard-link.ts';
+import { grafanaDataSource } from './grafana-source.ts';
+import type { Input } from './words/command.ts';
+import { CommandError, usageError } from './words/command-error.ts';
+
+const probeMilliseconds = 5_000;
+
+export async function dashboardCommand(agent: AgentAddress, input: Input): Promise<void> {
+  if (input.flag('grafana')) return await printDataSource(agent, input);
+  const address = input.text('address');
+  if (address !== undefined && readAddress(address, 1) === null)
+    throw usageError(`--address ${address}: it must be HOST or HOST:PORT, with an IPv6 address in brackets.`);
+  const links = await askLinks(agent, input);
+  const endpoint = chooseEndpoint(links, address);
+  const origin = `https://${formatEndpoint(endpoint)}`;
+  const [forBrowser, printed] = links.tokens;
+  const link = `${origin}/#sign-in=${printed}`;
+  const problem = await probe(endpoint, links);
+  if (problem !== null) process.stderr.write(`trivet: ${problem}\n`);
+  if (input.flag('json')) {
+    const { node, user, expiresInSeconds, fingerprint } = links;
+    process.stdout.write(`${JSON.stringify({ link, node, user, expiresInSeconds, fingerprint }, null, 2)}\n`);
+    return;
+  }
+  process.stdout.write(formatLinks(links, link, process.stdout.isTTY === true));
+  if (problem === null && !input.flag('print')) await openBrowser(`${origin}/#open=${forBrowser}`);
+}
+
+async function printDataSource(agent: AgentAddress, input: Input): Promise<void> {
+  const other = ['user', 'group', 'address', 'kubeconfig', 'context', 'json'].find(
+    (name) => input.text(name) !== undefined,
+  );
+  if (other !== undefined)
+    throw usageError(`--${other} is for a sign-in link: leave out --${other}, or --grafana.`);
+  const access = await askAgent(agent, 'monitoring.grafana').catch(explainOld);
+  process.stdout.write(grafanaDataSource(access, askedHost(input) ?? null));
+}
+
+/** The host of `--server`, if the machine there is the one that answers. */
+function askedHost(input: Input): string | undefined {
+  const remote = remoteOf(input);
+  return remote === null || remote.node !== undefined ? undefined : parseEndpoint(remote.server, 0)?.host;
+}
+
+function explainOld(error: unknown): never {
+  if (!isAdminError(error) || error.reason !== 'unknownMethod') throw error;
+  throw new CommandError('This node runs a version of Trivet without this addon: update it first.');
+}
+
+async function askLinks(agent: AgentAddress, input: Input): Promise<DashboardLinks> {
+  const [user, groups, remote] = [input.text('user'), input.texts('group'), remoteOf(input)];
+  if (user === '') throw usageError('--user needs a name, such as alice.');
+  if (user === undefined && groups.length > 0) throw usageError('--group needs a user: add --user NAME.');
+  const has = (...options: string[]) => options.some((option) => input.text(option) !== undefined);
+  if (has('kubeconfig', 'context') && has('server', 'socket', 'node'))
+    throw usageError('A kubeconfig names its own node: leave out --server, --socket and --node.');
+  if (has('kubeconfig', 'context') || (remote === null && !has('socket') && !existsSync(defaultSocket)))
+    return await askWithKubectl(input);
+  const links = await askAgent(agent, 'dashboard.links', { user, groups }).catch(explainOld);
+  return { ...links, askedHost: askedHost(input) };
+}
+
+/** kubectl knows every kind of credential that a kubeconfig can have. */
+async function askWithKubectl(input: Input): Promise<DashboardLinks> {
+  const flags = { kubeconfig: 'kubeconfig', context: 'context', user: 'as', group: 'as-group' };
+  const words = Object.entries(flags).flatMap(([option, flag]) =>
+    input.texts(option).map((value) => `--${flag}=${value}`),
+  );
+  try {
+    const request = ['create', '--raw', linksPath, '-f', '/dev/null', '--request-timeout=30s'];
+    return JSON.parse((await promisify(execFile)('kubectl', [...request, ...words])).stdout);
+  } catch (error) {
+    const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string };
+    const cause = code === 'ENOENT' ? 'kubectl is not installed' : stderr.trim() || messageOf(error);
+    throw new CommandError(
+      `No link was issued for your kubeconfig: ${cause.replace(/\p{Cc}/gu, ' ')}\nAs an operator, name a node: trivet dashboard --server ADDRESS`,
+    );
+  }
+}
+
+/** Returns why a browser on this computer would not reach the page. Sends nothing but the TLS handshake. */
+async function probe(
+  endpoint: Endpoint,
+  { node, port, fingerprint }: DashboardLinks,
+): Promise<string | null> {
+  const socket = tls.connect({ ...endpoint, rejectUnauthorized: false });
+  const where = formatEndpoint(endpoint);
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(probeMilliseconds) });
+    if (socket.getPeerCertificate().fingerprint256 === fingerprint) return null;
+    return `${where} shows another certificate than the dashboard of ${node}. Unless that is your own proxy, name the node’s address with --address.`;
+  } catch {
+    return `${where} does not answer from here. Open TCP port ${port} in the firewall of ${node}, or name another address with --address.`;
+  } finally {
+    socket.destroy();
+  }
+}
+
+async function openBrowser(link: string): Promise<void> {
+  const { BROWSER, DISPLAY, WAYLAND_DISPLAY, SUDO_USER } = process.env;
+  if (!BROWSER && !DISPLAY && !WAYLAND_DISPLAY) return;
+  const browser = BROWSER || 'xdg-open';
+  // Browsers refuse to run as root.
+  const asUser = SUDO_USER && process.getuid?.() === 0 ? ['sudo', '-H', '-u', SUDO_USER] : [];
+  const [program = '', ...words] = [...asUser, browser, link];
+  const child = spawn(program, words, { detached: true, stdio: 'ignore' });
+  await once(child, 'spawn').catch(() =>
+    process.stderr.write(`trivet: ${browser} cannot be started: open the link yourself.\n`),
+  );
+  child.unref();
+}

@@ -1,0 +1,23 @@
+/** Decides whose rights the link of an operator has. Pure. */
+import * as z from 'zod';
+import { checkParams } from '../../admin/check-params.ts';
+import { groups, type UserInfo, withAuthenticatedGroup } from '../../kubernetes/api/user.ts';
+import type { Binding } from '../../kubernetes/apiserver/authorization/rbac-index.ts';
+
+const name = z.string().min(1).max(256);
+const linkParams = z.object({ user: name.optional(), groups: z.array(name).max(32).default([]) });
+
+/** @param bindings the ClusterRoleBindings. Throws `AdminRefusal`. */
+export function linkUser(params: unknown, operator: string | null, bindings: readonly Binding[]): UserInfo {
+  const { user, groups: given } = checkParams(linkParams, params);
+  if (user === undefined) return userOf(operator ?? 'operator', [groups.masters]);
+  // `trivet kubeconfig --user` adds a random suffix to the name of a colleague.
+  const colleague = bindings.find((binding) => binding.name === `trivet:user:${user}`)?.subjects[0]?.name;
+  const namespace = /^system:serviceaccount:([^:]+):/.exec(user)?.[1];
+  const ofAccount = namespace ? [groups.serviceAccounts, `${groups.serviceAccounts}:${namespace}`] : [];
+  return userOf(colleague?.startsWith(`${user}:`) ? colleague : user, [...given, ...ofAccount]);
+}
+
+function userOf(name: string, groups: readonly string[]): UserInfo {
+  return withAuthenticatedGroup({ name, groups, uid: '', extra: {} });
+}

@@ -1,0 +1,42 @@
+/** One problem: what is wrong, what to do, and the command for it. */
+import type { Problem } from '../../../problems/problem.ts';
+import type { ApplicationName } from '../../views.ts';
+import { linkTo } from '../format.ts';
+import { Command } from './blocks.tsx';
+import { Icon } from './icon.tsx';
+
+export function isAbout(problem: Problem, { kind, namespace, name }: ApplicationName): boolean {
+  const subject = `${kind === 'CronJob' ? '' : `${kind} `}${namespace}/${name}`;
+  return problem.key === `${problem.kind}/${subject}`;
+}
+
+export function ProblemCard({
+  problem,
+  application,
+}: {
+  problem: Problem;
+  application?: ApplicationName | undefined;
+}) {
+  const { kind, severity, title, advice, command, nodes } = problem;
+  const tone = severity === 'info' ? 'neutral' : severity;
+  return (
+    <article class={`card problem ${tone}`}>
+      <h2>
+        <Icon name={tone} />
+        <span>
+          <span class="unseen">{severity}: </span>
+          {title}
+        </span>
+      </h2>
+      {advice && <p>{advice}</p>}
+      {kind === 'StatusWarning' && nodes.length > 0 && <small>Reported by {nodes.join(', ')}</small>}
+      {command && <Command text={command} />}
+      {application && (
+        <a class="link" href={linkTo(application)}>
+          Logs and events
+          <Icon name="next" />
+        </a>
+      )}
+    </article>
+  );
+}

@@ -1,0 +1,75 @@
+/** Describes the pods and events of one application. Pure. */
+import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { sumInNanos } from '../../../kubernetes/api/quantities.ts';
+import type { Event, Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { isReady } from '../../problems/application-problems.ts';
+import type { ApplicationDetails, EventView, PodView, State, Usage } from '../views.ts';
+import { type Application, restartsOf } from './applications.ts';
+
+const maxEvents = 30;
+const maxMessageCharacters = 1_000;
+
+/** @param metrics the items of a PodMetricsList */
+export function describeDetails(
+  application: Application,
+  events: readonly Event[] | null,
+  metrics: readonly unknown[],
+): ApplicationDetails {
+  const usages = new Map(metrics.map((item) => [stringAt(item, 'metadata', 'name'), usageOf(item)]));
+  return {
+    labels: application.labels,
+    pods: application.pods.map((pod) => describePod(pod, usages.get(pod.metadata.name ?? '') ?? null)),
+    events: events && eventsOf(application, events),
+  };
+}
+
+function usageOf(item: unknown): Usage {
+  const sum = (name: string) =>
+    Number(sumInNanos(listAt(item, 'containers').map((one) => stringAt(one, 'usage', name) || '0'))) / 1e9;
+  return { cores: sum('cpu'), memoryBytes: sum('memory') };
+}
+
+function describePod(pod: Pod, usage: Usage | null): PodView {
+  const { containers = [], initContainers = [], nodeName = '' } = pod.spec ?? {};
+  return {
+    name: pod.metadata?.name ?? '',
+    state: stateOf(pod),
+    node: nodeName,
+    restarts: restartsOf(pod),
+    created: pod.metadata?.creationTimestamp ?? '',
+    containers: [...containers, ...initContainers].map(({ name = '', image = '' }) => ({ name, image })),
+    usage,
+  };
+}
+
+function stateOf(pod: Pod): State {
+  const { phase, reason, containerStatuses = [], initContainerStatuses = [] } = pod.status ?? {};
+  if (pod.metadata?.deletionTimestamp) return { tone: 'neutral', text: 'Stopping' };
+  if (phase === 'Succeeded') return { tone: 'neutral', text: 'Finished' };
+  if (phase === 'Failed') return { tone: 'warning', text: reason || 'Failed' };
+  if (isReady(pod)) return { tone: 'good', text: 'Ready' };
+  const state = [...initContainerStatuses, ...containerStatuses].find(({ ready }) => !ready)?.state;
+  const cause = (state?.waiting ?? state?.terminated)?.reason;
+  if (cause && !['ContainerCreating', 'PodInitializing'].includes(cause))
+    return { tone: 'critical', text: cause };
+  return { tone: 'warning', text: phase === 'Running' ? 'Not ready' : 'Pending' };
+}
+
+function eventsOf({ kind, name, pods }: Application, events: readonly Event[]): readonly EventView[] {
+  const own = new Set([`${kind} ${name}`, ...pods.map(({ metadata }) => `Pod ${metadata.name}`)]);
+  // A ReplicaSet or a Job has the events that say why no pod could be created.
+  const between = `${kind === 'CronJob' ? 'Job' : 'ReplicaSet'} ${name}`;
+  return events
+    .map((event) => ({
+      isWarning: event.type === 'Warning',
+      reason: event.reason ?? '',
+      message: (event.message ?? '').slice(0, maxMessageCharacters),
+      object: `${event.involvedObject?.kind} ${event.involvedObject?.name}`,
+      count: event.series?.count ?? (event.count || 1),
+      time: event.series?.lastObservedTime ?? event.lastTimestamp ?? event.metadata?.creationTimestamp ?? '',
+    }))
+    .filter(({ object }) => own.has(object) || object.replace(/-[^-]+$/, '') === between)
+    .sort((one, other) => Date.parse(one.time) - Date.parse(other.time))
+    .slice(-maxEvents)
+    .reverse();
+}

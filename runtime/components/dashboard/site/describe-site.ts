@@ -1,0 +1,153 @@
+/** Describes the site for one user: problems, machines, applications and volumes. Pure. */
+import type { NodeStatus } from '../../../admin/protocol.ts';
+import { nanosOf } from '../../../kubernetes/api/quantities.ts';
+import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
+import { formatEndpoint } from '../../../peers/endpoint.ts';
+import { nodeAddresses } from '../../../peers/node-addresses.ts';
+import { applicationProblems, ownerOf } from '../../problems/application-problems.ts';
+import { bySeverity, type Problem, problemOf } from '../../problems/problem.ts';
+import { statusProblems } from '../../problems/status-problems.ts';
+import type { MachineView, SiteView, State, VolumeView } from '../views.ts';
+import { describeApplication, listApplications } from './applications.ts';
+import type { Reports } from './observer.ts';
+import { nodeMetrics, type Rights } from './rights.ts';
+import { maxObjects, selectedNode } from './stored-objects.ts';
+
+export function describeSite(
+  rights: Rights,
+  reports: Reports,
+  more: Pick<SiteView, 'now' | 'hasMonitoring'>,
+): SiteView {
+  const { own, hasQuorum } = reports;
+  const maySeeMachines = rights.mayList(resources.nodes);
+  return {
+    ...more,
+    cluster: own.clusterName,
+    node: own.self.name,
+    user: rights.user.name,
+    hasQuorum,
+    hasCopy: rights.hasCopy,
+    isRestricted: rights.isRestricted,
+    maySeeSystem: rights.maySeeSystem,
+    survives: maySeeMachines ? own.survives : null,
+    problems: [...systemProblems(rights, reports), ...workloadProblems(rights)].sort(bySeverity),
+    machines: maySeeMachines ? describeMachines(rights, reports) : null,
+    applications: listApplications(rights).map(describeApplication),
+    volumes: describeVolumes(rights),
+  };
+}
+
+function systemProblems(rights: Rights, reports: Reports): readonly Problem[] {
+  return statusProblems(reports.own, reports.others).flatMap((problem) => {
+    const { kind, command, nodes } = problem;
+    if (rights.maySeeSystem) return { ...problem, command: withServer(command, reports, nodes[0]) };
+    const isShown = kind === 'NoQuorum' || (kind === 'MachineOffline' && rights.mayList(resources.nodes));
+    return isShown ? { ...problem, advice: 'Tell the operator of this site.', command: '' } : [];
+  });
+}
+
+function workloadProblems(rights: Rights): readonly Problem[] {
+  const problems = applicationProblems({
+    deployments: rights.list(resources.deployments),
+    statefulSets: rights.list(resources.statefulSets),
+    daemonSets: rights.list(resources.daemonSets),
+    cronJobs: rights.list(resources.cronJobs),
+    pods: rights.list(resources.pods),
+  });
+  const limits = rights.shortened.map((name) =>
+    problemOf('StatusWarning', name, {
+      title: `This page reads only the first ${maxObjects} ${name} of the cluster.`,
+      command: `kubectl get ${name} -A`,
+    }),
+  );
+  return [...problems, ...limits];
+}
+
+/** A machine has no shell, so a command needs `--server`: the machine concerned, or else this one. */
+export function withServer(command: string, { own }: Reports, concerned?: string): string {
+  const online = own.nodes.filter((node) => node.online);
+  const node = online.find(({ name }) => name === concerned) ?? online.find(({ id }) => id === own.self.id);
+  const isForNode = deviceCommand.test(command) && !command.includes('--server');
+  if (node === undefined || !isForNode) return command;
+  const endpoint = endpointOf(node);
+  return `${command} --server ${endpoint.port === defaultPeerPort ? endpoint.host : formatEndpoint(endpoint)}`;
+}
+
+const deviceCommand = /^trivet (?!build|publish|keys|recipe|flash|factory|install|uninstall)/;
+
+function endpointOf({ address, hosts = [] }: NodeStatus) {
+  const { host = '', port = defaultPeerPort } = parseEndpoint(address, defaultPeerPort) ?? {};
+  return { host: nodeAddresses(host, hosts)[0] ?? host, port };
+}
+
+function describeMachines(rights: Rights, { own, others, hasQuorum }: Reports): readonly MachineView[] {
+  const objects = new Map(rights.list(resources.nodes).map((node) => [node.metadata.name, node]));
+  return own.nodes.map((node) => {
+    const report = [own, ...others].find(({ self }) => self.id === node.id);
+    const isKnown = hasQuorum || node.id === own.self.id;
+    return {
+      name: node.name,
+      state: isKnown ? machineState(node, objects.get(node.name)) : { tone: 'neutral', text: 'Unknown' },
+      isOnline: isKnown && node.online,
+      role: node.id === own.leader ? 'leader' : node.role,
+      address: endpointOf(node).host,
+      version: report?.system?.version ?? node.version,
+      failureDomain: node.failureDomain,
+      load: (rights.mayList(nodeMetrics) && report?.load) || null,
+    };
+  });
+}
+
+const pressures = {
+  MemoryPressure: 'Low on memory',
+  DiskPressure: 'Low on disk',
+  PIDPressure: 'Too many processes',
+};
+
+function machineState({ online, stores }: NodeStatus, node: Node | undefined): State {
+  const statusOf = (type: string) => node?.status?.conditions?.find((one) => one.type === type)?.status;
+  if (!online) return { tone: 'critical', text: 'Offline' };
+  if (stores === false) return { tone: 'critical', text: 'Cannot store' };
+  const [, pressure] = Object.entries(pressures).find(([type]) => statusOf(type) === 'True') ?? [];
+  if (pressure !== undefined) return { tone: 'warning', text: pressure };
+  if (statusOf('Ready') === 'False') return { tone: 'neutral', text: 'Runs no pods' };
+  return node?.spec?.unschedulable ? { tone: 'neutral', text: 'Cordoned' } : { tone: 'good', text: 'Online' };
+}
+
+function describeVolumes(rights: Rights): readonly VolumeView[] {
+  const mounts = rights.list(resources.pods).flatMap((pod) =>
+    (pod.spec?.volumes ?? []).map((one) => ({
+      pod,
+      key: `${pod.metadata.namespace}/${one.persistentVolumeClaim?.claimName}`,
+    })),
+  );
+  const mountsOf = Map.groupBy(mounts, ({ key }) => key);
+  const nodes = new Map(rights.list(resources.nodes).map((node) => [node.metadata.name, node]));
+  return rights.list(resources.persistentVolumeClaims).map(({ metadata, spec, status }) => {
+    const { namespace = '', name = '' } = metadata;
+    const pods = (mountsOf.get(`${namespace}/${name}`) ?? []).map(({ pod }) => pod);
+    const node = metadata.annotations?.[selectedNode] ?? pods[0]?.spec?.nodeName ?? '';
+    return {
+      namespace,
+      name,
+      node,
+      state: volumeState(status?.phase, pods.length > 0, nodes.get(node)),
+      sizeBytes:
+        Number(nanosOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage ?? '0')) / 1e9,
+      storageClass: spec?.storageClassName ?? '',
+      users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
+    };
+  });
+}
+
+function volumeState(phase: string | undefined, isUsed: boolean, node: Node | undefined): State {
+  if (phase === 'Lost') return { tone: 'critical', text: 'Lost' };
+  if (phase !== 'Bound')
+    return isUsed ? { tone: 'warning', text: 'Pending' } : { tone: 'neutral', text: 'Waits for a pod' };
+  const isGone = node?.status?.conditions?.some(
+    ({ type, status }) => type === 'Ready' && status === 'Unknown',
+  );
+  return isGone ? { tone: 'critical', text: 'Machine offline' } : { tone: 'good', text: 'Bound' };
+}

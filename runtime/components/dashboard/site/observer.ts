@@ -1,0 +1,158 @@
+/** Reads the state of the site with the agent's own rights, and only while somebody looks at the page. */
+import type { ClusterStatus } from '../../../admin/protocol.ts';
+import { within } from '../../../base/within.ts';
+import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { Event } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { ApiError } from '../../../kubernetes/api/status.ts';
+import type { UserInfo } from '../../../kubernetes/api/user.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { pathOf } from '../../../kubernetes/client/object-ref.ts';
+import { masterUser } from '../../../kubernetes/client/open-context.ts';
+import type { ComponentContext } from '../../component.ts';
+import { queryPath } from '../../monitoring/names.ts';
+import { serveRollout } from '../../rollout/requests.ts';
+import type { ApplicationName, Load } from '../views.ts';
+import type { LoadHistory, LoadSample } from './load-history.ts';
+import { readText } from './read-text.ts';
+import { Readings } from './readings.ts';
+import { podMetrics, Rights, readSiteCopy, type SiteCopy } from './rights.ts';
+import { readObjects, type StoredObjects } from './stored-objects.ts';
+
+export type ObserverContext = Pick<
+  ComponentContext,
+  'store' | 'server' | 'serving' | 'status' | 'addons' | 'clock' | 'signal'
+>;
+
+export interface NodeReport extends ClusterStatus {
+  readonly load?: Load;
+}
+
+export interface Reports {
+  readonly own: NodeReport;
+  /** The reports of the other nodes that have answered. */
+  readonly others: readonly NodeReport[];
+  readonly hasQuorum: boolean;
+}
+
+const ofThisNode = { freshSeconds: 1, waitSeconds: 6 };
+const ofOthers = { freshSeconds: 3, waitSeconds: 2 };
+const slow = { freshSeconds: 10, waitSeconds: 6 };
+const limitMilliseconds = 5_000;
+
+export class Observer {
+  readonly #context: ObserverContext;
+  readonly #client: ApiClient;
+  readonly #load: LoadHistory;
+  readonly #readings: Readings;
+
+  constructor(context: ObserverContext, client: ApiClient, load: LoadHistory) {
+    this.#context = context;
+    this.#client = client;
+    this.#load = load;
+    this.#readings = new Readings(context.clock, context.signal);
+  }
+
+  async rightsOf(user: UserInfo): Promise<Rights> {
+    const read = (previous: SiteCopy | null) =>
+      readSiteCopy(this.#context.store, previous).catch(() => (this.#isServing ? null : previous));
+    return new Rights(user, await this.#readings.get('copy', ofThisNode, read));
+  }
+
+  async ownStatus(): Promise<NodeReport> {
+    return { ...(await this.#context.status()), load: this.#load.now() };
+  }
+
+  async reports(): Promise<Reports> {
+    const own = await this.#readings.get('status', ofThisNode, () => this.ownStatus());
+    if (own === null) throw new ApiError('ServiceUnavailable', 'The machine does not know its state yet.');
+    // `time` is null if the leader has not answered. This node then does not know which machines are online.
+    if (own.leader === null || own.time === null)
+      return { own: { ...own, leader: null }, others: [], hasQuorum: false };
+    const names = onlineNames(own).filter((name) => name !== own.self.name);
+    const pages = await this.#readings.get('others', ofOthers, () =>
+      this.#askNodes(names, 'dashboard/status'),
+    );
+    const others = names.flatMap((name) => (pages?.get(name) as NodeReport | null) ?? []);
+    return { own, others, hasQuorum: true };
+  }
+
+  /** The last hour, by the names of the machines. */
+  async histories(): Promise<ReadonlyMap<string, readonly LoadSample[]>> {
+    const { own, others } = await this.reports();
+    const names = others.map(({ self }) => self.name);
+    const pages = await this.#readings.get('history', slow, () => this.#askNodes(names, 'dashboard/history'));
+    const samplesOf = (name: string) =>
+      name === own.self.name ? this.#load.samples() : (listAt(pages?.get(name)) as readonly LoadSample[]);
+    return new Map(own.nodes.map(({ name }) => [name, samplesOf(name)]));
+  }
+
+  /** The statistics of all mounted volumes. */
+  volumeStatistics(): Promise<readonly unknown[] | null> {
+    return this.#readings.get('volumes', slow, async () => {
+      const pages = await this.#askNodes(onlineNames((await this.reports()).own), 'stats/summary');
+      return [...pages.values()]
+        .flatMap((page) => listAt(page, 'pods'))
+        .flatMap((pod) => listAt(pod, 'volume'));
+    });
+  }
+
+  /** An event's name begins with that of its object, and a pod's with a part of its application's name. */
+  async events({ namespace, name }: ApplicationName): Promise<readonly Event[]> {
+    const below = `events/${namespace}/${name.slice(0, 40)}`;
+    const read = (previous: StoredObjects | null) => readObjects(this.#context.store, below, previous);
+    return [...((await this.#readings.get(below, ofOthers, read))?.values() ?? [])] as Typed<Event>[];
+  }
+
+  async podMetrics(namespace: string): Promise<readonly unknown[]> {
+    const path = pathOf(podMetrics, { namespace });
+    return listAt(
+      await this.#readings.get(path, { ...slow, waitSeconds: 1 }, () => this.#ask(path)),
+      'items',
+    );
+  }
+
+  addons() {
+    return this.#readings.get('addons', { ...slow, freshSeconds: 3 }, this.#context.addons);
+  }
+
+  rollout() {
+    return this.#readings.get('rollout', ofOthers, async () =>
+      this.#isServing
+        ? await within(limitMilliseconds, serveRollout(this.#client, { action: 'status' }))
+        : null,
+    );
+  }
+
+  /** Asks the addon `monitoring`. Resolves with null if it does not answer. */
+  queryRange(query: string, seconds: number, step: number): Promise<unknown> {
+    const end = Math.floor(this.#context.clock.wallNow() / 1000 / step) * step;
+    const range = { query, start: String(end - seconds), end: String(end), step: String(step) };
+    return this.#readings.get(`${seconds} ${query}`, slow, () =>
+      this.#ask(`${queryPath}/api/v1/query_range`, range),
+    );
+  }
+
+  get #isServing(): boolean {
+    return this.#context.serving.obstacle === null;
+  }
+
+  async #askNodes(names: readonly string[], page: string): Promise<ReadonlyMap<string, unknown>> {
+    const answers = await Promise.all(
+      names.map((name) => this.#ask(`/api/v1/nodes/${encodeURIComponent(name)}/proxy/${page}`)),
+    );
+    return new Map(names.map((name, index) => [name, answers[index]]));
+  }
+
+  /** Resolves with null if the API does not answer. */
+  async #ask(path: string, query: Readonly<Record<string, string>> = {}): Promise<unknown> {
+    if (!this.#isServing) return null;
+    return await readText((request) => this.#context.server.handleAs(masterUser, request), path, query)
+      .then(JSON.parse)
+      .catch(() => null);
+  }
+}
+
+function onlineNames({ nodes }: ClusterStatus): readonly string[] {
+  return nodes.filter(({ online }) => online).map(({ name }) => name);
+}

@@ -1,0 +1,90 @@
+/**
+ * Reads objects from this node's replica of the datastore. The API cannot serve here: after a restart without
+ * a quorum, it has no access rules and answers nobody. `rights.ts` decides who sees these objects.
+ */
+import { addressesName } from '../../../admin/dashboard.ts';
+import { within } from '../../../base/within.ts';
+import { prefixEnd } from '../../../datastore/state-machine/model.ts';
+import type { Store } from '../../../datastore/store.ts';
+import { type ApiObject, decodeFromStore } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { type Binding, readBinding } from '../../../kubernetes/apiserver/authorization/rbac-index.ts';
+
+type Reader = Pick<Store, 'range'>;
+
+/** By their keys in the datastore. */
+export type StoredObjects = ReadonlyMap<string, ApiObject>;
+
+/** Further objects of one resource are left out, and the page says so. */
+export const maxObjects = 3_000;
+const readsAtOnce = 16;
+/** A node without a replica asks the leader, which may be gone. */
+const limitMilliseconds = 2_000;
+const local = { serializable: true };
+
+/** Reads only the objects that have changed. Returns `previous` itself if none has. */
+export async function readObjects(store: Reader, below: string, previous?: StoredObjects | null) {
+  const key = Buffer.from(`/registry/${below}`);
+  const { items } = await store.range({ key, end: prefixEnd(key), keysOnly: true, limit: maxObjects }, local);
+  const objects = new Map<string, ApiObject>();
+  let hasChanged = items.length !== previous?.size;
+  for (let start = 0; start < items.length; start += readsAtOnce) {
+    const reads = items.slice(start, start + readsAtOnce).map(async (item) => {
+      const name = Buffer.from(item.key).toString();
+      const known = previous?.get(name);
+      if (known?.metadata.resourceVersion === String(item.modifyRevision)) return [name, known] as const;
+      hasChanged = true;
+      return [name, await readObject(store, name)] as const;
+    });
+    for (const [name, object] of await Promise.all(reads))
+      if (object !== null) objects.set(name, trim(object));
+  }
+  return (hasChanged ? objects : previous) as StoredObjects;
+}
+
+/** Returns no bindings if the store does not answer. */
+export async function readBindings(store: Reader): Promise<readonly Binding[]> {
+  const reading = readObjects(store, 'clusterrolebindings/trivet:user:').catch(() => null);
+  return [...((await within(limitMilliseconds, reading))?.values() ?? [])].map(readBinding);
+}
+
+/** Returns '' if there is none, or if the store does not answer. */
+export async function readPublishedAddress(store: Reader, node: string): Promise<string> {
+  const key = `/registry/configmaps/${addressesName.namespace}/${addressesName.name}`;
+  return stringAt(await within(limitMilliseconds, readObject(store, key)).catch(() => null), 'data', node);
+}
+
+async function readObject(store: Reader, key: string): Promise<ApiObject | null> {
+  const [item] = (await store.range({ key: Buffer.from(key) }, local)).items;
+  try {
+    return item === undefined ? null : decodeFromStore(item.value, item.modifyRevision);
+  } catch {
+    // One damaged object must not hide all others.
+    return null;
+  }
+}
+
+export const selectedNode = 'volume.kubernetes.io/selected-node';
+
+/** Drops the large fields that the page does not show, such as templates and environment variables. */
+function trim(object: ApiObject): ApiObject {
+  const { managedFields: _, annotations, ...metadata } = object.metadata;
+  const { template: _template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
+  const kept = Object.entries(objectAt(annotations)).filter(
+    ([name]) => name === selectedNode || name.startsWith('trivet/'),
+  );
+  const only = (field: string, ...names: string[]) =>
+    listAt(spec, field).map((item) => Object.fromEntries(names.map((name) => [name, objectAt(item)[name]])));
+  const ofPod = () => ({
+    nodeName: spec.nodeName,
+    containers: only('containers', 'name', 'image'),
+    initContainers: only('initContainers', 'name', 'image'),
+    volumes: only('volumes', 'persistentVolumeClaim'),
+  });
+  // A clone has its own strings. Those of the parser may keep the whole text of the object in memory.
+  return structuredClone({
+    ...object,
+    metadata: { ...metadata, annotations: Object.fromEntries(kept) },
+    spec: object.kind === 'Pod' ? ofPod() : spec,
+  }) as ApiObject;
+}
