@@ -13,6 +13,7 @@ import { apiClient } from '../../kubernetes/client/api-client.ts';
 import { masterUser } from '../../kubernetes/client/open-context.ts';
 import { reportUnreachable } from '../../kubernetes/controllers/api-services/report-unreachable.ts';
 import { kubeletRequests } from '../../kubernetes/node/connections/kubelet-requests.ts';
+import { withRecentTokens } from '../../kubernetes/node/connections/recent-tokens.ts';
 import { withMetricsApi } from '../../kubernetes/node/metrics-api/group.ts';
 import { openApiAccess } from './access.ts';
 import { openApiAggregation } from './aggregation.ts';
@@ -108,7 +109,10 @@ export function openServer(components: NodeComponents, keys: () => ApiKeys, serv
     await middleware.close();
   };
   const handleKubelet = kubeletRequests({
-    access,
+    access: {
+      ...access,
+      authenticate: withRecentTokens(access.authenticate, () => serving.obstacle === null),
+    },
     nodeName: services.nodeName,
     askAgent: connections.askAgent,
     onFault,

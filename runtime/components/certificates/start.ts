@@ -5,9 +5,12 @@ import { messageOf } from '../../base/message-of.ts';
 import { JobThread } from '../../base/threads/job-thread.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import type { Informer } from '../../kubernetes/client/machinery/informer.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
-import { authorityRef, readProblems, removeOwnObjects } from './own-objects.ts';
+import { expiryMetric } from './expiry-metric.ts';
+import { authorityRef, onlyTls, readProblems, removeOwnObjects } from './own-objects.ts';
 import { runCertificates } from './run-certificates.ts';
 import type * as signing from './signing.ts';
 import { pairIn } from './tls-secret.ts';
@@ -29,9 +32,11 @@ export function start({ config, server, members, startThread }: ComponentContext
     start: () => startThread('siteCertificates'),
     restMilliseconds: 10_000,
   });
+  let secrets: Informer | null = null;
   let wake: (() => void) | null = null;
   return {
     lead: (context, tracked) => {
+      secrets = context.informers.of(resources.secrets, onlyTls);
       wake = runCertificates(context, {
         client: clientOf(tracked),
         thread,
@@ -42,8 +47,10 @@ export function start({ config, server, members, startThread }: ComponentContext
       });
       context.signal.addEventListener('abort', () => {
         wake = null;
+        secrets = null;
       });
     },
+    metrics: { node: async () => [expiryMetric(secrets?.lister.all() ?? [])] },
     onConfig: () => wake?.(),
     details: () => (settings().enabled ? [] : [onlyDefaults]),
     clusterWarnings: () => readProblems(clientOf(server)),

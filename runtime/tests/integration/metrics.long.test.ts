@@ -48,6 +48,11 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     manifest.replaceAll('IMAGE', busyboxImage).replaceAll('NODE', second.name),
   );
   await run('wait pod/steady --for=condition=Ready --timeout=120s');
+  const secret = (name: string) =>
+    run(`exec steady -- cat /var/run/secrets/kubernetes.io/serviceaccount/${name}`);
+  const login = { ca: await secret('ca.crt'), token: await secret('token') };
+  const get = (page: string, token = login.token) =>
+    scrape(network.host.pid, `https://${second.address}:10250${page}`, { ...login, token });
 
   await t.test('kubectl top answers at once, and agrees with the cgroups', async (t) => {
     t.equal((await run('top nodes')).match(/\d+m +\d+% +\d+Mi/g)?.length, 3);
@@ -70,11 +75,6 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
 
   await t.test("a pod's token and CA open the pages that its role names", async (t) => {
     await untilPort(second, 10_250);
-    const secret = (name: string) =>
-      run(`exec steady -- cat /var/run/secrets/kubernetes.io/serviceaccount/${name}`);
-    const login = { ca: await secret('ca.crt'), token: await secret('token') };
-    const get = (page: string, token = login.token) =>
-      scrape(network.host.pid, `https://${second.address}:10250${page}`, { ...login, token });
     for (const [page, pattern] of [
       ['/metrics', /^kubelet_volume_stats_inodes_used\{.*"steady-data"\} 2$/m],
       ['/metrics', /^kubelet_pod_start_duration_seconds_count 2$/m],
@@ -145,5 +145,19 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     await third.cutOff();
     const lost = async () => /.*unknown.*/s.exec(await run('top nodes'))?.[0];
     t.equal((await until('a node is unknown', lost)).match(/\d+Mi/g)?.length, 2);
+  });
+
+  await t.test('a node without a quorum still answers a token that it knows', async (t) => {
+    await get('/metrics/node');
+    await first.cutOff();
+    const lost = async () => /^trivet_cluster_has_leader 0$/m.test(await get('/metrics/node'));
+    await until('the node has no leader', lost);
+    // The API's own cache of tokens lasts 10 seconds.
+    const expired = performance.now() + 15_000;
+    const page = await until(
+      'the cache has expired',
+      () => performance.now() > expired && get('/metrics/cadvisor'),
+    );
+    t.match(page, /^200 .*pod="steady"/s);
   });
 });

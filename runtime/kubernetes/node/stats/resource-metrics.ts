@@ -6,8 +6,7 @@ import { seriesOf } from './series.ts';
 import type { MeasuredGroup, MeasuredPod, Snapshot } from './snapshot.ts';
 
 /**
- * The page `/metrics/resource`. metrics-server needs the timestamps, and searches the text for labels in
- * alphabetical order.
+ * The page `/metrics/resource`. Its timestamps keep the rates of metrics-server right if a page is reused.
  */
 export function resourceMetrics({ node, pods, timeMilliseconds }: Snapshot): readonly Metric[] {
   const metricsOf = (prefix: string, rows: readonly (MeasuredGroup & Pick<Sample, 'labels'>)[]) => {
