@@ -19,14 +19,14 @@ import { deployment, html, htmlEvent, htmlPod, siteObjects } from './testing/das
 t.setTimeout(900_000);
 
 /** Waits for a text on the screen. A failure shows what is there instead. */
-function sees(page: Page, expected: string | RegExp, selector = 'body'): Promise<string> {
+function sees(page: Page, expected: string | RegExp, selector = 'body', seconds = 90): Promise<string> {
   const look = async () => {
     const text = (await page.locator(selector).allInnerTexts()).join(' ').replace(/\s+/g, ' ');
     return (typeof expected === 'string' ? text.includes(expected) : expected.test(text))
       ? text
       : Promise.reject(text);
   };
-  return until(`the page shows ${expected}`, look, 90);
+  return until(`the page shows ${expected}`, look, seconds);
 }
 
 async function go(page: Page, tab: string, application?: string): Promise<void> {
@@ -174,6 +174,21 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
     await sees(user, 'is paid', '[role=log]');
     await nodes[1]?.start();
     await sees(user, 'Live from node-1');
+  });
+
+  await t.test('the addon monitoring adds a history, and a data source without the dashboard', async (t) => {
+    await trivet('enable', 'monitoring', '--timeout', '0');
+    await using operator = await signIn(await trivet('dashboard', '--json'));
+    await go(operator, 'Apps', 'orders');
+    await sees(operator, /Week.*Memory.*All pods [\d.]+ .iB/, '[aria-label=Load]', 300);
+    await go(operator, 'Graphs');
+    await operator.getByRole('button', { name: 'Day' }).click();
+    await sees(operator, /Memory.*node-1 \d+%.*Disk.*node-1 \d+%/);
+    await go(operator, 'Volumes');
+    await sees(operator, '19 MiB used');
+    await trivet('disable', 'dashboard');
+    await sees(operator, 'No answer from node-1');
+    t.match(parse(await trivet('dashboard', '--grafana')), { datasources: [{ type: 'prometheus' }] });
   });
   t.same(faults, []);
 });

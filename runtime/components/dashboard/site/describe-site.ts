@@ -40,12 +40,27 @@ export function describeSite(
 }
 
 function systemProblems(rights: Rights, reports: Reports): readonly Problem[] {
-  return statusProblems(reports.own, reports.others).flatMap((problem) => {
+  return [...statusProblems(reports.own, reports.others), ...silentMachines(reports)].flatMap((problem) => {
     const { kind, command, nodes } = problem;
     if (rights.maySeeSystem) return { ...problem, command: withServer(command, reports, nodes[0]) };
     const isShown = kind === 'NoQuorum' || (kind === 'MachineOffline' && rights.mayList(resources.nodes));
     return isShown ? { ...problem, advice: 'Tell the operator of this site.', command: '' } : [];
   });
+}
+
+function silentMachines({ own, others, hasQuorum }: Reports): readonly Problem[] {
+  const heard = new Set([own, ...others].map(({ self }) => self.id));
+  const nodes = own.nodes.filter(({ id, online }) => online && !heard.has(id)).map(({ name }) => name);
+  if (!hasQuorum || nodes.length === 0) return [];
+  return [
+    problemOf('MachineUnwatched', '', {
+      severity: 'info',
+      title: `Warnings and load of ${nodes.join(', ')} are missing here.`,
+      advice: 'A machine sends none while it starts, or if it runs an earlier version.',
+      command: 'trivet status',
+      nodes,
+    }),
+  ];
 }
 
 function workloadProblems(rights: Rights): readonly Problem[] {

@@ -16,7 +16,8 @@ const ofMachines = [
     title: 'Disk',
     unit: 'share',
     field: 'disk',
-    query: '(1 - node_filesystem_avail_bytes / node_filesystem_size_bytes) and node_filesystem_readonly == 0',
+    query:
+      '1 - node_filesystem_avail_bytes / node_filesystem_size_bytes{fstype!~"vfat|erofs|squashfs|iso9660|tmpfs"}',
   },
   { title: 'Temperature', unit: 'celsius', field: 'celsius', query: 'node_thermal_zone_temp' },
 ] as const;

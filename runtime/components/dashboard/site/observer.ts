@@ -56,7 +56,9 @@ export class Observer {
   async rightsOf(user: UserInfo): Promise<Rights> {
     const read = (previous: SiteCopy | null) =>
       readSiteCopy(this.#context.store, previous).catch(() => (this.#isServing ? null : previous));
-    return new Rights(user, await this.#readings.get('copy', ofThisNode, read));
+    // Without a quorum, a spare waits in vain for the leader.
+    const timing = this.#isServing ? ofThisNode : { ...ofThisNode, waitSeconds: 2 };
+    return new Rights(user, await this.#readings.get('copy', timing, read));
   }
 
   async ownStatus(): Promise<NodeReport> {
@@ -126,8 +128,10 @@ export class Observer {
 
   /** Asks the addon `monitoring`. Resolves with null if it does not answer. */
   queryRange(query: string, seconds: number, step: number): Promise<unknown> {
-    const end = Math.floor(this.#context.clock.wallNow() / 1000 / step) * step;
-    const range = { query, start: String(end - seconds), end: String(end), step: String(step) };
+    const end = Math.floor(this.#context.clock.wallNow() / 1000);
+    // With its cache, VictoriaMetrics rounds the end down to a whole step, and so leaves out the newest
+    // values.
+    const range = { query, start: String(end - seconds), end: String(end), step: String(step), nocache: '1' };
     return this.#readings.get(`${seconds} ${query}`, slow, () =>
       this.#ask(`${queryPath}/api/v1/query_range`, range),
     );

@@ -1,0 +1,78 @@
+import t from 'tap';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { allowMasters } from '../../../kubernetes/apiserver/authorization/authorizer.ts';
+import { masterUser } from '../../../kubernetes/client/open-context.ts';
+import { verdictOf } from '../page/verdict.ts';
+import { describeSite } from './describe-site.ts';
+import type { NodeReport } from './observer.ts';
+import { Rights } from './rights.ts';
+
+const nodes = ['one', 'two'].map((name, index) => ({
+  id: name,
+  name,
+  address: `192.0.2.1${index}:7443`,
+  role: 'voter',
+  online: true,
+}));
+const reportOf = (index: number, ...warnings: string[]) =>
+  ({
+    self: nodes[index],
+    nodes,
+    leader: 'one',
+    reason: null,
+    survives: 0,
+    warnings,
+  }) as unknown as NodeReport;
+
+function siteOf(lists: Record<string, object[]>, others = [reportOf(1)], hasQuorum = true) {
+  const keyed = (list: object[]) => new Map(list.map((one, index) => [String(index), one as ApiObject]));
+  const objects = new Map(Object.entries(lists).map(([name, list]) => [name, keyed(list)]));
+  const rights = new Rights(masterUser, { objects, authorizer: allowMasters });
+  return describeSite(rights, { own: reportOf(0), others, hasQuorum }, { now: 0, hasMonitoring: false });
+}
+
+function named(name: string, kind?: string, owner?: string) {
+  const ownerReferences = kind && [{ kind, name: owner, controller: true }];
+  return { metadata: { namespace: 'shop', name, ownerReferences, labels: { 'pod-template-hash': 'abc' } } };
+}
+
+t.test('describeSite groups pods under their topmost owner', async (t) => {
+  const ready = { spec: { nodeName: 'two' }, status: { conditions: [{ type: 'Ready', status: 'True' }] } };
+  const { applications } = siteOf({
+    deployments: [{ ...named('web'), spec: { replicas: 2 }, status: { readyReplicas: 1 } }],
+    cronjobs: [{ ...named('backup'), status: { active: [{}] } }],
+    jobs: [named('backup-1', 'CronJob', 'backup')],
+    pods: [
+      named('a', 'ReplicaSet', 'web-abc'),
+      named('b', 'Job', 'backup-1'),
+      named('c', 'Database', 'db'),
+    ].map((pod) => ({ ...pod, ...ready })),
+  });
+  t.same(
+    applications.map(({ kind, name, state, nodes }) => `${kind} ${name} ${state.text} ${nodes}`),
+    ['Deployment web Degraded two', 'CronJob backup Running two', 'Database db Running two'],
+  );
+});
+
+t.test('a command goes to the machine that has the problem, or has not reported', async (t) => {
+  const { problems } = siteOf({}, [reportOf(1, 'A service has failed: trivet services')]);
+  t.match(problems, [{ command: 'trivet services --server 192.0.2.11' }]);
+  t.match(siteOf({}, []).problems, [
+    { title: /of two are missing/, command: 'trivet status --server 192.0.2.11' },
+  ]);
+});
+
+t.test('the page says that all is well only if it knows', async (t) => {
+  const [well, alone] = [siteOf({}), siteOf({}, [], false)];
+  const lost = siteOf({ persistentvolumeclaims: [{ ...named('data'), status: { phase: 'Lost' } }] });
+  const all = [well, alone, lost, { ...well, hasCopy: false }, { ...well, isRestricted: true }];
+  t.same(
+    all.map((site) => verdictOf(site, false).tone),
+    ['good', 'critical', 'warning', 'neutral', 'neutral'],
+  );
+  t.equal(verdictOf(well, true).title, 'No answer from one');
+  t.same(
+    alone.machines?.map(({ state }) => state.text),
+    ['Online', 'Unknown'],
+  );
+});
