@@ -84,7 +84,7 @@ export async function openBench({ rounds, directory, teardown }: BenchOptions): 
     nginxConfiguration(
       directory,
       `server { listen 80; listen 81; listen 82; root "${directory}"; open_file_cache max=1;
-      location = / { return 200 $server_port; } }`,
+      location = /${page.name} {} location / { return 200 $server_port; } }`,
     ),
   );
   await node.runInPod('backend', holder, [...program('nginx'), '-e', 'stderr', '-c', file]);
