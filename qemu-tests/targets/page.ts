@@ -1,4 +1,4 @@
-/** Runs the demo's application on one machine of another recipe. */
+/** Runs the demo's application and all addons on one machine of another recipe. */
 
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,6 +13,7 @@ import { openSite, unlessCreated } from '../demo/site.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
+import { observeMachine, openWebhook } from './observe.ts';
 
 const demoDirectory = path.resolve(import.meta.dirname, '../demo');
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
@@ -21,9 +22,14 @@ const limitSeconds = 900;
 /** @returns the seconds from power-on until the machine shows the page through the addons, with HTTPS. */
 export async function showPage(subject: RecipeImage, directory: string): Promise<number> {
   const image = await buildWithPage(subject, directory);
-  const lab = Lab.open({ image: openImage(image), directory: path.join(directory, 'lab') });
+  await using webhook = await openWebhook();
+  const lab = Lab.open({
+    memoryMebibytes: 1024,
+    image: openImage(image),
+    directory: path.join(directory, 'lab'),
+  });
   try {
-    const gateway = await lab.addGateway(1);
+    const gateway = await lab.addGateway(1, webhook.port);
     const { forwards } = gateway;
     const [forward] = forwards as [(typeof forwards)[0]];
     const machine = await lab.addMachine();
@@ -51,7 +57,9 @@ export async function showPage(subject: RecipeImage, directory: string): Promise
       async () => (await requestPage({ port: forward.pagePort }, 10_000)) === null || null,
     );
     await waitForPage([site], limitSeconds);
-    return (performance.now() - startedAt) / 1000;
+    const seconds = (performance.now() - startedAt) / 1000;
+    await observeMachine({ machine, forward, kubeconfig, webhook });
+    return seconds;
   } finally {
     await lab.close();
   }

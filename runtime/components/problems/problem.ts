@@ -6,7 +6,7 @@ export interface Problem {
   readonly kind: ProblemKind;
   /** `info` is never sent as an alert. */
   readonly severity: 'critical' | 'warning' | 'info';
-  /** What is wrong, in one sentence. */
+  /** One sentence that describes the problem. */
   readonly title: string;
   /** Further sentences with the cause and the remedy. May be ''. */
   readonly advice: string;

@@ -7,7 +7,7 @@ import type { NodeServices } from '../component.ts';
 
 export interface Statuses {
   readonly own: ClusterStatus;
-  /** Those of the other nodes that have answered. Empty without a quorum. */
+  /** The statuses of the other nodes that have answered. Empty without a quorum. */
   readonly others: readonly ClusterStatus[];
 }
 
