@@ -10,7 +10,7 @@ import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { explainMissingPrograms } from '../addons/missing-programs.ts';
 import type { ComponentContext, NodeServices, RunningComponent, Server } from '../component.ts';
 import { removeObjects } from './clean-up.ts';
-import { explainCopies, findCopies } from './copies.ts';
+import { type Copy, explainCopies, findCopies } from './copies.ts';
 import { grantGrafana } from './grafana-access.ts';
 import { runHistory } from './history/run-history.ts';
 import { namespace, noImage, ownName, queryPath, queryPort } from './names.ts';
@@ -36,6 +36,7 @@ export interface GrafanaAccess {
   readonly intervalSeconds: number;
 }
 
+const startMilliseconds = 60_000;
 const closedPort =
   'The metrics history lacks this node, because its api.metricsPort is 0: remove that setting.';
 
@@ -47,6 +48,10 @@ export async function start(context: ComponentContext): Promise<RunningComponent
   const image = node === null ? noImage : findImage(images);
   // The engine knows a new image only when it is ready.
   void keepLabel(context, image, () => node === null || problem() === '');
+  let isStarting = true;
+  void untilStarted(context).then(() => {
+    isStarting = false;
+  });
   let wake: (() => void) | null = null;
   return {
     lead: (term, tracked) => {
@@ -65,11 +70,13 @@ export async function start(context: ComponentContext): Promise<RunningComponent
       });
     },
     onConfig: () => wake?.(),
-    waitsFor: () =>
-      node !== null && image === noImage ? explainMissingPrograms('monitoring', images) : null,
+    waitsFor: () => {
+      if (node !== null && image === noImage) return explainMissingPrograms('monitoring', images);
+      return isStarting ? 'Its pods are starting.' : null;
+    },
     warnings: () => (config().api.metricsPort === 0 ? [closedPort] : []),
     details: () => [`Prometheus’ API: http://${ownName}.${namespace}:${queryPort}`],
-    clusterWarnings: () => readProblems(clientOf(server)),
+    clusterWarnings: async () => (isStarting ? [] : readProblems(clientOf(server))),
     methods: { 'monitoring.grafana': () => grafanaAccess(context) },
   };
 }
@@ -99,18 +106,27 @@ async function keepLabel(
   }
 }
 
-async function readProblems(client: ApiClient): Promise<readonly string[]> {
-  const [claims, pods, volumes, stored] = await Promise.all([
+/** Resolves when a copy is ready, or when one should have been. */
+async function untilStarted({ server, clock, signal }: ComponentContext): Promise<void> {
+  for (const end = clock.now() + startMilliseconds; clock.now() < end && !signal.aborted; ) {
+    const copies = await readCopies(clientOf(server)).catch(() => []);
+    if (copies.some(({ isReady }) => isReady)) return;
+    await pause(clock, 2_000, signal);
+  }
+}
+
+async function readCopies(client: ApiClient): Promise<readonly Copy[]> {
+  const [claims, pods, volumes] = await Promise.all([
     client.list({ ...resources.persistentVolumeClaims, namespace }),
     client.list({ ...resources.pods, namespace }),
     client.list({ ...resources.persistentVolumes, namespace: '' }),
-    client.find(refOf(problemsOf([]))),
   ]);
-  const lasting = stringAt(stored, 'data', 'problems').split('\n');
-  return [
-    ...explainCopies(findCopies(claims.items, pods.items, volumes.items)),
-    ...lasting.filter((line) => line !== ''),
-  ];
+  return findCopies(claims.items, pods.items, volumes.items);
+}
+
+async function readProblems(client: ApiClient): Promise<readonly string[]> {
+  const lasting = stringAt(await client.find(refOf(problemsOf([]))), 'data', 'problems').split('\n');
+  return [...explainCopies(await readCopies(client)), ...lasting.filter((line) => line !== '')];
 }
 
 async function grafanaAccess({

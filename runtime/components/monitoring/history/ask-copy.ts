@@ -3,7 +3,7 @@ import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { Server } from '../../component.ts';
 import { keyHeader, namespace, queryPort } from '../names.ts';
 
-/** Posts to a path of VictoriaMetrics, and returns the answer. Rejects if it is an error. */
+/** Sends a request to a path of VictoriaMetrics, and returns the answer. Rejects if it is an error. */
 export type AskCopy = (path: string, body?: URLSearchParams | string) => Promise<string>;
 
 export interface Series {
@@ -28,7 +28,7 @@ export function openCopy(
       'content-length': String(bytes.length),
     };
     const answer = await server.handleAs(masterUser, {
-      method: 'POST',
+      method: body === '' ? 'GET' : 'POST',
       path: `/api/v1/namespaces/${namespace}/pods/${pod}:${queryPort}/proxy${path}`,
       query: new URLSearchParams(),
       headers,

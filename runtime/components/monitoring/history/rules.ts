@@ -101,8 +101,13 @@ function apiRules(): Rule[] {
     const buckets = (more = '') => of('sli_duration_seconds_bucket', more);
     const total = (...parts: string[]) => `sum(${parts.join(',')}) by (cluster)`;
     const slow = `clamp_min(${total(buckets('le="+Inf"'))} - ${total(...inTime.map((one) => buckets(one)))},0)`;
+    // Without this series, a share of errors of 0 would show as missing data.
+    const noErrors = `label_set(0 * sum(${of('total')}) by (cluster,resource),"code","500")`;
     const rules: Rule[] = [
-      ['code_resource:apiserver_request_total:rate5m', `sum(${of('total')}) by (cluster,code,resource)`],
+      [
+        'code_resource:apiserver_request_total:rate5m',
+        `sum(${of('total')}) by (cluster,code,resource) or ${noErrors}`,
+      ],
       [
         'cluster_quantile:apiserver_request_sli_duration_seconds:histogram_quantile',
         `histogram_quantiles("quantile",0.99,sum(${buckets()}) by (cluster,resource,le))`,

@@ -139,6 +139,8 @@ function containerOf(
     env: [
       // The programs keep buffers for each processor that they use.
       { name: 'GOMAXPROCS', value: '1' },
+      // Saves 15 MB, for a tenth more processor time.
+      { name: 'GOGC', value: '10' },
       { name: 'GOMEMLIMIT', value: `${Math.floor(limit * 0.7)}MiB` },
       ...env,
     ],

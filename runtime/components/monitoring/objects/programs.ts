@@ -42,7 +42,7 @@ export function storeCommand(
     `-storage.minFreeDiskSpaceBytes=${minFreeBytes}`,
     `-storage.maxHourlySeries=${maxSeries}`,
     `-storage.maxDailySeries=${maxSeries * 3}`,
-    // Spares SD cards. A power cut loses the samples of this time.
+    // Spares SD cards. A power cut loses the samples of up to twice this time.
     '-inmemoryDataFlushInterval=10m',
     `-memory.allowedBytes=${Math.max(32_000_000, maxSeries * 600)}`,
     '-promscrape.config=/config/scrape.json',

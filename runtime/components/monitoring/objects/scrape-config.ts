@@ -61,6 +61,14 @@ const eachNode = [
   },
 ];
 
+/** These buckets would be most of all series. The remaining ones suffice for the usual objectives. */
+const fewerBuckets = [
+  'workqueue_work_duration_seconds_bucket;.+',
+  'workqueue_queue_duration_seconds_bucket;(1e-.+|0.000.+|1000)',
+  'apiserver_(request_duration_seconds|response_sizes|flowcontrol_.+|admission_.+)_bucket;.+',
+  'apiserver_request_sli_duration_seconds_bucket;(0.1|0.4|0.6|0.8|1.25|1.5|2|3|4|6|8|10|15|20|45|60)',
+].map((regex) => ({ action: 'drop', source_labels: ['__name__', 'le'], regex }));
+
 function nodeJob(path: string, job: string) {
   const ofKubelet = job === 'kubelet' ? [copy('node_name', 'node'), set('metrics_path', path)] : [];
   return {
@@ -70,6 +78,7 @@ function nodeJob(path: string, job: string) {
     honor_labels: true,
     kubernetes_sd_configs: [{ role: 'node' }],
     relabel_configs: [...eachNode, set('job', job), ...ofKubelet],
+    metric_relabel_configs: fewerBuckets,
   };
 }
 
@@ -90,11 +99,7 @@ const apiJob = {
   job_name: 'apiserver',
   kubernetes_sd_configs: [{ role: 'endpointslice' }],
   relabel_configs: [keep('namespace', 'default'), keep('service_name', 'kubernetes')],
-  // These buckets would be most of all series. The remaining ones suffice for the usual objectives.
-  metric_relabel_configs: [
-    'apiserver_(request_duration_seconds|response_sizes|flowcontrol_.+|admission_.+)_bucket;.+',
-    'apiserver_request_sli_duration_seconds_bucket;(0.1|0.4|0.6|0.8|1.25|1.5|2|3|4|6|8|10|15|20|45|60)',
-  ].map((regex) => ({ action: 'drop', source_labels: ['__name__', 'le'], regex })),
+  metric_relabel_configs: fewerBuckets,
 };
 
 /** Users control these targets. So they get no credential, and cannot choose another host or job. */

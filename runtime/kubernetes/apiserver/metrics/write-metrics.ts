@@ -24,7 +24,8 @@ export function writeMetrics(metrics: readonly Metric[], ofProcess = true): Writ
     const library = (loaded as { default?: Library }).default ?? loaded;
     if (!ofProcess) return { library, process: [] };
     const own = new library.Registry();
-    library.collectDefaultMetrics({ register: own });
+    // By default, the library would wake the agent 100 times a second from now on.
+    library.collectDefaultMetrics({ register: own, eventLoopMonitoringPrecision: 1_000 });
     const process = own.getMetricsAsArray() as unknown as readonly LibraryMetric[];
     return { library, process };
   };
