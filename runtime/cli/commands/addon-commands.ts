@@ -57,7 +57,7 @@ export const addonCommands: readonly Command[] = [
       ['--user <name>', 'Give the link only the rights of this Kubernetes user'],
       ['--group <name>', 'A group of that user; can be repeated'],
       ['--address <host>', 'The HOST or HOST:PORT at which the browser reaches the node'],
-      ['--print', 'trivet dashboard --server 192.0.2.11 --grafana', 'Do not open a browser'],
+      ['--print', 'Do not open a browser'],
       ['--kubeconfig <file>', 'Ask with this kubeconfig, instead of the operator’s key'],
       ['--context <name>', 'Ask with this context of the kubeconfig'],
       ['--grafana', 'Print a data source for Grafana instead; needs only the addon monitoring'],
@@ -67,6 +67,7 @@ export const addonCommands: readonly Command[] = [
     examples: [
       'trivet dashboard --server 192.0.2.11',
       'trivet dashboard --server 192.0.2.11 --user alice --print',
+      'trivet dashboard --server 192.0.2.11 --grafana',
     ],
     place: 'node',
     run: async (input) => (await import('../dashboard.ts')).dashboardCommand(agentOf(input), input),

@@ -19,7 +19,7 @@ import { deployment, html, htmlEvent, htmlPod, siteObjects } from './testing/das
 t.setTimeout(900_000);
 
 /** Waits for a text on the screen. A failure shows what is there instead. */
-function sees(page: Page, expected: string | RegExp, selector = 'body', seconds = 90): Promise<string> {
+function sees(page: Page, expected: string | RegExp, selector = 'body', seconds = 60): Promise<string> {
   const look = async () => {
     const text = (await page.locator(selector).allInnerTexts()).join(' ').replace(/\s+/g, ' ');
     return (typeof expected === 'string' ? text.includes(expected) : expected.test(text))

@@ -31,7 +31,7 @@ export const siteObjects = [
     apiVersion: 'rbac.authorization.k8s.io/v1',
     kind: 'RoleBinding',
     metadata: { namespace: 'shop', name: 'clerks' },
-    roleRef: { kind: 'ClusterRole', name: 'view' },
+    roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name: 'view' },
     subjects: [
       { kind: 'ServiceAccount', name: 'clerk' },
       { kind: 'User', name: html },
