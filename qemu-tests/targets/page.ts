@@ -18,6 +18,11 @@ import { observeMachine, openWebhook } from './observe.ts';
 const demoDirectory = path.resolve(import.meta.dirname, '../demo');
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
 const limitSeconds = 900;
+/** An arm64 machine cannot tell that it is emulated, and would spend all its time in V8's compiler. */
+const withoutCompiler = {
+  path: '/usr/lib/systemd/system/trivet-emulation.service.d/arm64.conf',
+  content: '[Unit]\nConditionArchitecture=\n',
+};
 
 /** @returns the seconds from power-on until the machine shows the page through the addons, with HTTPS. */
 export async function showPage(subject: RecipeImage, directory: string): Promise<number> {
@@ -72,7 +77,10 @@ async function buildWithPage({ recipe, architecture }: RecipeImage, directory: s
   cpSync(path.join(demoDirectory, 'page.sh'), path.join(own, 'page.sh'));
   const demo: object = parse(readFileSync(path.join(demoDirectory, 'demo.yaml'), 'utf8'));
   const parent = path.relative(own, path.resolve(recipe));
-  writeFileSync(path.join(own, 'page.yaml'), stringify({ ...demo, extends: parent, cluster: { expect: 1 } }));
+  writeFileSync(
+    path.join(own, 'page.yaml'),
+    stringify({ ...demo, files: [withoutCompiler], extends: parent, cluster: { expect: 1 } }),
+  );
   return await buildRecipe(path.join(own, 'page.yaml'), {
     architecture,
     outputDirectory: path.join(own, 'out'),

@@ -369,6 +369,8 @@ t.test('loadConfig reports a file whose name Windows has changed', async (t) => 
   mkdirSync(at('efi'));
   writeFileSync(at('config.yaml'), '{}\n');
   const look = () => loadConfig({ ...onlyImage(at('config.yaml')), bootPartition: at('efi/trivet.yaml') });
+  mkdirSync(at('efi/trivet'));
+  t.strictSame(warnings(look()), [], 'a folder is not meant as the file');
   for (const name of ['trivet.yaml.txt', 'trivet.yml', 'Trivet.yaml']) {
     writeFileSync(at(`efi/${name}`), 'node: {}\n');
     t.match(warnings(look()), [new RegExp(`cannot be used: found ${name}: rename it to trivet\\.yaml$`)]);

@@ -165,9 +165,12 @@ export function readIfPresent(file: string): string | null {
   }
 }
 
+/** Names of folders end with a slash, so that the Raspberry Pi's folder `trivet` is no misnamed file. */
 function listDirectory(directory: string): readonly string[] {
   try {
-    return readdirSync(directory).sort();
+    return readdirSync(directory, { withFileTypes: true })
+      .map((entry) => (entry.isDirectory() ? `${entry.name}/` : entry.name))
+      .sort();
   } catch {
     return [];
   }
