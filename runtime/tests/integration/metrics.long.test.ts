@@ -49,7 +49,7 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
   );
   await run('wait pod/steady --for=condition=Ready --timeout=120s');
   const secret = (name: string) =>
-    run(`exec steady -- cat /var/run/secrets/kubernetes.io/serviceaccount/${name}`);
+    run(`exec steady -- busybox cat /var/run/secrets/kubernetes.io/serviceaccount/${name}`);
   const login = { ca: await secret('ca.crt'), token: await secret('token') };
   const get = (page: string, token = login.token) =>
     scrape(network.host.pid, `https://${second.address}:10250${page}`, { ...login, token });
@@ -117,10 +117,12 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     const overrides = JSON.stringify({
       spec: { nodeName: third.name, hostNetwork: true, terminationGracePeriodSeconds: 1 },
     });
-    await run(`run hook --image ${busyboxImage} --port 10250 --overrides ${overrides} -- httpd -f -p 10250`);
+    await run(
+      `run hook --image ${busyboxImage} --port 10250 --overrides ${overrides} --command -- busybox httpd -f -p 10250`,
+    );
     await untilPort(third, 6443);
     await until('the pod listens', async () =>
-      (await run('exec hook -- netstat -ltnp')).match(/:10250 .*httpd/),
+      (await run('exec hook -- busybox netstat -ltnp')).match(/:10250 .*httpd/),
     );
     if (unpackReleasedProgram(t, secondRelease, first.disk) !== null) {
       await first.killProgram('agent');
@@ -132,7 +134,7 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
       await untilPort(first, 6443);
       await untilPort(second, 10_250);
       t.equal(await run('logs steady'), 'started');
-      t.equal(await run('exec steady -- echo hello'), 'hello');
+      t.equal(await run('exec steady -- busybox echo hello'), 'hello');
       await killInside(agent);
       first.startProgram('agent');
       await untilPort(first, 10_250);
