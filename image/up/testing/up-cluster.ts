@@ -20,6 +20,8 @@ export interface UpCluster extends Pick<LocalCluster, 'nodes' | 'network' | 'end
   readonly paths: ReturnType<typeof pathsOf>;
   /** Uses the API of the first node. */
   readonly kubectl: Kubectl;
+  /** Writes the kubeconfig again, after the CA has changed. */
+  readonly renewAccess: () => Promise<void>;
 }
 
 export const busyboxImage = 'trivet.local/busybox:1';
@@ -53,7 +55,12 @@ export async function upCluster(t: Test, nodes: number): Promise<UpCluster> {
   });
   const cluster = running.use(await startCluster(plan));
   await untilReady(plan, cluster, 180);
-  return { ...cluster, paths: pathsOf(directory), kubectl: kubectlWith(kubeconfig) };
+  return {
+    ...cluster,
+    paths: pathsOf(directory),
+    kubectl: kubectlWith(kubeconfig),
+    renewAccess: () => untilReady(plan, { ...cluster, endpoints: cluster.endpoints.slice(0, 1) }, 60),
+  };
 }
 
 /** @param prefix a command that runs kubectl, for example in another namespace */

@@ -169,6 +169,15 @@ t.test('pods with too many series are named, and the others are stored and sent'
       /vm_promscrape_scraped_samples_sum [1-9]/.test(await ask('/sender/metrics')) && logins.size > 0,
   );
   t.same([...logins], [`Basic ${btoa('site:word')}`]);
+  // The end of a refused answer must not use up the limit of all series either.
+  pages['/large'] = gzipSync(lines(100_000));
+  await until(
+    'the larger answer is refused',
+    async () => (await query(ask, 'scrape_samples_scraped{pod="large"} > 10001'))[0],
+  );
+  pages['/large'] = pages['/million'] = pages['/good']!;
+  await until('the pods have recovered', async () => (await query(ask, 'count(visits) == 3'))[0]);
+  t.match(await ask('/metrics'), /^vm_hourly_series_limit_current_series \d\d$/m);
   status = 503;
   await until('the receiver is reported', async () =>
     (await check(remote)).includes('cannot be sent to 127.0.0.1'),

@@ -112,6 +112,8 @@ function annotatedJob(kind: 'pod' | 'service', settings: Settings) {
     follow_redirects: false,
     // Pods rarely have a certificate for their address.
     tls_config: { insecure_skip_verify: true },
+    // VictoriaMetrics would also mark the end of each refused series, which would use up `maxSeries`.
+    no_stale_markers: true,
     sample_limit: limit,
     series_limit: limit,
     max_scrape_size: String(limit * bytesPerSeries),
