@@ -47,8 +47,7 @@ export class EmbeddedStore implements Store {
   async range(query: RangeQuery, options: ReadOptions = {}): Promise<RangeResult> {
     const problem = findQueryProblem(query);
     if (problem !== null) throw new StoreError(problem.code, problem.text);
-    const serializable = options.serializable === true;
-    if (query.countOnly) return this.#countOnly(query, serializable);
+    if (query.countOnly) return this.#countOnly(query, options);
     const guessed = options.isGuess === true ? this.#guess(query) : null;
     if (guessed !== null) return guessed;
     const limit = query.limit ?? 0;
@@ -149,10 +148,20 @@ export class EmbeddedStore implements Store {
     return Object.keys(others).length === 0 ? this.#hub.lastChanges.read(key, this.#written) : null;
   }
 
-  async #countOnly(query: RangeQuery, serializable: boolean): Promise<RangeResult> {
+  async #countOnly(query: RangeQuery, options: ReadOptions): Promise<RangeResult> {
     const { key, end, revision = 0 } = query;
+    const { serializable = false, withoutLeader = false } = options;
     const page = checked(
-      await this.#core.page({ key, end, revision, maxItems: 0, keysOnly: true, serializable, count: true }),
+      await this.#core.page({
+        key,
+        end,
+        revision,
+        maxItems: 0,
+        keysOnly: true,
+        serializable,
+        withoutLeader,
+        count: true,
+      }),
     );
     return { revision: page.revision, items: [], more: false, count: page.count ?? 0 };
   }
@@ -164,7 +173,7 @@ export class EmbeddedStore implements Store {
   async #readPages(
     query: RangeQuery,
     most: number,
-    { serializable = false, hint: given }: ReadOptions,
+    { serializable = false, withoutLeader = false, hint: given }: ReadOptions,
   ): Promise<{ readonly items: KeyValue[]; readonly revision: number; readonly count: number }> {
     const { key, end } = query;
     const keysOnly = !needsValues(query);
@@ -181,6 +190,7 @@ export class EmbeddedStore implements Store {
         maxItems: lengthOf(most),
         keysOnly,
         serializable,
+        withoutLeader,
         count,
         hint,
       }),
@@ -198,6 +208,7 @@ export class EmbeddedStore implements Store {
           maxItems: lengthOf(most - items.length),
           keysOnly,
           serializable: true,
+          withoutLeader,
           count: false,
           hint: isHintUseful ? hint : undefined,
         }),

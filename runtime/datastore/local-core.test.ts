@@ -14,3 +14,30 @@ t.test('a request that outlives its replica does not read the closed state', asy
   t.equal(await local.revision(true), null);
   t.equal(local.changes(1, false), null);
 });
+
+t.test('a replica without a leader answers only the serializable reads that ask for it', async (t) => {
+  const { replica } = await openSoloStore(t, t.testdir());
+  const status = { ...replica.status(), leader: null };
+  const alone = {
+    status: () => status,
+    machine: replica.machine,
+    hasStopped: false,
+  } as unknown as typeof replica;
+  const local = new LocalCore(alone, new Commands(realDependencies.random), realDependencies);
+  const query = {
+    key: Uint8Array.of(1),
+    end: undefined,
+    revision: 0,
+    maxItems: 1,
+    keysOnly: true,
+    count: false,
+  };
+  const answers = async (serializable: boolean, withoutLeader: boolean) =>
+    (await local.page({ ...query, serializable, withoutLeader })) !== null;
+  t.same(
+    [await answers(true, true), await answers(true, false), await answers(false, true)],
+    [true, false, false],
+  );
+  status.configuration = { ...status.configuration, voters: [] };
+  t.equal(await answers(true, true), false, 'a spare has no replica');
+});

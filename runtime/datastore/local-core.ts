@@ -4,6 +4,7 @@
  * be asked.
  */
 
+import type { RaftStatus } from '../raft/types.ts';
 import type { StoreDependencies } from './clock.ts';
 import type { Commands } from './commands-in-flight.ts';
 import { Leases } from './leases.ts';
@@ -53,8 +54,17 @@ export class LocalCore {
    * contact with the leader, and after the replica has stopped.
    */
   get followsLog(): boolean {
-    const { id, configuration, leader } = this.#replica.status();
-    if (leader === null || this.#replica.hasStopped) return false;
+    const status = this.#replica.status();
+    return status.leader !== null && this.#hasReplica(status);
+  }
+
+  /** Whether this node answers the query even without a leader. */
+  servesAlone({ serializable, withoutLeader = false }: CorePageQuery): boolean {
+    return serializable && withoutLeader && this.#hasReplica(this.#replica.status());
+  }
+
+  #hasReplica({ id, configuration }: Pick<RaftStatus, 'id' | 'configuration'>): boolean {
+    if (this.#replica.hasStopped) return false;
     const { voters, outgoing, learners } = configuration;
     return voters.includes(id) || outgoing.includes(id) || learners.includes(id);
   }
@@ -75,7 +85,7 @@ export class LocalCore {
   }
 
   async page(query: CorePageQuery): Promise<CorePage | null> {
-    if (!(await this.#isReadable(query.serializable))) return null;
+    if (!this.servesAlone(query) && !(await this.#isReadable(query.serializable))) return null;
     const { view } = this.#replica.machine;
     const search = searchOf(query.hint);
     const page = view.page(query, search);

@@ -46,6 +46,7 @@ t.test('queries, pages and live changes are unchanged after encoding and decodin
       maxItems: 9,
       keysOnly: true,
       serializable: false,
+      withoutLeader: true,
       count: true,
     };
     t.same(plain(copy(query, writePageQuery, readPageQuery)), plain(query));

@@ -14,6 +14,7 @@ export function writePageQuery(writer: ByteWriter, query: CorePageQuery): void {
   writer.bytes(key).flag(end !== undefined);
   if (end !== undefined) writer.bytes(end);
   writer.whole(revision).whole(maxItems).flag(keysOnly).flag(serializable).flag(count);
+  writer.flag(query.withoutLeader === true);
   writer.flag(hint !== undefined);
   if (hint !== undefined) writeHint(writer, hint);
 }
@@ -29,6 +30,7 @@ export function readPageQuery(reader: ByteReader): CorePageQuery {
     keysOnly: reader.flag(),
     serializable: reader.flag(),
     count: reader.flag(),
+    ...(reader.flag() && { withoutLeader: true }),
     hint: reader.flag() ? readHint(reader) : undefined,
   };
 }

@@ -203,7 +203,9 @@ export class ReplicatedCore implements StoreCore {
 
   page(query: CorePageQuery): Promise<CorePage> {
     return this.#leader.untilServed(() =>
-      this.#local.followsLog ? this.#local.page(query) : this.#pageAtLeader(query),
+      this.#local.followsLog || this.#local.servesAlone(query)
+        ? this.#local.page(query)
+        : this.#pageAtLeader(query),
     );
   }
 
@@ -327,6 +329,7 @@ export class ReplicatedCore implements StoreCore {
 
   #pageAtLeader({
     serializable: _serializable,
+    withoutLeader: _withoutLeader,
     hint: _hint,
     maxItems,
     ...query

@@ -13,6 +13,8 @@ import type { ValueHint } from './value-hint.ts';
 
 export interface CorePageQuery extends PageQuery {
   readonly serializable: boolean;
+  /** See `ReadOptions`. */
+  readonly withoutLeader?: boolean;
   /** Also count the keys in the range. */
   readonly count: boolean;
   /** The page may lack the items that the hint does not want. */

@@ -83,6 +83,11 @@ export interface ReadOptions {
    */
   readonly serializable?: boolean;
   /**
+   * For a serializable read: a replica also answers while it knows no leader, so the data can be of any age.
+   * An external etcd always does this.
+   */
+  readonly withoutLeader?: boolean;
+  /**
    * For a serializable read whose result a later transaction verifies. The store may answer from a cache,
    * which can be older than the result of an earlier read.
    */

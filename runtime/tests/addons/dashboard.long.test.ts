@@ -2,6 +2,7 @@
  * Drives the dashboard of three local nodes in Chromium. With TRIVET_SCREENSHOTS=DIRECTORY, it also takes the
  * pictures of the manual.
  */
+import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -67,7 +68,11 @@ t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (
 
   await using browser = await startBrowser();
   const faults: string[] = [];
-  const open = (printed: string) => openPage(browser, /https:[^\s"]+/.exec(printed)?.[0] ?? '', faults);
+  const open = (printed: string) => {
+    const link = /https:[^\s"]+/.exec(printed)?.[0] ?? '';
+    assert.equal(new URL(link).host, `127.0.0.1:${endpoints[0]?.dashboardPort}`);
+    return openPage(browser, link, faults);
+  };
   const signIn = async (printed: string) => {
     const page = await open(printed);
     await page.getByRole('button', { name: 'Open the dashboard' }).click();

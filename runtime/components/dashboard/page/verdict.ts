@@ -21,7 +21,7 @@ export function verdictOf(site: SiteView, isSilent: boolean): Verdict {
     return say(
       'critical',
       'Too few machines answer',
-      'Applications that run keep running, but nothing can be changed or moved.',
+      'Running applications continue, but nothing can be changed.',
     );
   const problems = site.problems.filter(({ severity }) => severity !== 'info');
   const down = applications.filter(({ state }) => state.tone === 'critical').length;

@@ -59,7 +59,9 @@ function eventsOf({ kind, name, pods }: Application, events: readonly Event[]): 
   const own = new Set([`${kind} ${name}`, ...pods.map(({ metadata }) => `Pod ${metadata.name}`)]);
   // A ReplicaSet or a Job has the events that say why no pod could be created.
   const between = `${kind === 'CronJob' ? 'Job' : 'ReplicaSet'} ${name}`;
+  // Times have whole seconds. The order of the writes decides within a second.
   return events
+    .toSorted((one, other) => Number(one.metadata?.resourceVersion) - Number(other.metadata?.resourceVersion))
     .map((event) => ({
       isWarning: event.type === 'Warning',
       reason: event.reason ?? '',

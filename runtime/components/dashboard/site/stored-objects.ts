@@ -20,7 +20,7 @@ export const maxObjects = 3_000;
 const readsAtOnce = 16;
 /** A node without a replica asks the leader, which may be gone. */
 const limitMilliseconds = 2_000;
-const local = { serializable: true };
+const local = { serializable: true, withoutLeader: true };
 
 /** Reads only the objects that have changed. Returns `previous` itself if none has. */
 export async function readObjects(store: Reader, below: string, previous?: StoredObjects | null) {

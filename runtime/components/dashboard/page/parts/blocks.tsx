@@ -88,7 +88,7 @@ export function Command({ text }: { text: string }) {
   return (
     <div class="command">
       <code>
-        {text.split(' ').map((word, index) => (
+        {text.match(/-\S+ [^-\s]\S*|\S+/g)?.map((word, index) => (
           <>
             {index > 0 && ' '}
             <span>{word}</span>
