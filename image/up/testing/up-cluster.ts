@@ -34,7 +34,7 @@ export const withNodes = {
 /**
  * Resolves when pods can run. The cluster is removed after the test; its logs stay if the test has failed.
  */
-export async function upCluster(t: Test, nodes: number): Promise<UpCluster> {
+export async function upCluster(t: Test, nodes: number, name = 'test'): Promise<UpCluster> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-up-'));
   const { kubeconfig, logs } = pathsOf(directory);
   const running = new AsyncDisposableStack();
@@ -45,7 +45,7 @@ export async function upCluster(t: Test, nodes: number): Promise<UpCluster> {
     else t.comment(`The logs are in ${logs}`);
   });
   const { plan } = await prepareCluster({
-    name: 'test',
+    name,
     directory,
     nodes,
     recipeFile: busyboxRecipe,

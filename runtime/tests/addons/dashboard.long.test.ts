@@ -48,7 +48,7 @@ async function photograph(page: Page, name: string, size: typeof phone, colorSch
 }
 
 t.test('the dashboard in a browser', { ...withNodes, timeout: 900_000 }, async (t) => {
-  const { nodes, endpoints, paths, kubectl } = await upCluster(t, 3);
+  const { nodes, endpoints, paths, kubectl } = await upCluster(t, 3, 'kitchen');
   const directory = t.testdir();
   const env = {
     PATH: `${path.dirname(referenceProgram('kubectl'))}:${process.env.PATH}`,
