@@ -34,8 +34,8 @@ function offlineProblem(name: string, survivesAnother: boolean): Problem {
   return problemOf('MachineOffline', name, {
     severity: survivesAnother ? 'warning' : 'critical',
     title: `${name} is offline.`,
-    advice: `${risk}Check its power and its network cable. Only if it is broken, add another machine and remove this one.`,
-    command: `trivet remove-node ${name} --force`,
+    advice: `${risk}Check its power and its network cable. If it is broken for good, see trivet remove-node --help.`,
+    command: survivesAnother ? 'trivet status' : 'trivet status --wait-ha',
     nodes: [name],
   });
 }
