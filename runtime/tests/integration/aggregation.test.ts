@@ -126,6 +126,8 @@ t.test('kubectl uses an extension API server, and reports when that server is go
   await until('kubectl shows the new widget', async () => watch.said().out.includes(`widget.${group}/three`));
   await watch.end();
 
+  const slis = async () => (await kubectl('get', '--raw', '/metrics/slis')).out;
+  t.not(await slis(), await slis(), 'each request runs the health checks');
   const metrics = await kubectl('get', '--raw', '/metrics');
   t.match(
     metrics.out,

@@ -229,11 +229,14 @@ function isWatch(path: string, query: URLSearchParams): boolean {
 }
 
 async function serveMetrics(
-  { path, headers, method }: HttpRequest,
-  { metrics, slis }: ApiServerOptions,
+  request: HttpRequest,
+  { metrics, slis, health }: ApiServerOptions,
 ): Promise<HttpAnswer | null> {
+  const { path, headers, method } = request;
   const write = path === '/metrics' ? metrics : path === '/metrics/slis' ? slis?.write : undefined;
   if (write === undefined) return null;
+  // No kubelet probes this server, so without this check the page would be empty or old.
+  if (write === slis?.write) await serveHealth(health, { ...request, path: '/readyz' }, slis.meter);
   return method === 'GET' || method === 'HEAD' ? await write(headers.accept) : methodNotAllowed();
 }
 
