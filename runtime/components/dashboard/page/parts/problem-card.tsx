@@ -28,7 +28,13 @@ export function ProblemCard({
           {title}
         </span>
       </h2>
-      {advice && <p>{advice}</p>}
+      {advice && (
+        <p>
+          {advice
+            .split(/( --[a-z-]+)/)
+            .map((part, index) => (index % 2 ? <span class="option">{part}</span> : part))}
+        </p>
+      )}
       {kind === 'StatusWarning' && nodes.length > 0 && <small>Reported by {nodes.join(', ')}</small>}
       {command && <Command text={command} />}
       {application && (
