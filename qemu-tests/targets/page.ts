@@ -52,6 +52,8 @@ export async function showPage(subject: RecipeImage, directory: string): Promise
     await waitForPage([{ name: machine.name, port: forward.pagePort }], limitSeconds);
     const patiently = (work: () => Promise<string>) =>
       waitUntil({ what: 'the command succeeds', limitSeconds, report }, work);
+    // The probes of three pods would take much of the one emulated processor.
+    await patiently(() => kubectl(kubeconfig, ['scale', 'deployment/page', '--replicas=1']));
     const site = await openSite(gateway, machine, {
       trivet: (...words) => patiently(() => trivet(words)),
       kubectl: (...words) => patiently(() => kubectl(kubeconfig, words).catch(unlessCreated)),
