@@ -30,7 +30,7 @@ const setups: Readonly<Record<string, readonly string[]>> = {
 const settleMilliseconds = 180_000;
 
 async function main(): Promise<void> {
-  const { minutes } = parseArgs({ options: { minutes: { type: 'string', default: '15' } } }).values;
+  const { minutes } = parseArgs({ options: { minutes: { type: 'string', default: '20' } } }).values;
   if (!/^[1-9]\d{0,3}$/.test(minutes))
     throw new Error(`--minutes ${minutes}: it must be a whole number from 1 to 9999`);
   await using running = new AsyncDisposableStack();
