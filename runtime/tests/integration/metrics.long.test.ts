@@ -158,7 +158,7 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     const expired = performance.now() + 15_000;
     const page = await until(
       'the cache has expired',
-      () => performance.now() > expired && get('/metrics/cadvisor'),
+      async () => performance.now() > expired && (await get('/metrics/cadvisor')),
     );
     t.match(page, /^200 .*pod="steady"/s);
   });
