@@ -1,4 +1,5 @@
 /** Uses `kubectl top` and the addons `alerts`, `dashboard` and `monitoring` on one booted machine. */
+
 import { once } from 'node:events';
 import { createServer, type IncomingMessage } from 'node:http';
 import https from 'node:https';
@@ -7,6 +8,7 @@ import { text } from 'node:stream/consumers';
 import type { Forward } from '../../image/qemu/lab/gateway.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
+import { unlessCreated } from '../demo/site.ts';
 import { kubectl } from '../kubectl-command.ts';
 import { trivet } from '../trivet-command.ts';
 
@@ -58,6 +60,11 @@ export async function observeMachine({ machine, forward, kubeconfig, webhook }: 
         return found;
       },
     );
+  await expect('the dashboard knows its forwarded port', /^/, async () => {
+    const entry = `${JSON.parse(await ask('status --json')).self.name}=127.0.0.1:${forward.dashboardPort}`;
+    const words = `-n kube-system create configmap trivet-dashboard --from-literal=${entry}`;
+    return await kubectl(kubeconfig, words.split(' ')).catch(unlessCreated);
+  });
   for (const addon of [
     'monitoring',
     'dashboard',
@@ -68,7 +75,7 @@ export async function observeMachine({ machine, forward, kubeconfig, webhook }: 
     await expect(`kubectl top ${kind}`, /\d+m .*\d+Mi/, () => kubectl(kubeconfig, ['top', kind]));
   await expect('an alert names the development keys', /development keys/, async () => webhook.received());
   await expect('the dashboard shows the application', /"applications":.*"name":"page"/, async () => {
-    const { link } = JSON.parse(await ask(`dashboard --json --address 127.0.0.1:${forward.dashboardPort}`));
+    const { link } = JSON.parse(await ask('dashboard --json'));
     const ca = await ask('site-ca');
     const request = (method: string, path: string, token = '') =>
       fetchText({
