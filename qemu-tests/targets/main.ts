@@ -2,6 +2,7 @@
  * `npm run test:targets`: builds every recipe and starts each image with its own boot chain until its agent
  * is healthy. Prints the seconds from power-on. The exit code is 1 when a test failed.
  */
+
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -10,6 +11,7 @@ import { chooseFrom, readWords, recipeNames, runCommand } from '../long-command.
 import { buildImages, type RecipeImage } from '../recipe-images.ts';
 import { startAlone } from './alone.ts';
 import { formCluster } from './cluster.ts';
+import { observe } from './observe.ts';
 import { showPage } from './page.ts';
 import { boardDifferences, boardRecipe, startBoard } from './raspi3b.ts';
 import { cardRecipe, startFromCard } from './sd-card.ts';
@@ -22,7 +24,7 @@ import { joinWifi, wifiRecipe } from './wifi.ts';
  */
 const clusterRecipe = 'recipes/cloud-arm64.yaml';
 
-const wayNames = ['alone', 'page', 'cluster', 'board', 'wifi', 'card'] as const;
+const wayNames = ['alone', 'page', 'observe', 'cluster', 'board', 'wifi', 'card'] as const;
 type WayName = (typeof wayNames)[number];
 
 const help = `npm run test:targets -- [options]
@@ -30,6 +32,7 @@ const help = `npm run test:targets -- [options]
   --recipes NAMES   recipes in recipes/, separated by commas (default: all)
   --ways NAMES      ways to start, separated by commas (default: all that a recipe has):
                     alone: one machine, with firmware or u-boot; page: the demo's application on one machine;
+                    observe: metrics, alerts, dashboard and monitoring on one machine;
                     cluster: three machines of ${path.basename(clusterRecipe, '.yaml')}; board: QEMU's raspi3b; wifi: a Wi-Fi network between two emulated radios; card: an SD card that
                     trivet flash wrote
   --json            print the results as JSON
@@ -70,6 +73,11 @@ function startsOf(subject: RecipeImage, directory: string): readonly Start[] {
   const chain = subject.image.bootChain === 'u-boot' ? 'u-boot on QEMU’s virt' : 'firmware, systemd-boot';
   const starts: Start[] = [
     { way: 'alone', title: chain, run: async () => plain(await startAlone(subject, directory)) },
+    {
+      way: 'observe',
+      title: `runs alerts, dashboard and monitoring, ${chain}`,
+      run: async () => plain(await observe(subject, directory)),
+    },
     {
       way: 'page',
       title: `runs the demo's application and addons, ${chain}`,

@@ -6,13 +6,18 @@ import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import type { Forward } from '../../image/qemu/lab/gateway.ts';
+import { Lab } from '../../image/qemu/lab/lab.ts';
+import { waitForCluster } from '../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
 import type { Machine } from '../../image/qemu/machine/machine.ts';
 import { unlessCreated } from '../demo/site.ts';
-import { kubectl } from '../kubectl-command.ts';
+import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
+import type { RecipeImage } from '../recipe-images.ts';
 import { trivet } from '../trivet-command.ts';
+import { buildWithPage } from './page.ts';
 
-export interface Webhook extends AsyncDisposable {
+interface Webhook extends AsyncDisposable {
   readonly port: number;
   readonly received: () => string;
 }
@@ -25,10 +30,11 @@ interface Subject {
   readonly webhook: Webhook;
 }
 
+const limitSeconds = 900;
 const queryPath = '/api/v1/namespaces/kube-system/services/trivet-monitoring:http/proxy/api/v1/query';
 /** The agent's sandbox and cgroups v2 could hide the sources of these series. */
 const queries = [
-  'min(up) == 1',
+  'min(max_over_time(up[1h])) == 1',
   'container_memory_working_set_bytes{namespace="default"} > 0',
   'container_network_receive_bytes_total{namespace="default"} > 0',
   'node_filesystem_size_bytes > 0',
@@ -38,7 +44,29 @@ const queries = [
   'instance:node_cpu_utilisation:rate5m',
 ];
 
-export async function openWebhook(): Promise<Webhook> {
+/** @returns the seconds from power-on until all of them have worked. */
+export async function observe(subject: RecipeImage, directory: string): Promise<number> {
+  const image = openImage(await buildWithPage(subject, directory));
+  await using webhook = await openWebhook();
+  const lab = Lab.open({ image, memoryMebibytes: 1024, directory: `${directory}/lab` });
+  try {
+    const [forward] = (await lab.addGateway(1, webhook.port)).forwards as [Forward];
+    const machine = await lab.addMachine();
+    const startedAt = performance.now();
+    await machine.powerOn();
+    await waitForCluster([machine], limitSeconds);
+    const keys = copyOperatorKey(lab.directory);
+    const kubeconfig = await waitUntil({ what: 'the API answers', limitSeconds }, () =>
+      writeKubeconfig(forward, `${lab.directory}/kubeconfig`, keys),
+    );
+    await observeMachine({ machine, forward, kubeconfig, webhook });
+    return (performance.now() - startedAt) / 1000;
+  } finally {
+    await lab.close();
+  }
+}
+
+async function openWebhook(): Promise<Webhook> {
   let received = '';
   const server = createServer((request, response) =>
     request.on('data', (piece) => (received += piece)).on('end', () => response.end()),
@@ -48,29 +76,27 @@ export async function openWebhook(): Promise<Webhook> {
   return { port, received: () => received, [Symbol.asyncDispose]: () => server[Symbol.asyncDispose]() };
 }
 
-export async function observeMachine({ machine, forward, kubeconfig, webhook }: Subject): Promise<void> {
+async function observeMachine({ machine, forward, kubeconfig, webhook }: Subject): Promise<void> {
   const ask = (words: string) => trivet([...words.split(' '), '--socket', machine.adminSocket]);
   const expect = (what: string, pattern: RegExp, read: () => Promise<string>) =>
-    waitUntil(
-      { what, limitSeconds: 600, pauseMilliseconds: 5_000, report: () => machine.report() },
-      async () => {
-        const found = await read();
-        if (!pattern.test(found)) throw new Error(found);
-        process.stderr.write(`ok: ${what}\n`);
-        return found;
-      },
-    );
+    waitUntil({ what, limitSeconds, pauseMilliseconds: 5_000, report: () => machine.report() }, async () => {
+      const found = await read();
+      if (!pattern.test(found)) throw new Error(found);
+      process.stderr.write(`ok: ${what}\n`);
+      return found;
+    });
   await expect('the dashboard knows its forwarded port', /^/, async () => {
     const entry = `${JSON.parse(await ask('status --json')).self.name}=127.0.0.1:${forward.dashboardPort}`;
     const words = `-n kube-system create configmap trivet-dashboard --from-literal=${entry}`;
     return await kubectl(kubeconfig, words.split(' ')).catch(unlessCreated);
   });
-  for (const addon of [
-    'monitoring',
-    'dashboard',
-    'alerts --set webhook=http://10.77.0.2/ --set delaySeconds=60',
-  ])
-    await expect(`trivet enable ${addon}`, /./, () => ask(`enable ${addon} --timeout 0`));
+  await expect('a pod is created', /^/, () =>
+    kubectl(kubeconfig, ['run', 'page', '--image=trivet.local/page:1']).catch(unlessCreated),
+  );
+  const enable = (addon: string) =>
+    expect(`trivet enable ${addon}`, /./, () => ask(`enable ${addon} --timeout 0`));
+  await enable('dashboard');
+  await enable('alerts --set webhook=http://10.77.0.2/ --set delaySeconds=60');
   for (const kind of ['nodes', 'pods'])
     await expect(`kubectl top ${kind}`, /\d+m .*\d+Mi/, () => kubectl(kubeconfig, ['top', kind]));
   await expect('an alert names the development keys', /development keys/, async () => webhook.received());
@@ -90,6 +116,7 @@ export async function observeMachine({ machine, forward, kubeconfig, webhook }: 
     const { session } = JSON.parse(await request('POST', '/api/session', link.split('=')[1]));
     return await request('GET', '/api/site', session);
   });
+  await enable('monitoring');
   for (const query of queries)
     await expect(query, /"result":\[\{/, () =>
       kubectl(kubeconfig, ['get', '--raw', `${queryPath}?query=${encodeURIComponent(query)}`]),

@@ -1,4 +1,4 @@
-/** Runs the demo's application and all addons on one machine of another recipe. */
+/** Runs the demo's application on one machine of another recipe. */
 
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -13,7 +13,6 @@ import { openSite, unlessCreated } from '../demo/site.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../kubectl-command.ts';
 import type { RecipeImage } from '../recipe-images.ts';
 import { buildRecipe, trivet } from '../trivet-command.ts';
-import { observeMachine, openWebhook } from './observe.ts';
 
 const demoDirectory = path.resolve(import.meta.dirname, '../demo');
 /** Long, because the machine may be emulated without KVM, and other work runs beside it. */
@@ -27,14 +26,13 @@ const withoutCompiler = {
 /** @returns the seconds from power-on until the machine shows the page through the addons, with HTTPS. */
 export async function showPage(subject: RecipeImage, directory: string): Promise<number> {
   const image = await buildWithPage(subject, directory);
-  await using webhook = await openWebhook();
   const lab = Lab.open({
     memoryMebibytes: 1024,
     image: openImage(image),
     directory: path.join(directory, 'lab'),
   });
   try {
-    const gateway = await lab.addGateway(1, webhook.port);
+    const gateway = await lab.addGateway(1);
     const { forwards } = gateway;
     const [forward] = forwards as [(typeof forwards)[0]];
     const machine = await lab.addMachine();
@@ -64,16 +62,17 @@ export async function showPage(subject: RecipeImage, directory: string): Promise
       async () => (await requestPage({ port: forward.pagePort }, 10_000)) === null || null,
     );
     await waitForPage([site], limitSeconds);
-    const seconds = (performance.now() - startedAt) / 1000;
-    await observeMachine({ machine, forward, kubeconfig, webhook });
-    return seconds;
+    return (performance.now() - startedAt) / 1000;
   } finally {
     await lab.close();
   }
 }
 
 /** Builds the recipe under test with the container image of the demo's page, for a cluster of one machine. */
-async function buildWithPage({ recipe, architecture }: RecipeImage, directory: string): Promise<string> {
+export async function buildWithPage(
+  { recipe, architecture }: RecipeImage,
+  directory: string,
+): Promise<string> {
   const own = path.join(directory, 'page');
   mkdirSync(own, { recursive: true });
   cpSync(path.join(demoDirectory, 'page.sh'), path.join(own, 'page.sh'));
