@@ -16,7 +16,12 @@ t.test('the metrics history of a cluster', withNodes, async (t) => {
   const { nodes, kubectl, renewAccess } = await upCluster(t, 3);
   const [first] = nodes as [LocalNode];
   const trivet = (words: string) => runScript(first.host, `node /${agentDirectory}/trivet.cjs ${words}`);
-  const system = (words: string) => kubectl(['-n', 'kube-system', ...words.split(' ')]);
+  const system = (words: string) =>
+    kubectl(['-n', 'kube-system', ...words.split(' ')]).catch(async (error: Error) => {
+      // The removal of a node replaces the CA.
+      if (/x509|logged in/.test(error.message)) await renewAccess();
+      throw error;
+    });
   const shows = (expected: RegExp, read: () => Promise<string>) =>
     until(
       `the output has ${expected}`,
@@ -139,18 +144,8 @@ t.test('the metrics history of a cluster', withNodes, async (t) => {
     t.comment(`queries were answered again after ${Math.round(Date.now() / 1000 - lostAt)} s`);
     t.ok(await holds(`timestamp(instance:node_num_cpu:sum) > ${lostAt}`), 'the rules are still recorded');
     await shows(new RegExp(`history on ${serving} is not ready`), () => trivet('addons'));
-    await asGrafana();
+    await until('the controllers issue a token again', asGrafana);
     await trivet(`remove-node ${serving} --force`);
-    await until(
-      'the removal has replaced the CA',
-      () =>
-        system('get nodes').then(
-          () => false,
-          (error) => /x509/.test(error.message),
-        ),
-      180,
-    );
-    await renewAccess();
     await shows(new RegExp(first.name), () => ownPods('spec.nodeName'));
     await running();
     await holds('count(up == 1) == 2 * 9 + 3');
