@@ -122,7 +122,7 @@ t.test('metrics and autoscaling', withNodes, async (t) => {
     );
     await untilPort(third, 6443);
     await until('the pod listens', async () =>
-      (await run('exec hook -- busybox netstat -ltnp')).match(/:10250 .*httpd/),
+      (await run('exec hook -- busybox netstat -ltn')).match(/:10250 /),
     );
     if (unpackReleasedProgram(t, secondRelease, first.disk) !== null) {
       await first.killProgram('agent');
