@@ -31,6 +31,7 @@ function plan(nodes: Observed['nodes'], copies: readonly Copy[], more: Partial<O
     serving: a,
     sender: null,
     keyId: '',
+    nowMilliseconds: 0,
     ...more,
   });
 }
@@ -70,6 +71,16 @@ t.test('planCopies moves the Service only away from a copy that is not ready', a
   t.match(service(true, a), a);
   t.match(service(false, a), b);
   t.match(service(true, b), b);
+});
+
+t.test('planCopies serves the older history until a replacement has caught up', async (t) => {
+  const day = 86_400_000;
+  const copies = [copyOf(b, 'two'), copyOf(a, 'one')].map((copy, index) => {
+    const metadata = { creationTimestamp: new Date(index * day).toISOString() };
+    return { ...copy, claim: { ...copy.claim, metadata } };
+  });
+  t.match(JSON.stringify(plan([one, two], copies, { nowMilliseconds: 2 * day })[0]), b);
+  t.match(JSON.stringify(plan([one, two], copies, { nowMilliseconds: 16 * day })[0]), a);
 });
 
 t.test('a shortened retention lasts until the settings change', async (t) => {

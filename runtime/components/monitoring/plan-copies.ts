@@ -27,7 +27,10 @@ export interface Observed {
   readonly sender: Sender | null;
   /** The UID of the Secret with the key. */
   readonly keyId: string;
+  readonly nowMilliseconds: number;
 }
+
+const sameStartMilliseconds = 30_000;
 
 export function planCopies(observed: Observed): readonly Write[] {
   const { settings, clusterName, copies, sender, keyId } = observed;
@@ -49,12 +52,9 @@ export function planCopies(observed: Observed): readonly Write[] {
   );
   const claims = resources.persistentVolumeClaims;
   return [
-    ...[
-      serviceOf(chooseServing(kept, observed.serving)),
-      ...accessObjects,
-      configMapOf(files),
-      ...deployments,
-    ].map(applying),
+    ...[serviceOf(chooseServing(kept, observed)), ...accessObjects, configMapOf(files), ...deployments].map(
+      applying,
+    ),
     ...added.map((name): Write => ({ kind: 'create', of: claims, object: claimOf(name, settings) })),
     ...copies.filter((copy) => !kept.includes(copy)).flatMap((copy) => removeCopy(observed, copy)),
   ];
@@ -105,14 +105,25 @@ function canHoldCopy({ metadata, spec }: Typed<Node>): boolean {
   return (metadata.labels?.[nodeLabel] ?? noImage) !== noImage && !isTainted;
 }
 
-/** The Service stays with a ready copy, because a copy that returns has a gap in its history. */
-function chooseServing(copies: readonly Copy[], serving: string | undefined): string {
-  const ready = copies.filter(({ isReady }) => isReady).map(({ name }) => name);
-  return ready.find((name) => name === serving) ?? ready[0] ?? serving ?? copyNames[0];
+/**
+ * The Service prefers the history that reaches back further. Among equal ones it stays, because a copy that
+ * returns has a gap.
+ */
+function chooseServing(copies: readonly Copy[], { serving, settings, nowMilliseconds }: Observed): string {
+  const startOf = (copy: Copy): number =>
+    Math.max(created(copy), nowMilliseconds - settings.retentionDays * 86_400_000);
+  const ready = oldestFirst(copies).filter(({ isReady }) => isReady);
+  const [oldest, current] = [ready[0], ready.find(({ name }) => name === serving)];
+  if (oldest === undefined) return serving ?? copyNames[0];
+  if (current === undefined || startOf(current) - startOf(oldest) > sameStartMilliseconds) return oldest.name;
+  return current.name;
+}
+
+function created({ claim }: Copy): number {
+  return Date.parse(String(claim.metadata.creationTimestamp));
 }
 
 function oldestFirst(copies: readonly Copy[]): readonly Copy[] {
-  const created = ({ claim }: Copy): number => Date.parse(String(claim.metadata.creationTimestamp));
   return copies.toSorted((a, b) => created(a) - created(b));
 }
 

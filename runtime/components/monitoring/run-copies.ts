@@ -65,6 +65,7 @@ export function runCopies(context: ControllerContext, options: CopiesOptions): R
       copies: copies(),
       serving: service?.spec?.selector?.[copyLabel],
       sender: planSender(settings, remote),
+      nowMilliseconds: clock.wallNow(),
       keyId: own.metadata.uid ?? '',
     };
   };
