@@ -1,14 +1,17 @@
 /** `npm run bench:addons -- [--minutes N]`: measures idle nodes with different addons, side by side. */
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import type { Test } from 'tap';
 import { formatTable } from '../../../image/host/tables.ts';
-import { agentDirectory } from '../../../image/up/cluster-plan.ts';
+import { agentDirectory, pathsOf } from '../../../image/up/cluster-plan.ts';
 import { endCluster } from '../../../image/up/remove-cluster.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { runScript } from '../../base/private-host/private-host.ts';
+import { mountSmallDisk, type SmallDisk } from '../../datastore/testing/small-disk.ts';
 import { until } from '../../testing/until.ts';
 import { type BenchNode, startTrivet } from './pods/bench-node.ts';
 import { totalUse } from './pods/node-use.ts';
@@ -34,17 +37,26 @@ async function main(): Promise<void> {
   if (!/^[1-9]\d{0,3}$/.test(minutes))
     throw new Error(`--minutes ${minutes}: it must be a whole number from 1 to 9999`);
   await using running = new AsyncDisposableStack();
-  const nodes: BenchNode[] = [];
+  const nodes: (readonly [BenchNode, SmallDisk])[] = [];
   for (const [title, addons] of Object.entries(setups)) {
     process.stderr.write(`starting a node: ${title}\n`);
+    // Only a disk's own counters include the journal, and leave out pages that are not really written.
+    const disk = mountSmallDisk(
+      { teardown: (end: () => void) => running.defer(end) } as unknown as Test,
+      2048,
+    );
+    if (!('directory' in disk)) throw new Error(disk.reason);
     const directory = mkdtempSync(path.join(tmpdir(), 'trivet-bench-'));
     running.defer(() => endCluster(directory).then(() => rmSync(directory, { recursive: true })));
+    const { disks } = pathsOf(directory);
+    execFileSync('mount', ['--mkdir', '--bind', disk.directory, disks]);
+    running.defer(() => void execFileSync('umount', ['--lazy', disks]));
     const bench = running.use(await startTrivet(directory));
     await enable(bench, addons);
-    nodes.push(bench);
+    nodes.push([bench, disk]);
   }
   await sleep(settleMilliseconds);
-  const results = await Promise.all(nodes.map((bench) => measure(bench, Number(minutes))));
+  const results = await Promise.all(nodes.map(([bench, disk]) => measure(bench, disk, Number(minutes))));
   const rows = Object.keys(setups).map((title, index) => [title, ...(results[index] ?? [])]);
   process.stdout.write(
     formatTable([['Addons', 'PSS, MB', 'anonymous, MB', '% of a core', 'writes, MB a day'], ...rows]),
@@ -60,7 +72,12 @@ async function enable({ node }: BenchNode, addons: readonly string[]): Promise<v
   });
 }
 
-async function measure(bench: BenchNode, minutes: number): Promise<readonly string[]> {
+async function measure(bench: BenchNode, disk: SmallDisk, minutes: number): Promise<readonly string[]> {
+  const writtenBytes = (): number => {
+    execFileSync('sync', ['--file-system', disk.directory]);
+    return disk.writtenBytes();
+  };
+  const writtenBefore = writtenBytes();
   const samples = [totalUse(bench)];
   while (samples.length <= minutes * 2) samples.push(await sleep(30_000).then(() => totalUse(bench)));
   const [first, last] = [samples[0]!, samples.at(-1)!];
@@ -68,7 +85,7 @@ async function measure(bench: BenchNode, minutes: number): Promise<readonly stri
     median(samples.map(({ pssBytes }) => pssBytes)) / 1e6,
     median(samples.map(({ anonymousBytes }) => anonymousBytes)) / 1e6,
     ((last.processorSeconds - first.processorSeconds) / minutes / 60) * 100,
-    ((last.writtenBytes - first.writtenBytes) / minutes / 1e6) * 24 * 60,
+    ((writtenBytes() - writtenBefore) / minutes / 1e6) * 24 * 60,
   ].map((value) => value.toFixed(1));
 }
 

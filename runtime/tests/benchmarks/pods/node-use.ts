@@ -39,7 +39,6 @@ export function totalUse(bench: BenchNode) {
     pssBytes: field('smaps_rollup', 'Pss') * 1024,
     anonymousBytes: field('smaps_rollup', 'Pss_Anon') * 1024,
     processorSeconds: sum(processorSecondsOf),
-    writtenBytes: field('io', 'write_bytes'),
   };
 }
 
