@@ -83,8 +83,9 @@ t.test('secretFields contains every field whose name suggests a secret', async (
   const named = [...schema.matchAll(/"(\w*(?:secret|password|token|voucher(?!s))\w*)":\{/gi)].map(
     ([, name]) => name,
   );
+  const namesOfSecrets = new Set(['remoteWriteSecret', 'tlsSecret']);
   t.same(
-    [...new Set(named)],
+    [...new Set(named).difference(namesOfSecrets)],
     secretFields.map((field) => field.split('.').at(-1)),
   );
 });
