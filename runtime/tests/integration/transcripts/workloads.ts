@@ -155,7 +155,7 @@ export const workloads: Transcript = {
     },
     { command: 'debug p -n {ns} --image=busybox --attach=false -c look', says: /^$/ },
     { command: 'get pod p -n {ns} -o jsonpath={.spec.ephemeralContainers[0].name}', says: /^look$/ },
-    { command: 'top pod p -n {ns}', code: 1, says: /^error: Metrics API not available$/m },
+    { command: 'top pod p -n {ns}', code: 1, says: /there are no metrics for "p"/ },
     {
       command: 'patch pod p -n {ns} --subresource=status -p \'{"status":{"phase":"Running"}}\'',
       says: /patched/,
