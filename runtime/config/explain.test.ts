@@ -85,7 +85,7 @@ t.test('secretFields contains every field whose name suggests a secret', async (
   );
   const namesOfSecrets = new Set(['remoteWriteSecret', 'tlsSecret']);
   t.same(
-    [...new Set(named).difference(namesOfSecrets)],
+    [...new Set(named)].filter((name = '') => !namesOfSecrets.has(name)),
     secretFields.map((field) => field.split('.').at(-1)),
   );
 });

@@ -149,7 +149,7 @@ export const server: Transcript = {
     { command: 'config get-contexts -o name', says: /^test$/m },
     { command: 'config current-context', says: /^test\n$/ },
     { command: 'top nodes', says: /\d+m\s+\d+%\s+\d+Mi/ },
-    { command: 'top pods', says: /^No resources found/m },
+    { command: 'top pods', warns: /^No resources found/m },
     { command: 'explain pod.spec.containers.image', says: [/FIELD: image <string>/, /Container image name/] },
     { command: 'explain pod.spec.nothing', code: 1, says: /field "nothing" does not exist/ },
     {
