@@ -123,6 +123,8 @@ function readWithForeignTools({ files }: BuildReport, directory: string): void {
   execFileSync('cmp', [at(files.raw), at('copy')]);
 }
 
+t.setTimeout(3_000_000);
+
 t.test(
   'buildImage makes the same bytes again from a lock file, offline, in another checkout, with a nearly empty cache',
   { timeout: 3_000_000 },

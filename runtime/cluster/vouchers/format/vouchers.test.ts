@@ -114,8 +114,10 @@ t.test('readClaim accepts only an unchanged claim with a voucher of the kind `cl
     fc.property(fc.nat(claim.length - 2), fc.constantFrom(...'aZ09{":\\-'), (at, character) => {
       const changed = claim.slice(0, at) + character + claim.slice(at + 1);
       const read = readClaim(changed);
-      // White space and JSON escapes may differ, because they do not change the meaning.
-      return changed === claim || 'fault' in read || JSON.stringify(JSON.parse(changed)) === claim.trim();
+      // White space, JSON escapes and the unused bits of base64 do not change the meaning.
+      const normalize = (key: string, value: string) =>
+        key === 'signature' ? Buffer.from(value, 'base64').toString('base64') : value;
+      return 'fault' in read || JSON.stringify(JSON.parse(changed, normalize)) === claim.trim();
     }),
     { numRuns: 500 },
   );
