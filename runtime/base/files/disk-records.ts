@@ -1,0 +1,39 @@
+/**
+ * The list of a machine's further disks. `runtime/machine/disks` writes it and mounts the disks, and the
+ * agent reads it. It is on the data partition, so a disk that is missing is still listed.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+
+export interface DiskRecord {
+  readonly name: string;
+  /** Empty if the settings no longer name the disk. It then only serves the volumes that it has. */
+  readonly use: readonly ('volumes' | 'images')[];
+  /** Of the file system, or of the LUKS header around it. Null until a disk is chosen. */
+  readonly uuid: string | null;
+  /** False from the choice of a disk until its file system is complete. */
+  readonly isFormatted: boolean;
+  /** Why the disk is not mounted, and what to do. Empty if it was mounted. */
+  readonly problem: string;
+}
+
+/** A file at the top of each disk. It tells a mounted disk from an empty mount point. */
+export const diskMark = 'trivet-disk';
+
+export function diskRecordsFile(podsDirectory: string): string {
+  return path.join(podsDirectory, 'disks', 'disks.json');
+}
+
+/** The mount point. It is below the pods' directory, because the helper accepts only paths there. */
+export function diskDirectory(podsDirectory: string, name: string): string {
+  return path.join(podsDirectory, 'disks', name);
+}
+
+export function readDiskRecords(podsDirectory: string): readonly DiskRecord[] {
+  const file = diskRecordsFile(podsDirectory);
+  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as DiskRecord[]) : [];
+}
+
+export function isDiskMounted(podsDirectory: string, name: string): boolean {
+  return existsSync(path.join(diskDirectory(podsDirectory, name), diskMark));
+}
