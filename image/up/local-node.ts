@@ -27,7 +27,7 @@ const joinEngineGroup =
   'top=/sys/fs/cgroup; [ -e $top/cgroup.procs ] || top=$top/cpu; mkdir -p $top/engine && echo 0 >$top/engine/cgroup.procs';
 
 /** The shell commands that take the place of the image's units. */
-const commands = {
+export const commands = {
   helper:
     'rm -f /run/trivet/helper.sock; exec /usr/lib/trivet/helper --directory /var/lib/trivet/pods --kubelet /var/lib/kubelet --listen /run/trivet/helper.sock',
   // Containers inherit the limit of open files. The machine may not allow as many as the image has.
