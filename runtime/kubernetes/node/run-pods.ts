@@ -72,6 +72,7 @@ import { isOutage, maxRetryMilliseconds, StatusWriter } from './status/status-wr
 import { StuckPods } from './status/stuck-pods.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
 import { PodVolumes } from './volumes/pod-volumes.ts';
+import type { VolumeDrivers } from './volumes/volume-driver.ts';
 
 export interface RunPodsOptions {
   readonly nodeName: string;
@@ -95,6 +96,7 @@ export interface RunPodsOptions {
   readonly node: PodActorParts['node'];
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds?: () => readonly string[];
+  readonly volumeDrivers?: VolumeDrivers;
   readonly pulls?: PullSupport;
   readonly policyGate?: PolicyGate;
   readonly grantDevices?: GrantDevices;
@@ -175,6 +177,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     directories,
     earlier,
     allocatable,
+    drivers: options.volumeDrivers,
     timed: meters.mount,
   });
   const notices = new PodNotices(tell);

@@ -39,6 +39,7 @@ import { isShuttingDown } from './pods/is-shutting-down.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { removeDeletedClaims } from './volumes/remove-claims.ts';
+import { VolumeDrivers } from './volumes/volume-driver.ts';
 
 export interface NodePaths {
   /** containerd's socket. */
@@ -116,6 +117,7 @@ export interface RunningNode {
   readonly use: () => RunningPods['use'] | null;
   readonly stats: () => RunningPods['stats'] | null;
   readonly localPods: () => LocalPods;
+  readonly volumeDrivers: VolumeDrivers;
   /**
    * Stops the agent's work for containers. The pods keep running, unless the machine is shutting down. In
    * that case, they get `shutdownMilliseconds` to end.
@@ -130,6 +132,7 @@ interface NodeState {
   version: string;
   problem: string;
   readonly guard: EngineGuard;
+  readonly volumeDrivers: VolumeDrivers;
   devices: NodeDevices | null;
   connected: Awaited<ReturnType<typeof connect>> | null;
 }
@@ -172,6 +175,7 @@ export function startNode(options: NodeOptions): RunningNode {
       log,
       signal,
     }),
+    volumeDrivers: new VolumeDrivers(),
     devices: null,
     connected: null,
   };
@@ -200,6 +204,7 @@ export function startNode(options: NodeOptions): RunningNode {
   void run();
   return {
     network: state.network.promise,
+    volumeDrivers: state.volumeDrivers,
     engineVersion: () => state.version,
     problem: () => (pods === null && state.guard.failure) || state.problem,
     warnings: () => {
@@ -229,7 +234,7 @@ export function startNode(options: NodeOptions): RunningNode {
         if (pods !== null && (await isShuttingDown())) {
           // If this fails, the other nodes notice the shutdown a few seconds later.
           state.connected?.network.leave().catch(() => {});
-          await pods.stopAll(shutdownMilliseconds);
+          await pods.stopAll(shutdownMilliseconds).finally(() => state.volumeDrivers.shutDown());
         }
       } catch (error) {
         log.warn({ error: messageOf(error) }, 'the pods could not be ended before the machine shuts down');
@@ -276,6 +281,7 @@ async function start(
     api,
     ...objects.forPods,
     volumeReader: volumes,
+    volumeDrivers: state.volumeDrivers,
     shims: { state: path.dirname(paths.engine), root: '/' },
     engine,
     ask,

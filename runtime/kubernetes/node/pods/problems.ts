@@ -30,10 +30,10 @@ export class StartProblems {
   }
 
   /** @param name the container's name; '' for the sandbox */
-  add(pod: Pod, name: string, { reason, message }: StartError): void {
+  add(pod: Pod, name: string, { reason, message, hasWaited }: StartError): void {
     const uid = pod.metadata?.uid ?? '';
     const ofPod = this.#byPod.get(uid) ?? new Map<string, Remembered>();
-    const tries = (ofPod.get(name)?.tries ?? 0) + 1;
+    const tries = hasWaited ? 1 : (ofPod.get(name)?.tries ?? 0) + 1;
     const isConfiguration = reason === 'CreateContainerConfigError' || reason === 'FailedMount';
     const pause = isConfiguration
       ? Math.min(configurationMilliseconds * 2 ** (tries - 1), maxConfigurationMilliseconds)

@@ -3,9 +3,12 @@ export class StartError extends Error {
   override readonly name = 'StartError';
   /** For example `ErrImagePull`. */
   readonly reason: string;
+  /** Whether the attempt itself has waited, so that the next one needs no back-off. */
+  readonly hasWaited: boolean;
 
-  constructor(reason: string, message: string) {
+  constructor(reason: string, message: string, { hasWaited = false } = {}) {
     super(message);
     this.reason = reason;
+    this.hasWaited = hasWaited;
   }
 }

@@ -2,6 +2,7 @@
  * Gives a pod the volumes of its claims. They outlive the pod. A volume of the class `local` is a directory
  * that this node creates. A user's own PersistentVolume names a path of the node. (pkg/volume/local)
  */
+
 import { statSync } from 'node:fs';
 import path from 'node:path';
 import { HelperError } from '../../../base/helper.ts';
@@ -9,10 +10,12 @@ import { messageOf } from '../../../base/message-of.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
+import { replicatedProvisioner } from '../../controllers/volumes/replicated-class.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { provideHostPath } from './host-paths.ts';
 import { isUsedByOtherPod, localVolumePath, publishVolume } from './kubelet-layout.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
+import { VolumeDrivers } from './volume-driver.ts';
 
 /** The options of a bind mount. All other options belong to a whole file system. */
 const bindOptions = ['ro', 'noexec', 'nosuid', 'nodev', 'noatime', 'nodiratime', 'relatime', 'strictatime'];
@@ -26,7 +29,8 @@ export function claimsDirectory(podsDirectory: string): string {
 /** @throws ApiError, ConfigError, HelperError */
 export async function provideClaim(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
   const { ask, paths, warn } = context;
-  const { metadata: { name = '', annotations = {} } = {}, spec = {} } = await findVolume(context, volume);
+  const found = await findVolume(context, volume);
+  const { metadata: { name = '', annotations = {} } = {}, spec = {} } = found;
   const wanted = (spec.mountOptions ?? []).flatMap((text) => text.split(','));
   const options = wanted.filter((one) => bindOptions.includes(one));
   const unknown = wanted.filter((one) => !options.includes(one) && !defaultOptions.includes(one));
@@ -39,6 +43,8 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
     await ask({ operation: 'makeDirectory', path: source, mode: 0o777 });
     return await provideDirectory(context, { source, below, options, isReadOnly, isManaged: true });
   }
+  if (annotations[provisionerAnnotation] === replicatedProvisioner)
+    return await provideFromDriver(context, found, { below, options, isReadOnly, isManaged: true });
   const source = (spec.local ?? spec.hostPath)?.path;
   if (source === undefined)
     throw new ConfigError(
@@ -104,6 +110,24 @@ interface LocalDirectory {
   readonly isReadOnly: boolean;
   /** Whether this node has created the directory. */
   readonly isManaged: boolean;
+}
+
+async function provideFromDriver(
+  context: VolumeContext,
+  volume: PersistentVolume,
+  use: Omit<LocalDirectory, 'source'>,
+): Promise<ProvidedVolume> {
+  const { drivers = new VolumeDrivers(), pod, paths, ask } = context;
+  const holder = pod.metadata?.uid ?? '';
+  const directory = { ...use, source: await drivers.open(volume, holder) };
+  try {
+    const provided = await provideDirectory(context, directory);
+    // This mount keeps the volume open, so it must exist.
+    await publishVolume(paths, directory, ask);
+    return { ...provided, isRevocable: true };
+  } finally {
+    drivers.close(volume.metadata?.name ?? '', holder);
+  }
 }
 
 async function provideDirectory(context: VolumeContext, directory: LocalDirectory): Promise<ProvidedVolume> {

@@ -2,6 +2,7 @@
  * Sets up the volumes of pods, once for each pod, and keeps their files up to date. A volume that no
  * container uses is left out. (pkg/kubelet/volumemanager)
  */
+
 import path from 'node:path';
 import type { AskHelper } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
@@ -21,6 +22,7 @@ import { provideOwnVolume } from './own-volumes.ts';
 import { type FileSources, planFiles } from './plan-files.ts';
 import { showsObjects } from './source-names.ts';
 import type { Occasion, ProvidedVolume, VolumeContext } from './volume-context.ts';
+import { type VolumeDrivers, VolumeNotReady } from './volume-driver.ts';
 import { hasWrittenFiles, writeFiles } from './write-files.ts';
 
 export interface PodVolumesOptions {
@@ -30,6 +32,7 @@ export interface PodVolumesOptions {
   readonly directories: PodDirectories;
   readonly earlier: EarlierWorkloads;
   readonly allocatable: () => Readonly<Record<string, string>>;
+  readonly drivers?: VolumeDrivers | undefined;
   /** Measures the set-up of a volume. */
   readonly timed: (plugin: string, work: Promise<ProvidedVolume>) => Promise<ProvidedVolume>;
 }
@@ -69,6 +72,7 @@ export class PodVolumes {
     for (const volume of usedVolumes(pod)) {
       const context = this.#contextOf(pod, volume, occasion);
       try {
+        if (occasion !== 'refresh' && provided.get(volume.name)?.isRevocable) provided.delete(volume.name);
         const one =
           provided.get(volume.name) ?? (await this.#options.timed(pluginOf(volume), setUp(context, volume)));
         provided.set(volume.name, one);
@@ -95,11 +99,12 @@ export class PodVolumes {
   }
 
   #contextOf(pod: Pod, { name }: Volume, occasion: Occasion): VolumeContext {
-    const { api, ask, tell, directories, earlier, allocatable } = this.#options;
+    const { api, ask, tell, directories, earlier, allocatable, drivers } = this.#options;
     return {
       pod,
       api,
       ask,
+      drivers,
       paths: podPathsOf(directories, pod),
       podsDirectory: directories.pods,
       allocatable: allocatable(),
@@ -117,6 +122,7 @@ export function failedMount(volume: string, error: unknown): StartError {
   return new StartError(
     'FailedMount',
     `MountVolume.SetUp failed for volume "${volume}" : ${messageOf(error)}`,
+    { hasWaited: error instanceof VolumeNotReady },
   );
 }
 

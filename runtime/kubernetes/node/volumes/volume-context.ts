@@ -4,6 +4,7 @@ import type { AskHelper } from '../../../base/helper.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { ApiClient } from '../../client/api-client.ts';
 import type { PodPaths } from '../pods/paths.ts';
+import type { VolumeDrivers } from './volume-driver.ts';
 
 /**
  * Before a `sandbox`, all volumes must be complete. Before a `container`, a volume keeps its old files if its
@@ -17,6 +18,7 @@ export interface VolumeContext {
   readonly podsDirectory: string;
   readonly api: ApiClient;
   readonly ask: AskHelper;
+  readonly drivers?: VolumeDrivers | undefined;
   /** The node's resources for pods. */
   readonly allocatable: Readonly<Record<string, string>>;
   readonly occasion: Occasion;
@@ -39,4 +41,6 @@ export interface ProvidedVolume {
   readonly path: string;
   /** Whether all mounts of the volume are read-only. */
   readonly isReadOnly: boolean;
+  /** Whether the node can lose the volume. It is then set up again before each container. */
+  readonly isRevocable?: boolean;
 }

@@ -1,0 +1,97 @@
+/**
+ * The StorageClass `replicated` of the addon `storage`, and the record that each of its PersistentVolumes
+ * carries. `components/storage/arbiter.ts` has the rules by which a record changes.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { stringAt } from '../../api/objects/read-path.ts';
+import { replicationAnnotation } from '../../api/objects/replication-annotation.ts';
+
+export const replicatedProvisioner = 'trivet.local/replicated';
+
+export const replicatedClass: ApiObject = {
+  kind: 'StorageClass',
+  apiVersion: 'storage.k8s.io/v1',
+  metadata: { name: 'replicated' },
+  provisioner: replicatedProvisioner,
+  reclaimPolicy: 'Delete',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+};
+
+export interface Copy {
+  /** Counts from 1 in each volume. A replacement has a new number, also on the same node. */
+  readonly id: number;
+  readonly node: string;
+  /**
+   * `new`: its files do not exist yet. `current`: it has every acknowledged write. `outdated`: it has an
+   * earlier state of the volume. `partial`: it is receiving data, and is useless alone.
+   */
+  readonly state: 'new' | 'current' | 'outdated' | 'partial';
+  /** The size of its file. */
+  readonly bytes: number;
+  /** How much a partial copy has received; null while it receives nothing. */
+  readonly percent: number | null;
+  /** Why its node cannot use it, as a clause; otherwise ''. */
+  readonly problem: string;
+}
+
+export interface VolumeRecord {
+  /** Grows with each change. */
+  readonly revision: number;
+  /** The cluster and the object in which the record was made. Anywhere else, it may be outdated. */
+  readonly origin: string;
+  /** The number of the DRBD device. It also gives the port. */
+  readonly minor: number;
+  /** Grows when a writer is deposed. Only copies that know the same generation can connect. */
+  readonly generation: number;
+  readonly copies: readonly Copy[];
+  /** A replaced copy. Its node keeps it until the replacement is complete. */
+  readonly retired: Copy | null;
+  /** The only node that may mount the volume. */
+  readonly writer: string | null;
+  /** Whether the writer is offline, and its pods were evicted. */
+  readonly isRecalled: boolean;
+  /** `blank`: it never had a writer. `opened`: it may have no file system yet. */
+  readonly phase: 'blank' | 'opened' | 'formatted';
+  readonly wantedBytes: number;
+  readonly fileSystemBytes: number;
+}
+
+/**
+ * `degraded`: it works, but has no second usable copy. `unavailable`: no pod can start with it.
+ */
+export type ReplicationState = 'healthy' | 'syncing' | 'degraded' | 'unavailable';
+
+/** The addon's judgement of a volume, as JSON. Unlike the record, it decides nothing. */
+export const healthAnnotation = 'trivet.local/health';
+
+export interface VolumeHealth {
+  readonly state: ReplicationState;
+  /** What is wrong and what to do, in full sentences; '' for a healthy volume. */
+  readonly sentence: string;
+}
+
+/** Returns null if the volume is not replicated. */
+export function recordOf(volume: ApiObject | null): VolumeRecord | null {
+  const record = readAnnotation(volume, replicationAnnotation) as VolumeRecord | null;
+  return Array.isArray(record?.copies) ? record : null;
+}
+
+/** Returns null if the volume is not replicated. */
+export function replicationOf(
+  volume: ApiObject | null,
+): (VolumeHealth & Pick<VolumeRecord, 'writer' | 'copies'>) | null {
+  const record = recordOf(volume);
+  if (record === null) return null;
+  const health = readAnnotation(volume, healthAnnotation) as VolumeHealth | null;
+  const { writer, copies } = record;
+  return { state: health?.state ?? 'syncing', sentence: health?.sentence ?? '', writer, copies };
+}
+
+function readAnnotation(volume: ApiObject | null, name: string): unknown {
+  try {
+    return JSON.parse(stringAt(volume, 'metadata', 'annotations', name) || 'null');
+  } catch {
+    return null;
+  }
+}
