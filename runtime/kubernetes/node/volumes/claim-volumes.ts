@@ -11,6 +11,7 @@ import type { PersistentVolume, Volume } from '../../api/schemas/generated/types
 import { resources } from '../../client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../controllers/volumes/local-class.ts';
 import { replicatedProvisioner } from '../../controllers/volumes/replicated-class.ts';
+import { restoreIdOf } from '../../controllers/volumes/restore-marks.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { provideHostPath } from './host-paths.ts';
 import { isUsedByOtherPod, localVolumePath, publishVolume } from './kubelet-layout.ts';
@@ -74,6 +75,8 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
   if (claim === null) throw new ConfigError(`the claim "${name}" does not exist`);
   if (volume.ephemeral !== undefined && !claim.metadata?.ownerReferences?.some((one) => one.uid === uid))
     refuse(`the claim "${name}" was not created for this pod: delete the claim, or rename the volume`);
+  if (restoreIdOf(claim) !== '')
+    throw new ConfigError(`the claim "${name}" is being restored from a backup: see "trivet status"`);
   const volumeName = claim.spec?.volumeName;
   // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
   if (claim.status?.phase !== 'Bound' || !volumeName)

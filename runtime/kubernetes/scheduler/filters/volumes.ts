@@ -3,12 +3,14 @@
  * a volume. `controllers/volumes/plan-binding.ts` binds such a claim after the pod has been scheduled.
  * (pkg/scheduler/framework/plugins/volumebinding) Pure.
  */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { StorageClass } from '../../api/schemas/generated/types/api-storage-v1.ts';
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
 import { localProvisioner } from '../../controllers/volumes/local-class.ts';
+import { awaitedNodesOf } from '../../controllers/volumes/restore-marks.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
@@ -32,6 +34,8 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
   if (claim === null) return () => [`persistentvolumeclaim "${name}" not found`];
   if (isSet(claim.metadata, 'deletionTimestamp'))
     return () => [`persistentvolumeclaim "${name}" is being deleted`];
+  if (awaitedNodesOf(claim) > 0)
+    return () => [`persistentvolumeclaim "${name}" is restored when the other machines have joined`];
   const volumeName = stringAt(claim, 'spec', 'volumeName');
   if (volumeName === '') return testUnbound(cluster, claim, cluster.nodesOfClaim(namespace, name));
   const volume = cluster.volume(volumeName);
