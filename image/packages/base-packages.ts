@@ -35,6 +35,8 @@ export function basePackages(
     'wireguard-tools',
     // For the addon `ingress`.
     'haproxy',
+    // For the addon `storage`.
+    'drbd-utils',
     architecture.kernelPackages[flavour],
     ...target.bootPackages,
     ...(encryptsData ? encryptionPackages : []),

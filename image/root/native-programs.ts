@@ -7,6 +7,7 @@ import { placeCopy, placeLink } from './place.ts';
 const program = 'usr/lib/trivet/native';
 const names: Readonly<Record<string, string>> = {
   'usr/lib/trivet/helper': 'native',
+  'usr/lib/trivet/drbd-handler': 'native',
   'usr/lib/trivet/cni/trivet': '../native',
   'usr/lib/trivet/cni/loopback': '../native',
   // containerd looks for plugins here, where pods can add their own.

@@ -86,6 +86,23 @@ export type HelperRequest =
   | { readonly operation: 'forgetAddress'; readonly address: string }
   /** `input` has the lines for `ip -batch -`, or the rules for `nft -f -`. */
   | { readonly operation: 'ip' | 'nft'; readonly input: string }
+  /** Reserves the blocks of a file, and shows it as a loop device. Repeat it to grow both. */
+  | {
+      readonly operation: 'attachFile';
+      readonly path: string;
+      readonly sizeBytes: number;
+      readonly loop: number;
+    }
+  | { readonly operation: 'detachFile'; readonly loop: number }
+  /** `input` is a command line of `drbdsetup` or `drbdmeta`. */
+  | { readonly operation: 'drbd'; readonly input: string }
+  | {
+      readonly operation: 'mountReplica';
+      readonly path: string;
+      readonly minor: number;
+      readonly formatIfBlank: boolean;
+    }
+  | { readonly operation: 'growFileSystem'; readonly path: string; readonly sizeBytes: number }
   /** `input` has the settings for `wg syncconf`. */
   | { readonly operation: 'wg'; readonly interface: 'trivet0' | 'wg0'; readonly input: string };
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cni/plugin.h"
+#include "drbd/handler.h"
 #include "exits/save-exits.h"
 #include "helper/server.h"
 
@@ -13,6 +14,7 @@ int main(int count, char **arguments) {
   if (strcmp(name, "trivet") == 0) return run_plugin(&pod_plugin);
   if (strcmp(name, "loopback") == 0) return run_plugin(&loopback_plugin);
   if (strcmp(name, "helper") == 0) return run_helper(count, arguments);
+  if (strcmp(name, "drbd-handler") == 0 && count == 3) return handle_drbd_event(arguments[1], arguments[2]);
   if (count == 4 && strcmp(arguments[1], "save-exits") == 0) return save_exits(arguments[2], arguments[3]);
   fprintf(stderr,
           "This program has no job under the name \"%s\". Start it through a link named trivet or loopback"

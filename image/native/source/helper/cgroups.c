@@ -13,7 +13,7 @@
 /* The settings that a request may write. */
 static const char *const settings[] = {
     "cpu.max",    "cpu.weight", "memory.high",      "memory.low",      "memory.max",
-    "memory.min", "pids.max",   "memory.oom.group", "memory.swap.max",
+    "memory.min", "pids.max",   "memory.oom.group", "memory.swap.max", "cgroup.kill",
 };
 
 /* The controllers that pods use, if the kernel has them. */
@@ -57,7 +57,7 @@ static bool check_settings(const struct json *wanted, struct problem *problem) {
     if (index == count) {
       return fail(problem, EINVAL,
                   "makeCgroup: \"settings\" cannot have \"%.100s\". It may have cpu.max, cpu.weight,"
-                  " memory.{high,low,max,min,oom.group,swap.max} and pids.max",
+                  " memory.{high,low,max,min,oom.group,swap.max}, cgroup.kill and pids.max",
                   each->name);
     }
     if (each->type != JSON_STRING) {

@@ -1,4 +1,6 @@
 /* Runs `ip`, `nft` and `wg` with text from the agent as standard input. They run with only CAP_NET_ADMIN. */
+#include "programs.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/capability.h>
@@ -20,28 +22,19 @@ enum { max_seconds = 120 };
 /* Where `trivet install` puts programs that the distribution may lack. */
 #define INSTALLED "/usr/local/lib/trivet/engine/bin/"
 
-struct program {
-  const char *name;
-  /*
-   * The first two paths are both needed, because Debian has moved some programs to another directory.
-   * `trivet install` uses the third.
-   */
-  const char *paths[3];
-  char *const *arguments;
-};
-
 _Noreturn static void start(const struct program *program, int input, int output) {
   signal(SIGPIPE, SIG_DFL);
-  alarm(max_seconds);
+  if (!program->is_for_disks) alarm(max_seconds);
   dup2(input, STDIN_FILENO);
   dup2(output, STDOUT_FILENO);
   dup2(output, STDERR_FILENO);
   bool is_limited = prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
   for (int capability = 0; is_limited && prctl(PR_CAPBSET_READ, capability, 0, 0, 0) >= 0; capability += 1) {
-    if (capability != CAP_NET_ADMIN) is_limited = prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
+    const bool is_kept = capability == CAP_NET_ADMIN || (program->is_for_disks && capability == CAP_SYS_ADMIN);
+    if (!is_kept) is_limited = prctl(PR_CAPBSET_DROP, capability, 0, 0, 0) == 0;
   }
   char *const environment[] = {"PATH=/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL=C", NULL};
-  for (int index = 0; is_limited && index < 3; index += 1)
+  for (int index = 0; is_limited && index < 3 && program->paths[index] != NULL; index += 1)
     execve(program->paths[index], program->arguments, environment);
   dprintf(STDERR_FILENO, "%s cannot be started: %s", program->name, strerror(errno));
   _exit(127);
@@ -60,7 +53,7 @@ static bool fail_with_output(const struct program *program, int output, int stat
   return fail(problem, EIO, "%s failed with exit code %d: %s", program->name, WEXITSTATUS(status), text);
 }
 
-static bool run(const struct program *program, const char *text, struct problem *problem) {
+bool run_program(const struct program *program, const char *text, struct problem *problem) {
   /* With files in memory instead of pipes, neither side ever waits for the other. */
   int input = memfd_create("input", MFD_CLOEXEC), output = memfd_create("output", MFD_CLOEXEC);
   if (input < 0 || output < 0)
@@ -80,7 +73,8 @@ static bool run(const struct program *program, const char *text, struct problem 
   if (child < 0 || waitpid(child, &status, 0) != child) {
     return fail(problem, errno, "%s cannot be started: %s", program->name, strerror(errno));
   }
-  return status == 0 || fail_with_output(program, output, status, problem);
+  return (WIFEXITED(status) && WEXITSTATUS(status) <= program->max_code) ||
+         fail_with_output(program, output, status, problem);
 }
 
 /* Allows only lines that begin with one of `objects`, because other commands of `ip` can start programs. */
@@ -112,7 +106,7 @@ bool run_ip(const struct json *request, struct problem *problem) {
   static char *const arguments[] = {"ip", "-batch", "-", NULL};
   static const struct program ip = {"ip", {"/usr/bin/ip", "/usr/sbin/ip", INSTALLED "ip"}, arguments};
   const char *text = json_member(request, "input")->string;
-  return check_ip_lines(text, problem) && run(&ip, text, problem);
+  return check_ip_lines(text, problem) && run_program(&ip, text, problem);
 }
 
 /* Replaces the settings of the tunnel between nodes. Peers that are still listed keep their connections. */
@@ -123,7 +117,7 @@ bool run_wg(const struct json *request, struct problem *problem) {
     return fail(problem, EINVAL, "wg: \"interface\" must be trivet0 or wg0");
   char *const arguments[] = {"wg", "syncconf", is_legacy ? "wg0" : "trivet0", "/dev/stdin", NULL};
   const struct program wg = {"wg", {"/usr/bin/wg", "/usr/sbin/wg", INSTALLED "wg"}, arguments};
-  return run(&wg, json_member(request, "input")->string, problem);
+  return run_program(&wg, json_member(request, "input")->string, problem);
 }
 
 /* Refuses `include`, because `nft` would read any file, and quote its lines in error messages. */
@@ -143,5 +137,5 @@ bool run_nft(const struct json *request, struct problem *problem) {
   static char *const arguments[] = {"nft", "-f", "-", NULL};
   static const struct program nft = {"nft", {"/usr/sbin/nft", "/usr/bin/nft", INSTALLED "nft"}, arguments};
   const char *text = json_member(request, "input")->string;
-  return check_nft_text(text, problem) && run(&nft, text, problem);
+  return check_nft_text(text, problem) && run_program(&nft, text, problem);
 }

@@ -1,0 +1,72 @@
+/* Shows the files of replicated volumes as block devices. */
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/loop.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "operations.h"
+#include "paths.h"
+
+/* Other programs take the lowest free numbers. */
+enum { first_loop = 1000, last_loop = 1999 };
+
+static int open_loop(const struct json *request, struct problem *problem) {
+  const long long number = json_member(request, "loop")->number;
+  if (number < first_loop || number > last_loop) {
+    fail(problem, EINVAL, "\"loop\" must be a number from %d to %d", first_loop, last_loop);
+    return -1;
+  }
+  char path[32];
+  snprintf(path, sizeof path, "/dev/loop%lld", number);
+  int control = open("/dev/loop-control", O_RDWR | O_CLOEXEC);
+  const bool exists = control >= 0 && (ioctl(control, LOOP_CTL_ADD, number) >= 0 || errno == EEXIST);
+  int device = exists ? open(path, O_RDWR | O_CLOEXEC) : -1;
+  if (device < 0) fail(problem, errno, "%s cannot be opened: %s", path, strerror(errno));
+  return device;
+}
+
+/* Reserves all blocks, so that a full disk cannot make a later write fail. */
+static bool reserve(int file, const struct stat *before, long long bytes) {
+  if (fallocate(file, 0, 0, bytes) == 0) return fsync(file) == 0;
+  const int code = errno;
+  /* A failed call keeps the blocks that it got. */
+  if (ftruncate(file, before->st_size) == 0) errno = code;
+  return false;
+}
+
+bool attach_file(const struct json *request, struct problem *problem) {
+  struct place place;
+  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  int device = open_loop(request, problem);
+  if (device < 0) return false;
+  struct stat status;
+  int file = open_beneath(place.directory, place.path, O_RDWR);
+  if (file < 0 || fstat(file, &status) != 0) return fail_at(&place, problem);
+  if (!S_ISREG(status.st_mode)) return fail(problem, EINVAL, "%.500s is not a file", place.shown);
+  if (!reserve(file, &status, json_member(request, "sizeBytes")->number)) return fail_at(&place, problem);
+  struct loop_info64 info;
+  if (ioctl(device, LOOP_GET_STATUS64, &info) == 0) {
+    const bool is_same = info.lo_inode == status.st_ino && info.lo_device == status.st_dev;
+    if (!is_same || info.lo_flags & LO_FLAGS_AUTOCLEAR)
+      return fail(problem, EBUSY, "The loop device for %.500s is still in use", place.shown);
+    return ioctl(device, LOOP_SET_CAPACITY) == 0 || fail_at(&place, problem);
+  }
+  /* Direct I/O avoids a second cache. This block size allows it on every disk. */
+  const struct loop_config config = {
+      .fd = (unsigned)file, .block_size = 4096, .info.lo_flags = LO_FLAGS_DIRECT_IO};
+  return ioctl(device, LOOP_CONFIGURE, &config) == 0 || fail_at(&place, problem);
+}
+
+bool detach_file(const struct json *request, struct problem *problem) {
+  int device = open_loop(request, problem);
+  if (device < 0) return false;
+  if (ioctl(device, LOOP_CLR_FD) != 0 && errno != ENXIO)
+    return fail(problem, errno, "The loop device cannot be detached: %s", strerror(errno));
+  /* The kernel lets go of the file when the device is closed. */
+  close(device);
+  return true;
+}

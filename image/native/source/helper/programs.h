@@ -1,0 +1,19 @@
+/* Runs a program with few capabilities, and waits for its end. */
+#pragma once
+#include "../problem.h"
+
+struct program {
+  const char *name;
+  /*
+   * The first two paths are both needed, because Debian has moved some programs to another directory.
+   * `trivet install` uses the third.
+   */
+  const char *paths[3];
+  char *const *arguments;
+  /* A program for disks has no time limit, and also gets CAP_SYS_ADMIN. */
+  bool is_for_disks;
+  /* The highest exit code that means success. */
+  int max_code;
+};
+
+bool run_program(const struct program *program, const char *input, struct problem *problem);
