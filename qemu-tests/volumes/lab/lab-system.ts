@@ -1,0 +1,90 @@
+/** Adds to the files of local nodes what they need to run under user-mode Linux. */
+import { readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { findToolchain } from '../../../image/binary/static/toolchain.ts';
+import { openCache } from '../../../image/cache/cache.ts';
+import { buildNative } from '../../../image/native/build.ts';
+import { run } from '../../../image/process/run.ts';
+import { addLibraries } from '../../../image/root/libraries.ts';
+import { placeNativePrograms } from '../../../image/root/native-programs.ts';
+import { placeCopy, placeLink, placeText } from '../../../image/root/place.ts';
+import { hostArchitecture } from '../../../image/tools/tools.ts';
+import { provideAgent } from '../../../image/up/agent-bundles.ts';
+import { unitEnvironment } from '../../../image/up/agent-environment.ts';
+import { agentDirectory } from '../../../image/up/cluster-plan.ts';
+import { commands } from '../../../image/up/local-node.ts';
+import { placeTree } from '../../../image/up/node-programs.ts';
+import { debianFiles } from '../../../image/up/testing/debian-programs.ts';
+
+const guest = path.join(import.meta.dirname, 'guest');
+const engineSettings = 'usr/lib/trivet/containerd.toml';
+const programs = [
+  'usr/bin/linux.uml',
+  'usr/bin/kmod',
+  'usr/lib/drbd/drbdsetup-84',
+  ...['drbdmeta', 'mke2fs', 'e2fsck'].map((name) => `usr/sbin/${name}`),
+];
+/**
+ * This kernel has neither WireGuard nor nftables for IP, so these programs do nothing. The tunnel's interface
+ * is a plain Ethernet link, over which the agent's own routes work.
+ */
+const standIns = {
+  'usr/bin/wireguard-go': '',
+  'usr/bin/wg': 'exec /bin/cat >/dev/null',
+  'usr/sbin/nft': 'exec /bin/cat >/dev/null',
+};
+
+export async function placeLabSystem(system: string): Promise<void> {
+  const debian = await debianFiles('user-mode-linux', 'drbd-utils', 'e2fsprogs', 'kmod');
+  for (const file of programs) await placeCopy(system, file, path.join(debian, file), { shared: true });
+  await addLibraries(system, programs, [debian], hostArchitecture);
+  await placeTree(path.join(system, 'usr/lib/modules'), path.join(debian, 'usr/lib/uml/modules'));
+  await placeLink(system, 'usr/sbin/modprobe', '../bin/kmod');
+  await placeCopy(system, 'usr/share/factory/etc/mke2fs.conf', path.join(debian, 'etc/mke2fs.conf'));
+  await placeLink(system, 'usr/lib/trivet/drbd-handler', 'native');
+  await placeText(
+    system,
+    'usr/lib/modprobe.d/drbd.conf',
+    'options drbd usermode_helper=/usr/lib/trivet/drbd-handler\n',
+  );
+  // Use the image's own settings, with crun, whatever cgroups this computer has.
+  await placeText(
+    system,
+    engineSettings,
+    await readFile(new URL(`../../../image/root/files/${engineSettings}`, import.meta.url)),
+  );
+
+  // The switch needs the real program.
+  await placeCopy(system, 'usr/lib/lab/nft', path.join(system, 'usr/sbin/nft'));
+  for (const [file, line] of Object.entries(standIns))
+    await placeText(system, file, `#!/bin/sh\n${line}\n`, 0o755);
+  for (const name of ['init', 'serve-command', 'save-code.cjs'])
+    await placeCopy(system, `usr/lib/lab/${name}`, path.join(guest, name));
+  await compileWriter(path.join(system, 'usr/lib/lab/writer'));
+  await placeCommands(system);
+}
+
+export async function compileWriter(output: string): Promise<void> {
+  const { c } = await findToolchain(hostArchitecture);
+  await run(c, ['-O2', '-Wall', '-static', '-D_GNU_SOURCE', path.join(guest, 'writer.c'), '-o', output]);
+}
+
+/** Replaces the agent and the helper with those of this checkout. */
+export async function replaceCode(system: string): Promise<void> {
+  const cache = openCache();
+  await placeTree(path.join(system, agentDirectory), await provideAgent(cache));
+  await placeNativePrograms(system, (await buildNative({ cache, architecture: hostArchitecture })).native);
+  await placeCommands(system);
+}
+
+async function placeCommands(system: string): Promise<void> {
+  const unit = unitEnvironment();
+  const environment = Object.entries({
+    ...unit,
+    NODE_OPTIONS: `${unit.NODE_OPTIONS} --require /usr/lib/lab/save-code.cjs`,
+    NODE_COMPILE_CACHE: '/outside/compiled',
+  }).map(([name, value]) => `export ${name}='${value}'\n`);
+  const { helper, containerd, agent } = commands;
+  for (const [name, script] of Object.entries({ helper, containerd, agent: environment.join('') + agent }))
+    await placeText(system, `usr/lib/lab/programs/${name}`, `${script}\n`);
+}

@@ -1,0 +1,87 @@
+/**
+ * Starts a cluster of three user-mode Linux machines. It ends when it is closed, or when this process ends.
+ */
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { checkout } from '../../../image/checkout.ts';
+import { run } from '../../../image/process/run.ts';
+import { apiPort, pathsOf, peerPort } from '../../../image/up/cluster-plan.ts';
+import { anyPort, forwardPorts } from '../../../image/up/forwarded-ports.ts';
+import { prepareCluster } from '../../../image/up/prepare-cluster.ts';
+import { busyboxRecipe, type Kubectl, kubectlWith } from '../../../image/up/testing/up-cluster.ts';
+import { untilReady } from '../../../image/up/until-ready.ts';
+import { canStartPrivateHosts, startPrivateHost } from '../../../runtime/base/private-host/private-host.ts';
+import { LabMachine } from './lab-machine.ts';
+import { type BrokenLink, breakLinks, createSwitch } from './lab-switch.ts';
+import { placeLabSystem } from './lab-system.ts';
+
+export interface Lab extends AsyncDisposable {
+  readonly machines: readonly LabMachine[];
+  readonly paths: ReturnType<typeof pathsOf>;
+  /** The directory that all machines have as `/outside`. Writes arrive there at once, also in a partition. */
+  readonly outside: string;
+  /** Resolves when pods can run, and the kubeconfig is written. */
+  readonly untilReady: () => Promise<void>;
+  /** Both use any machine that is on. */
+  readonly kubectl: Kubectl;
+  readonly trivet: (words: readonly string[]) => Promise<string>;
+  readonly breakLinks: (links: readonly BrokenLink[]) => Promise<void>;
+}
+
+/** @param directory an empty directory. It keeps the disks and logs afterwards. */
+export async function startLab(directory: string, recipeFile = busyboxRecipe): Promise<Lab> {
+  if (!canStartPrivateHosts()) throw new Error('the lab needs root, and the right to create namespaces');
+  const { plan } = await prepareCluster({
+    name: 'lab',
+    directory,
+    nodes: 3,
+    recipeFile,
+    isApiOnly: false,
+    isOffline: true,
+    ports: [],
+  });
+  const outside = path.join(pathsOf(directory).disks, 'outside');
+  const paths = { ...pathsOf(directory), logs: path.join(outside, 'logs') };
+  mkdirSync(paths.logs, { recursive: true });
+  await placeLabSystem(paths.system);
+
+  await using starting = new AsyncDisposableStack();
+  const host = await startPrivateHost(paths.system, mkdtempSync(path.join(paths.hosts, 'lab-')), paths.disks);
+  starting.defer(() => host.close());
+  const machines = Array.from({ length: plan.nodes }, (_, index) => new LabMachine(host, index));
+  await createSwitch(
+    host,
+    machines.map(({ name }) => name),
+  );
+  for (const machine of machines) await machine.format(plan);
+  for (const machine of machines) machine.powerOn();
+
+  const hosts = machines.map(({ address }) => address);
+  const forwards = hosts.flatMap((address, index) =>
+    [apiPort, peerPort].map((port) => ({ ...anyPort(port), hosts: index === 0 ? hosts : [address] })),
+  );
+  const { relay, ports } = await forwardPorts(host, forwards, path.join(paths.logs, 'ports.log'));
+  starting.defer(() => relay.stop());
+  const endpoints = machines.map(({ name }, index) => ({
+    name,
+    apiPort: ports[2 * index]!,
+    peerPort: ports[2 * index + 1]!,
+  }));
+  const server = `127.0.0.1:${ports[1]}`;
+  writeFileSync(paths.server, server);
+  const started = starting.move();
+  const closing = { [Symbol.asyncDispose]: () => started.disposeAsync() };
+  return {
+    ...closing,
+    machines,
+    paths,
+    outside,
+    untilReady: () => untilReady(plan, { ...closing, endpoints, ports: [], programs: () => [relay] }, 300),
+    kubectl: kubectlWith(paths.kubeconfig),
+    trivet: async (words) => {
+      const main = path.join(checkout, 'runtime/main.ts');
+      return (await run(process.execPath, [main, ...words, '--server', server, '--keys', paths.keys])).stdout;
+    },
+    breakLinks: (links) => breakLinks(host, links),
+  };
+}
