@@ -18,6 +18,7 @@ export class LabMachine {
   readonly #index: number;
   readonly #host: PrivateHost;
   #ended: Promise<unknown> | null = null;
+  #hasPower = false;
 
   constructor(host: PrivateHost, index: number) {
     this.name = nodeName(index);
@@ -26,7 +27,10 @@ export class LabMachine {
     this.#host = host;
   }
 
-  /** False also if the kernel has ended by itself. */
+  get hasCrashed(): boolean {
+    return this.#hasPower && !this.isOn;
+  }
+
   get isOn(): boolean {
     return this.#ended !== null;
   }
@@ -48,6 +52,7 @@ export class LabMachine {
   /** Does not wait for the boot. */
   powerOn(): void {
     if (this.isOn) return;
+    this.#hasPower = true;
     const { name, address } = this;
     const words = [
       'mem=1G root=/dev/root rootfstype=hostfs rw init=/usr/lib/lab/init',
@@ -69,6 +74,7 @@ export class LabMachine {
 
   /** Loses the machine's memory, with all data that its kernel has not handed to the disk. */
   async cutPower(): Promise<void> {
+    this.#hasPower = false;
     if (!this.isOn) return;
     await Promise.all([this.#ended, this.#withProcess(`kill -KILL -$pid; rm /tmp/${this.name}.pid`)]);
   }

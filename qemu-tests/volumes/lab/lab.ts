@@ -10,7 +10,11 @@ import { anyPort, forwardPorts } from '../../../image/up/forwarded-ports.ts';
 import { prepareCluster } from '../../../image/up/prepare-cluster.ts';
 import { busyboxRecipe, type Kubectl, kubectlWith } from '../../../image/up/testing/up-cluster.ts';
 import { untilReady } from '../../../image/up/until-ready.ts';
-import { canStartPrivateHosts, startPrivateHost } from '../../../runtime/base/private-host/private-host.ts';
+import {
+  canStartPrivateHosts,
+  runScript,
+  startPrivateHost,
+} from '../../../runtime/base/private-host/private-host.ts';
 import { LabMachine } from './lab-machine.ts';
 import { type BrokenLink, breakLinks, createSwitch } from './lab-switch.ts';
 import { placeLabSystem } from './lab-system.ts';
@@ -22,6 +26,8 @@ export interface Lab extends AsyncDisposable {
   readonly outside: string;
   /** Resolves when pods can run, and the kubeconfig is written. */
   readonly untilReady: () => Promise<void>;
+  /** Resolves when the agents of all machines have opened their API. */
+  readonly untilAnswering: () => Promise<void>;
   /** Both use any machine that is on. */
   readonly kubectl: Kubectl;
   readonly trivet: (words: readonly string[]) => Promise<string>;
@@ -77,6 +83,12 @@ export async function startLab(directory: string, recipeFile = busyboxRecipe): P
     paths,
     outside,
     untilReady: () => untilReady(plan, { ...closing, endpoints, ports: [], programs: () => [relay] }, 300),
+    untilAnswering: async () => {
+      const script = hosts.map(
+        (address) => `until nc -w 2 ${address} ${apiPort} -e /bin/true; do sleep 1; done 2>/dev/null`,
+      );
+      await runScript(host, `timeout 300 sh -c '${script.join('; ')}'`);
+    },
     kubectl: kubectlWith(paths.kubeconfig),
     trivet: async (words) => {
       const main = path.join(checkout, 'runtime/main.ts');
