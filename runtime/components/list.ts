@@ -11,6 +11,12 @@ export const components: readonly Component[] = [
     load: () => import('./rollout/start.ts'),
   },
   { name: 'manifests', lease: 'workloads', load: () => import('./manifests/start.ts') },
+  {
+    name: 'volumes',
+    methods: ['volumes.list'],
+    earlyMethods: ['volumes.list'],
+    load: () => import('./volumes/start.ts'),
+  },
   { name: 'autoscaler', load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',

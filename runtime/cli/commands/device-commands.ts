@@ -7,11 +7,13 @@ import { dataCommands } from './data-commands.ts';
 import { installCommands } from './install-commands.ts';
 import { localCommands } from './local-commands.ts';
 import { machineCommands } from './machine-commands.ts';
+import { volumeCommands } from './volume-commands.ts';
 
 export const deviceCommands: readonly Command[] = [
   ...clusterCommands,
   ...addonCommands,
   ...machineCommands,
+  ...volumeCommands,
   ...dataCommands,
   ...installCommands,
   ...localCommands,

@@ -49,6 +49,10 @@ export class Input {
     this.#options = options;
   }
 
+  without(name: string): Input {
+    return new Input(this.args, { ...this.#options, [name]: undefined });
+  }
+
   flag(name: string): boolean {
     return Boolean(this.#options[name]);
   }

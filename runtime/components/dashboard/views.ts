@@ -96,10 +96,22 @@ export interface ApplicationDetails {
   readonly events: readonly EventView[] | null;
 }
 
+export interface CopyView {
+  readonly node: string;
+  /** Words such as `writer`, `outdated` and `offline`. */
+  readonly notes: readonly string[];
+}
+
 export interface VolumeView {
+  /** '' for a PersistentVolume without a claim. `name` is then its own. */
   readonly namespace: string;
   readonly name: string;
   readonly state: State;
+  /** What is wrong and what to do, in full sentences; or ''. */
+  readonly advice: string;
+  /** The name of the PersistentVolume; '' while there is none. */
+  readonly volume: string;
+  readonly copies: readonly CopyView[];
   readonly sizeBytes: number;
   readonly node: string;
   readonly storageClass: string;

@@ -1,5 +1,5 @@
 /** Formats numbers, times and links for people. Pure. */
-import type { ApplicationName, Graph, State, Tone } from '../views.ts';
+import type { ApplicationName, CopyView, Graph, State, Tone } from '../views.ts';
 
 export function count(number: number, noun: string): string {
   return `${number}\u00a0${noun}${number === 1 ? '' : 's'}`;
@@ -37,6 +37,12 @@ export function clockTime(time: number | string): string {
 /** Joins the facts that are present. */
 export function facts(...all: readonly (string | false | null | undefined)[]): string {
   return all.filter(Boolean).join(' · ');
+}
+
+export function copiesText(copies: readonly CopyView[]): string {
+  return copies
+    .map(({ node, notes }) => (notes.length === 0 ? node : `${node} (${notes.join(', ')})`))
+    .join(', ');
 }
 
 export function linkTo({ kind, namespace, name }: ApplicationName): string {

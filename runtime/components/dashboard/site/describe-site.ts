@@ -1,19 +1,19 @@
 /** Describes the site for one user: problems, machines, applications and volumes. Pure. */
 import type { NodeStatus } from '../../../admin/protocol.ts';
-import { nanosOf } from '../../../kubernetes/api/quantities.ts';
 import type { Node } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { defaultPeerPort, parseEndpoint } from '../../../peers/address-book.ts';
 import { formatEndpoint } from '../../../peers/endpoint.ts';
 import { nodeAddresses } from '../../../peers/node-addresses.ts';
-import { applicationProblems, ownerOf } from '../../problems/application-problems.ts';
+import { applicationProblems } from '../../problems/application-problems.ts';
 import { bySeverity, type Problem, problemOf } from '../../problems/problem.ts';
 import { statusProblems } from '../../problems/status-problems.ts';
-import type { MachineView, SiteView, State, VolumeView } from '../views.ts';
+import { describeVolumes } from '../../volumes/describe-volumes.ts';
+import type { MachineView, SiteView, State } from '../views.ts';
 import { describeApplication, listApplications } from './applications.ts';
 import type { Reports } from './observer.ts';
 import { nodeMetrics, type Rights } from './rights.ts';
-import { maxObjects, selectedNode } from './stored-objects.ts';
+import { maxObjects } from './stored-objects.ts';
 
 export function describeSite(
   rights: Rights,
@@ -35,7 +35,7 @@ export function describeSite(
     problems: [...systemProblems(rights, reports), ...workloadProblems(rights)].sort(bySeverity),
     machines: maySeeMachines ? describeMachines(rights, reports) : null,
     applications: listApplications(rights).map(describeApplication),
-    volumes: describeVolumes(rights),
+    volumes: describeVolumes(rights, hasQuorum ? own.nodes : null),
   };
 }
 
@@ -129,40 +129,4 @@ function machineState({ online, stores }: NodeStatus, node: Node | undefined): S
   if (pressure !== undefined) return { tone: 'warning', text: pressure };
   if (statusOf('Ready') === 'False') return { tone: 'neutral', text: 'Runs no pods' };
   return node?.spec?.unschedulable ? { tone: 'neutral', text: 'Cordoned' } : { tone: 'good', text: 'Online' };
-}
-
-function describeVolumes(rights: Rights): readonly VolumeView[] {
-  const mounts = rights.list(resources.pods).flatMap((pod) =>
-    (pod.spec?.volumes ?? []).map((one) => ({
-      pod,
-      key: `${pod.metadata.namespace}/${one.persistentVolumeClaim?.claimName}`,
-    })),
-  );
-  const mountsOf = Map.groupBy(mounts, ({ key }) => key);
-  const nodes = new Map(rights.list(resources.nodes).map((node) => [node.metadata.name, node]));
-  return rights.list(resources.persistentVolumeClaims).map(({ metadata, spec, status }) => {
-    const { namespace = '', name = '' } = metadata;
-    const pods = (mountsOf.get(`${namespace}/${name}`) ?? []).map(({ pod }) => pod);
-    const node = metadata.annotations?.[selectedNode] ?? pods[0]?.spec?.nodeName ?? '';
-    return {
-      namespace,
-      name,
-      node,
-      state: volumeState(status?.phase, pods.length > 0, nodes.get(node)),
-      sizeBytes:
-        Number(nanosOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage ?? '0')) / 1e9,
-      storageClass: spec?.storageClassName ?? '',
-      users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
-    };
-  });
-}
-
-function volumeState(phase: string | undefined, isUsed: boolean, node: Node | undefined): State {
-  if (phase === 'Lost') return { tone: 'critical', text: 'Lost' };
-  if (phase !== 'Bound')
-    return isUsed ? { tone: 'warning', text: 'Pending' } : { tone: 'neutral', text: 'Waits for a pod' };
-  const isGone = node?.status?.conditions?.some(
-    ({ type, status }) => type === 'Ready' && status === 'Unknown',
-  );
-  return isGone ? { tone: 'critical', text: 'Machine offline' } : { tone: 'good', text: 'Bound' };
 }

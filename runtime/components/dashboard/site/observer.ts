@@ -12,6 +12,7 @@ import { masterUser } from '../../../kubernetes/client/open-context.ts';
 import type { ComponentContext } from '../../component.ts';
 import { queryPath } from '../../monitoring/names.ts';
 import { serveRollout } from '../../rollout/requests.ts';
+import { usedBytesIn } from '../../volumes/describe-volumes.ts';
 import type { ApplicationName, Load } from '../views.ts';
 import type { LoadHistory, LoadSample } from './load-history.ts';
 import { readText } from './read-text.ts';
@@ -89,13 +90,11 @@ export class Observer {
     return new Map(own.nodes.map(({ name }) => [name, samplesOf(name)]));
   }
 
-  /** The statistics of all mounted volumes. */
-  volumeStatistics(): Promise<readonly unknown[] | null> {
+  /** The used bytes of all mounted claims. */
+  volumeUse(): Promise<ReadonlyMap<string, number> | null> {
     return this.#readings.get('volumes', slow, async () => {
       const pages = await this.#askNodes(onlineNames((await this.reports()).own), 'stats/summary');
-      return [...pages.values()]
-        .flatMap((page) => listAt(page, 'pods'))
-        .flatMap((pod) => listAt(pod, 'volume'));
+      return usedBytesIn([...pages.values()]);
     });
   }
 

@@ -1,5 +1,3 @@
-/** The views of the page. Each checks the user's rights again, so a revoked right ends within seconds. */
-import { numberAt, objectAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { ApiError } from '../../../kubernetes/api/status.ts';
 import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
 import { keyOf, pathOf, resources } from '../../../kubernetes/client/object-ref.ts';
@@ -100,11 +98,8 @@ async function logs({ context: { server, serving, nodeName }, node, rights, quer
 
 async function volumes({ observer, rights }: Asked): Promise<VolumeUse> {
   const visible = new Set(rights.list(resources.persistentVolumeClaims).map(keyOf));
-  const all = visible.size === 0 ? null : await observer.volumeStatistics();
-  const used = (all ?? []).map(
-    (one) => [keyOf({ metadata: objectAt(one, 'pvcRef') }), numberAt(one, 'usedBytes')] as const,
-  );
-  return Object.fromEntries(used.filter(([key]) => visible.has(key)));
+  const used = visible.size === 0 ? null : await observer.volumeUse();
+  return Object.fromEntries([...(used ?? [])].filter(([key]) => visible.has(key)));
 }
 
 async function system({ observer, rights }: Asked) {

@@ -1,6 +1,7 @@
 /** Reads the objects of the site, and selects those that a user may list, with the API's own RBAC code. */
 import type { Store } from '../../../datastore/store.ts';
-import type { Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import type { ApiObject, Typed } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import type { UserInfo } from '../../../kubernetes/api/user.ts';
 import {
   type Authorizer,
@@ -30,10 +31,12 @@ export async function readSiteCopy(
   store: Pick<Store, 'range'>,
   previous: SiteCopy | null,
 ): Promise<SiteCopy> {
-  const reads = [...ruleResources, ...shown.map(({ resource }) => resource)].map(async (name) => {
-    const below = `${name === 'nodes' ? 'minions' : name}/`;
-    return [name, await readObjects(store, below, previous?.objects.get(name))] as const;
-  });
+  const reads = [...ruleResources, 'persistentvolumes', ...shown.map(({ resource }) => resource)].map(
+    async (name) => {
+      const below = `${name === 'nodes' ? 'minions' : name}/`;
+      return [name, await readObjects(store, below, previous?.objects.get(name))] as const;
+    },
+  );
   const objects = new Map(await Promise.all(reads));
   if (previous && ruleResources.every((name) => objects.get(name) === previous.objects.get(name)))
     return { ...previous, objects };
@@ -86,6 +89,13 @@ export class Rights {
     return [...Map.groupBy(all, ({ metadata }) => metadata.namespace ?? '')].flatMap(
       ([namespace, objects]) => (this.mayList(resource, namespace) ? (objects as Typed<Type>[]) : []),
     );
+  }
+
+  /** Who sees a claim also sees the state of its volume. Naming the volume of another claim is not enough. */
+  volumeOf(claim: ApiObject): ApiObject | null {
+    const key = `/registry/persistentvolumes/${stringAt(claim, 'spec', 'volumeName')}`;
+    const volume = this.#copy?.objects.get('persistentvolumes')?.get(key) ?? null;
+    return stringAt(volume, 'spec', 'claimRef', 'uid') === claim.metadata.uid ? volume : null;
   }
 
   #may(request: Resource & Record<'verb' | 'subresource' | 'namespace' | 'name', string>): boolean {

@@ -71,7 +71,7 @@ function trim(object: ApiObject): ApiObject {
   const { managedFields: _, annotations, ...metadata } = object.metadata;
   const { template: _template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
   const kept = Object.entries(objectAt(annotations)).filter(
-    ([name]) => name === selectedNode || name.startsWith('trivet/'),
+    ([name]) => name === selectedNode || /^trivet(\.local)?\//.test(name),
   );
   const only = (field: string, ...names: string[]) =>
     listAt(spec, field).map((item) => Object.fromEntries(names.map((name) => [name, objectAt(item)[name]])));
@@ -79,7 +79,7 @@ function trim(object: ApiObject): ApiObject {
     nodeName: spec.nodeName,
     containers: only('containers', 'name', 'image'),
     initContainers: only('initContainers', 'name', 'image'),
-    volumes: only('volumes', 'persistentVolumeClaim'),
+    volumes: only('volumes', 'name', 'persistentVolumeClaim', 'ephemeral'),
   });
   // A clone has its own strings. Those of the parser may keep the whole text of the object in memory.
   return structuredClone({

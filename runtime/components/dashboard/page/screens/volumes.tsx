@@ -1,7 +1,7 @@
-/** The claims for volumes: where each is, who uses it, and how full it is. */
+/** The volumes: where the copies of each are, who uses it, and how full it is. */
 import type { VolumeUse } from '../../views.ts';
 import { useView } from '../api.ts';
-import { bytes, facts, isTroubled, worstFirst } from '../format.ts';
+import { bytes, copiesText, facts, isTroubled, worstFirst } from '../format.ts';
 import { Command, Empty, Meter, Row, type ScreenProps } from '../parts/blocks.tsx';
 
 export function Volumes({ site: { volumes } }: ScreenProps) {
@@ -12,18 +12,19 @@ export function Volumes({ site: { volumes } }: ScreenProps) {
       {volumes.length === 0 && <Empty>There are no volumes that you may see.</Empty>}
       <ul class="columns cards copied">
         {worstFirst(volumes).map((volume) => {
-          const { namespace, name, state, node, sizeBytes, storageClass, users } = volume;
+          const { namespace, name, state, advice, copies, sizeBytes, storageClass, users } = volume;
           const used = use?.[`${namespace}/${name}`];
           return (
             <Row
               key={`${namespace}/${name}`}
               name={name}
               state={state}
-              text={facts(namespace, bytes(sizeBytes), storageClass, node && `on ${node}`)}
+              text={facts(namespace || 'no claim', bytes(sizeBytes), storageClass, copies.length > 0 && `on ${copiesText(copies)}`)}
             >
               {used !== undefined && <Meter name={`${bytes(used)} used`} share={used / sizeBytes} />}
               {users.length > 0 && <small>Used by {users.join(', ')}</small>}
-              {isTroubled(volume) && <Command text={`kubectl -n ${namespace} describe pvc ${name}`} />}
+{advice && <small>{advice}</small>}
+{isTroubled(volume) && <Command text={namespace ? `kubectl -n ${namespace} describe pvc ${name}` : `kubectl describe pv ${name}`} />}
             </Row>
           );
         })}

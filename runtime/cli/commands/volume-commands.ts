@@ -1,0 +1,28 @@
+/** The command for volumes. */
+import type { Command } from '../words/command.ts';
+import { nodeOptions } from './reach-node.ts';
+
+export const volumeCommands: readonly Command[] = [
+  {
+    name: 'volumes',
+    takes: '[operation] [claim]',
+    summary: 'Show each volume with its size, use, copies and state',
+    details: 'The use of a volume is known while a pod has mounted it.',
+    operations: {
+      list: 'Show all claims, and the volumes that have no claim',
+      accept: 'Continue with the copy of NAMESPACE/CLAIM on --node, although it may lack the last writes',
+    },
+    options: [
+      ['--node <name>', 'For accept: the node that has the copy. For list: ask this member of the cluster'],
+      ['--confirm <name>', 'For accept: the cluster’s name, to confirm; without it nothing is done'],
+      ['--json', 'Print JSON'],
+      ...nodeOptions.filter(([name]) => !name.startsWith('--node')),
+    ],
+    examples: [
+      'trivet volumes --server 192.0.2.11',
+      'trivet volumes accept shop/orders --node till-2 --server 192.0.2.11',
+    ],
+    place: 'node',
+    run: async (input) => (await import('../volumes.ts')).volumesCommand(input),
+  },
+];

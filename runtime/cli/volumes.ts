@@ -1,0 +1,69 @@
+/** `trivet volumes list` and `trivet volumes accept`. */
+import { askAgent } from '../admin/client.ts';
+import { bytes, copiesText } from '../components/dashboard/page/format.ts';
+import type { ListedVolume, VolumesAnswer } from '../components/volumes/list-volumes.ts';
+import { agentOf } from './commands/reach-node.ts';
+import type { Input } from './words/command.ts';
+import { CommandError, usageError } from './words/command-error.ts';
+
+export async function volumesCommand(input: Input): Promise<void> {
+  const [operation = 'list', claim] = input.args;
+  if (operation === 'accept') return accept(input, claim ?? '');
+  if (operation !== 'list')
+    throw usageError(`"trivet volumes" has no operation ${JSON.stringify(operation)}: use list or accept.`);
+  if (claim !== undefined || input.text('confirm') !== undefined)
+    throw usageError('A claim and --confirm are only for "trivet volumes accept".');
+  const answer = await askAgent(agentOf(input), 'volumes.list');
+  print(input, answer, formatVolumes(answer));
+}
+
+async function accept(input: Input, key: string): Promise<void> {
+  const [, namespace, claim] = /^([a-z0-9-]+)\/([a-z0-9.-]+)$/.exec(key) ?? [];
+  if (!namespace || !claim)
+    throw usageError('Name the claim as NAMESPACE/CLAIM, as "trivet volumes" shows it.');
+  const node = input.text('node');
+  if (!node)
+    throw usageError('Name the copy with --node NAME. "trivet volumes" shows the nodes that have one.');
+  const params = { namespace, claim, node, confirm: input.text('confirm') ?? null };
+  const answer = await askAgent(agentOf(input.without('node')), 'volumes.accept', params);
+  print(input, answer, answer.sentences);
+  if (!answer.isDone)
+    throw new CommandError(`Nothing was done. To go on, repeat the command with --confirm ${answer.cluster}`);
+}
+
+export function formatVolumes({ volumes, warnings }: VolumesAnswer): readonly string[] {
+  const rows = [['CLAIM', 'CLASS', 'SIZE', 'USED', 'STATE', 'COPIES'], ...volumes.map(rowOf)];
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
+  const table = rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widths[column]!))
+      .join('  ')
+      .trimEnd(),
+  );
+  const notes = [
+    ...volumes.filter(({ advice }) => advice !== '').map((volume) => `${nameOf(volume)}: ${volume.advice}`),
+    ...warnings.map((text) => `warning: ${text}`),
+  ];
+  return [
+    ...(volumes.length === 0 ? ['There are no volumes.'] : table),
+    ...(notes.length === 0 ? [] : ['', ...notes]),
+  ];
+}
+
+function rowOf(volume: ListedVolume): readonly string[] {
+  const { storageClass, sizeBytes, usedBytes, state, copies } = volume;
+  const used =
+    usedBytes === null ? '' : `${bytes(usedBytes)} (${Math.round((100 * usedBytes) / sizeBytes)}%)`;
+  const cells = [nameOf(volume), storageClass, bytes(sizeBytes), used, state.text, copiesText(copies)];
+  return cells.map((cell) => cell.replaceAll('\u00a0', ' ') || '-');
+}
+
+function nameOf({ namespace, name }: ListedVolume): string {
+  return namespace === '' ? `(volume ${name})` : `${namespace}/${name}`;
+}
+
+/** The lines quote annotations, whose text must not control the terminal. */
+function print(input: Input, answer: object, lines: readonly string[]): void {
+  const shown = input.flag('json') ? JSON.stringify(answer, null, 2).split('\n') : lines;
+  process.stdout.write(shown.map((line) => `${line.replace(/\p{Cc}/gu, ' ')}\n`).join(''));
+}

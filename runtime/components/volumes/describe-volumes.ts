@@ -1,0 +1,160 @@
+/** Describes claims and volumes for `trivet volumes` and for the dashboard. Pure. */
+import type { NodeStatus } from '../../admin/protocol.ts';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, numberAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { nanosOf } from '../../kubernetes/api/quantities.ts';
+import type { PersistentVolume, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import {
+  type Copy,
+  type ReplicationState,
+  replicationOf,
+} from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { Rights } from '../dashboard/site/rights.ts';
+import { selectedNode } from '../dashboard/site/stored-objects.ts';
+import type { CopyView, State, VolumeView } from '../dashboard/views.ts';
+import { ownerOf } from '../problems/application-problems.ts';
+
+/** Null without a quorum, because a node then does not know which machines are online. */
+type Members = readonly Pick<NodeStatus, 'name' | 'online'>[] | null;
+type Health = Pick<VolumeView, 'state' | 'advice' | 'copies'>;
+
+const replicationStates: Readonly<Record<ReplicationState, State>> = {
+  healthy: { tone: 'good', text: 'Healthy' },
+  syncing: { tone: 'warning', text: 'Syncing' },
+  degraded: { tone: 'warning', text: 'Degraded' },
+  unavailable: { tone: 'critical', text: 'Unavailable' },
+};
+const unknown: State = { tone: 'neutral', text: 'Unknown' };
+
+/** Lists the claims, and then the volumes without a claim, which still take space. */
+export function describeVolumes(rights: Rights, members: Members): readonly VolumeView[] {
+  const mounts = rights.list(resources.pods).flatMap((pod) => claimsOf(pod).map((key) => ({ pod, key })));
+  const mountsOf = Map.groupBy(mounts, ({ key }) => key);
+  const claimed = rights.list(resources.persistentVolumeClaims).map((claim): VolumeView => {
+    const { metadata, spec, status } = claim;
+    const pods = (mountsOf.get(keyOf(claim)) ?? []).map(({ pod }) => pod);
+    const volume = rights.volumeOf(claim);
+    const health = healthOf(volume, members);
+    return {
+      namespace: metadata.namespace ?? '',
+      name: metadata.name ?? '',
+      volume: volume?.metadata.name ?? '',
+      node: nodeOf(volume) ?? pods[0]?.spec?.nodeName ?? metadata.annotations?.[selectedNode] ?? '',
+      sizeBytes: bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage),
+      storageClass: spec?.storageClassName ?? '',
+      users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
+      ...(status?.phase === 'Bound' ? health : unboundHealth(status?.phase, pods.length > 0)),
+    };
+  });
+  const shown = new Set(claimed.map(({ volume }) => volume));
+  const others = rights.list(resources.persistentVolumes).filter((volume) => !shown.has(keyOf(volume)));
+  return [...claimed, ...others.map((volume) => describeUnclaimed(volume, members))];
+}
+
+/** Reads the used bytes of claims, by `NAMESPACE/NAME`, from the nodes' pages `stats/summary`. */
+export function usedBytesIn(summaries: readonly unknown[]): ReadonlyMap<string, number> {
+  const all = summaries.flatMap((page) => listAt(page, 'pods')).flatMap((pod) => listAt(pod, 'volume'));
+  return new Map(
+    all.map((one) => [keyOf({ metadata: objectAt(one, 'pvcRef') }), numberAt(one, 'usedBytes')]),
+  );
+}
+
+function claimsOf({ metadata, spec }: Pod): readonly string[] {
+  return (spec?.volumes ?? []).flatMap(({ name, ephemeral, persistentVolumeClaim }) => {
+    const claim = ephemeral ? `${metadata?.name}-${name}` : persistentVolumeClaim?.claimName;
+    return claim ? `${metadata?.namespace}/${claim}` : [];
+  });
+}
+
+function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
+  const { spec, status } = volume as PersistentVolume;
+  const health = healthOf(volume, members);
+  const phase: State = {
+    tone: status?.phase === 'Failed' ? 'warning' : 'neutral',
+    text: status?.phase ?? 'Pending',
+  };
+  return {
+    namespace: '',
+    name: keyOf(volume),
+    volume: keyOf(volume),
+    node: nodeOf(volume) ?? '',
+    sizeBytes: bytesOf(spec?.capacity?.storage),
+    storageClass: spec?.storageClassName ?? '',
+    users: [],
+    ...health,
+    state: health.state.tone === 'good' ? phase : health.state,
+  };
+}
+
+function healthOf(volume: ApiObject | null, members: Members): Health {
+  const absenceOf = (node: string): string | null => {
+    const member = members?.find(({ name }) => name === node);
+    if (members === null || member?.online) return null;
+    return member === undefined ? 'removed' : 'offline';
+  };
+  const replication = replicationOf(volume);
+  if (replication !== null)
+    return {
+      state: (members && replicationStates[replication.state]) ?? unknown,
+      advice: replication.sentence,
+      copies: replication.copies.map((copy) => describeCopy(copy, replication.writer, absenceOf(copy.node))),
+    };
+  const node = nodeOf(volume);
+  const absence = node === null ? null : absenceOf(node);
+  const copies = node === null ? [] : [{ node, notes: absence === null ? [] : [absence] }];
+  if (absence === null)
+    return { state: members ? { tone: 'good', text: 'Bound' } : unknown, advice: '', copies };
+  return {
+    state: { tone: 'critical', text: `Machine ${absence}` },
+    advice: `Its only copy is on ${node}, which is ${absence}.`,
+    copies,
+  };
+}
+
+function describeCopy(
+  { node, state, percent, problem }: Copy,
+  writer: string | null,
+  absence: string | null,
+): CopyView {
+  const progress = state === 'partial' && percent !== null ? `${Math.floor(percent)}%` : state;
+  const notes = [
+    node === writer && 'writer',
+    state !== 'current' && progress,
+    problem !== '' && 'faulty',
+    absence,
+  ];
+  return { node, notes: notes.filter((note) => typeof note === 'string') };
+}
+
+function unboundHealth(phase: string | undefined, isUsed: boolean): Health {
+  const health = (tone: State['tone'], text: string, advice = '') => ({
+    state: { tone, text },
+    advice,
+    copies: [],
+  });
+  if (phase === 'Lost')
+    return health(
+      'critical',
+      'Lost',
+      'Its data is gone. Restore it from a backup, or delete the claim to begin with an empty one.',
+    );
+  return isUsed
+    ? health('warning', 'Pending', 'It has no volume yet. The events of the claim and of its pod say why.')
+    : health('neutral', 'Waits for a pod');
+}
+
+/** The writer of a replicated volume, or the only node that reaches another volume. Otherwise null. */
+function nodeOf(volume: ApiObject | null): string | null {
+  const replication = replicationOf(volume);
+  if (replication !== null) return replication.writer ?? '';
+  const names = listAt(volume, 'spec', 'nodeAffinity', 'required', 'nodeSelectorTerms')
+    .flatMap((term) => listAt(term, 'matchExpressions'))
+    .filter((one) => stringAt(one, 'key') === 'kubernetes.io/hostname' && stringAt(one, 'operator') === 'In')
+    .flatMap((one) => listAt(one, 'values'));
+  return names.length === 1 ? String(names[0]) : null;
+}
+
+function bytesOf(quantity = '0'): number {
+  return Number(nanosOf(quantity) / 1_000_000_000n);
+}

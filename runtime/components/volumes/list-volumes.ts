@@ -1,0 +1,58 @@
+/** Reads the volumes as the dashboard does: from this node's replica, so that it works without a quorum. */
+import { AdminRefusal } from '../../admin/server.ts';
+import { within } from '../../base/within.ts';
+import { masterUser } from '../../kubernetes/client/open-context.ts';
+import type { ComponentContext } from '../component.ts';
+import { readText } from '../dashboard/site/read-text.ts';
+import { Rights, readSiteCopy } from '../dashboard/site/rights.ts';
+import { maxObjects } from '../dashboard/site/stored-objects.ts';
+import type { VolumeView } from '../dashboard/views.ts';
+import { describeVolumes, usedBytesIn } from './describe-volumes.ts';
+
+export interface ListedVolume extends VolumeView {
+  /** Null if no pod has mounted it, or if its node does not answer. */
+  readonly usedBytes: number | null;
+}
+
+export interface VolumesAnswer {
+  readonly volumes: readonly ListedVolume[];
+  readonly warnings: readonly string[];
+}
+
+const limitMilliseconds = 20_000;
+
+export async function listVolumes({
+  store,
+  server,
+  status,
+}: Pick<ComponentContext, 'store' | 'server' | 'status'>): Promise<VolumesAnswer> {
+  const [own, copy] = await Promise.all([status(), within(limitMilliseconds, readSiteCopy(store, null))]);
+  if (copy === null)
+    throw new AdminRefusal(
+      'unavailable',
+      'This node cannot read the cluster’s data. Ask a voter: see "trivet status".',
+    );
+  const rights = new Rights(masterUser, copy);
+  const hasQuorum = own.leader !== null && own.time !== null;
+  const volumes = describeVolumes(rights, hasQuorum ? own.nodes : null);
+  const asked = own.nodes.filter(
+    ({ name, online }) => hasQuorum && online && volumes.some(({ node }) => node === name),
+  );
+  const summaries = asked.map(({ name }) =>
+    readText(
+      (request) => server.handleAs(masterUser, request),
+      `/api/v1/nodes/${encodeURIComponent(name)}/proxy/stats/summary`,
+      {},
+    )
+      .then(JSON.parse)
+      .catch(() => null),
+  );
+  const used = usedBytesIn(await Promise.all(summaries));
+  return {
+    volumes: volumes.map((one) => ({ ...one, usedBytes: used.get(`${one.namespace}/${one.name}`) ?? null })),
+    warnings: [
+      ...(hasQuorum ? [] : [`${own.self.name} reaches no quorum, so this list may be out of date.`]),
+      ...rights.shortened.map((name) => `Only the first ${maxObjects} ${name} were read.`),
+    ],
+  };
+}
