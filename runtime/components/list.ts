@@ -1,5 +1,7 @@
 /** All components of the agent. The code of each is loaded when it is first enabled. */
+
 import type { Component } from './component.ts';
+import { hasCopies } from './storage/node/folders.ts';
 
 export const components: readonly Component[] = [
   { name: 'containers', load: () => import('./containers/start.ts') },
@@ -44,6 +46,17 @@ export const components: readonly Component[] = [
     name: 'ingress',
     isEnabled: ({ addons }) => addons.ingress?.enabled === true,
     load: () => import('./ingress/start.ts'),
+  },
+  {
+    name: 'replicated-volumes',
+    isEnabled: ({ addons, dataDirectory }) => addons.storage?.enabled === true || hasCopies(dataDirectory),
+    load: () => import('./storage/start-volumes.ts'),
+  },
+  {
+    name: 'storage',
+    isEnabled: ({ addons }) => addons.storage?.enabled === true,
+    methods: ['volumes.accept'],
+    load: () => import('./storage/start.ts'),
   },
   {
     name: 'monitoring',

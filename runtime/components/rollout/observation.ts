@@ -33,6 +33,8 @@ export interface RolloutObservation {
   readonly clusterId: string;
   readonly machines: readonly RolloutMachine[];
   readonly isHighlyAvailable: boolean;
+  /** A sentence about a replicated volume whose second copy is not current. */
+  readonly incompleteVolume?: string | null;
   /** Why no machine may restart at this time of day; null if one may. */
   readonly closedWindow: string | null;
   readonly hasWindows: boolean;
@@ -61,6 +63,7 @@ export function findObstacle(observation: RolloutObservation): string | null {
   if (trial !== undefined) return `${trial.name} is trying a new version now.`;
   if (machines.length >= minMachines && !isHighlyAvailable)
     return 'The cluster is not highly available, so no machine may restart.';
+  if (observation.incompleteVolume) return observation.incompleteVolume;
   if (startedByOperator) return null;
   if (machines.length < minMachines && !hasWindows)
     return `A restart interrupts a cluster with fewer than three machines: set the times when restarts are allowed (updates.windows), or start the update with trivet update now.`;

@@ -13,6 +13,7 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
+import { explainIncomplete } from '../storage/incomplete-volumes.ts';
 import { podsToEvict } from './drain.ts';
 import { evict } from './evict.ts';
 import { explainAge, withIndexNumber } from './index-age.ts';
@@ -113,12 +114,15 @@ class Rollout {
     const { automatic, rules, ...windows } = settings();
     const isIdle = turn === null && !automatic && !state.startedByOperator;
     const remaining = turn === null ? [] : await this.#podsOf(turn.node);
+    const volumes = this.#context.informers.of(resources.persistentVolumes);
+    await volumes.synced;
     const plan = planRollout({
       state,
       index: isIdle ? null : this.#index,
       clusterId: cluster.id,
       machines,
       isHighlyAvailable: cluster.isHighlyAvailable,
+      incompleteVolume: explainIncomplete(volumes.lister.all(), cluster.members),
       closedWindow: explainClosed(windows, clock.wallNow()),
       hasWindows: windows.windows.length > 0,
       phaseMilliseconds: this.#phaseMilliseconds(state, cluster),

@@ -7,6 +7,7 @@ import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { monitoring } from './monitoring.ts';
+import { storage } from './storage.ts';
 
 const all = {
   'load-balancer': loadBalancer,
@@ -15,6 +16,7 @@ const all = {
   monitoring,
   alerts,
   dashboard,
+  storage,
 };
 
 export type AddonName = keyof typeof all;

@@ -5,6 +5,8 @@
 
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
+import { stringAt } from '../../../../api/objects/read-path.ts';
+import { replicationAnnotation, revisionIn } from '../../../../api/objects/replication-annotation.ts';
 import { roundUpToMilli } from '../../../../api/quantities.ts';
 import type {
   PersistentVolume,
@@ -124,7 +126,13 @@ function stamp(next: ApiObject, old: ApiObject | null, { now }: Writer): ApiObje
 function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
   const [after, before] = [specOf(next), specOf(old)];
   const [source, oldSource] = [withAddedSecret(sourceOf(after), sourceOf(before)), sourceOf(before)];
+  const [record = '', oldRecord = ''] = [next, old].map(({ metadata }) =>
+    stringAt(metadata, 'annotations', replicationAnnotation),
+  );
+  // The affinity of a replicated volume follows its copies.
+  const isNextRecord = oldRecord !== '' && revisionIn(record) === revisionIn(oldRecord) + 1;
   const isMoved =
+    !isNextRecord &&
     before.nodeAffinity !== undefined &&
     !isSameJson(
       withStableLabels(before.nodeAffinity, after.nodeAffinity),
@@ -141,6 +149,13 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
     ...when(
       after.volumeMode !== before.volumeMode,
       invalidValue('volumeMode', after.volumeMode ?? null, 'field is immutable'),
+    ),
+    ...when(
+      record !== oldRecord && !isNextRecord,
+      forbiddenField(
+        `metadata.annotations[${replicationAnnotation}]`,
+        'it says which copies of the volume are current: leave it unchanged',
+      ),
     ),
     ...when(
       isMoved,

@@ -1,0 +1,102 @@
+/**
+ * The rules by which the record of a volume changes. They keep one promise: each `current` copy has every
+ * acknowledged write. So a node acknowledges a write alone only after the record has ceased to call the other
+ * copy current.  A caller reads the record first and the device second, and stores the result only if the
+ * record is still the same. It also stores an unchanged result, because that makes all older decisions fail.
+ * Pure.
+ */
+import type { Copy, VolumeRecord } from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import { type Device, isComplete, isDetached } from './device.ts';
+
+export function copyOn({ copies }: VolumeRecord, node: string): Copy | undefined {
+  return copies.find((copy) => copy.node === node);
+}
+
+export function peerOf({ copies }: VolumeRecord, node: string): Copy | undefined {
+  return copies.find((copy) => copy.node !== node);
+}
+
+export function isOnlyCurrent(record: VolumeRecord, node: string): boolean {
+  return copyOn(record, node)?.state === 'current' && peerOf(record, node)?.state !== 'current';
+}
+
+/** The copies on which a pod could start. */
+export function usableCopies({ copies, phase }: VolumeRecord): readonly Copy[] {
+  return copies.filter(
+    ({ state, problem }) => problem === '' && (state === 'current' || (state === 'new' && phase === 'blank')),
+  );
+}
+
+export function newCopy(id: number, node: string): Copy {
+  return { id, node, state: 'new', bytes: 0, percent: null, problem: '' };
+}
+
+export function withCopy(record: VolumeRecord, node: string, change: Partial<Copy>): VolumeRecord {
+  return { ...record, copies: record.copies.map((one) => (one.node === node ? { ...one, ...change } : one)) };
+}
+
+export function withPeerOutdated(record: VolumeRecord, node: string): VolumeRecord {
+  const peer = peerOf(record, node);
+  return peer?.state === 'current' ? withCopy(record, peer.node, { state: 'outdated' }) : record;
+}
+
+export function withWriter(record: VolumeRecord, writer: string | null): VolumeRecord {
+  const phase = record.phase === 'blank' ? 'opened' : record.phase;
+  return { ...record, writer, phase, isRecalled: false };
+}
+
+/** Takes the volume from an offline writer. The new generation keeps its kernel from connecting again. */
+export function withWriterDeposed(record: VolumeRecord, survivor: string): VolumeRecord {
+  return { ...withWriter(withPeerOutdated(record, survivor), null), generation: record.generation + 1 };
+}
+
+/** Gives the copy `kept` a new peer on `node`. */
+export function withNewPeer(record: VolumeRecord, kept: Copy, node: string): VolumeRecord {
+  const old = peerOf(withPeerOutdated(record, kept.node), kept.node);
+  const retired = old?.state === 'outdated' ? old : record.retired;
+  const generation = record.generation + 1;
+  const copies = [kept, newCopy(generation + 2, node)];
+  return { ...record, generation, copies, retired: retired?.node === node ? null : retired };
+}
+
+/** An operator declares a copy current. This is the only rule that can lose acknowledged writes. */
+export function withAccepted(record: VolumeRecord, accepted: Copy, origin: string): VolumeRecord {
+  const other = record.copies.find(
+    ({ node, state }) => node !== accepted.node && (state === 'current' || state === 'outdated'),
+  );
+  // A restored record may lack later generations. Their numbers must not be used again.
+  const step = record.origin === origin ? 1 : 1_000_000;
+  return {
+    ...withWriter(record, null),
+    origin,
+    generation: record.generation + step,
+    copies: [{ ...accepted, state: 'current', percent: null }],
+    retired: other === undefined ? null : { ...other, state: 'outdated' },
+  };
+}
+
+/** The kernel waits for an answer before it writes alone, and before it overwrites the other copy. */
+export type KernelQuestion = 'fence-peer' | 'before-resync-source';
+
+export interface Asking {
+  readonly node: string;
+  readonly record: VolumeRecord;
+  /** The origin that the record has if it can be trusted. */
+  readonly origin: string;
+  readonly device: Device | null;
+}
+
+/** Returns the record that must be stored before the kernel may go on; null if it may not. */
+export function answerKernel(question: KernelQuestion, asking: Asking): VolumeRecord | null {
+  const { node, record, origin, device } = asking;
+  if (device === null || isDetached(device.disk)) return null;
+  const isTrusted = record.origin === origin;
+  const hasAllWrites =
+    isOnlyCurrent(record, node) || (copyOn(record, node)?.state === 'current' && isComplete(device.disk));
+  if (question === 'fence-peer')
+    return isTrusted && hasAllWrites && record.writer === node ? withPeerOutdated(record, node) : null;
+  const peer = peerOf(record, node);
+  // Without a trusted record, DRBD's own comparison of the two copies decides.
+  if (peer === undefined || (isTrusted && !hasAllWrites)) return null;
+  return peer.state === 'new' ? record : withCopy(record, peer.node, { state: 'partial' });
+}

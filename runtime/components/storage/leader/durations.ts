@@ -1,0 +1,27 @@
+/** Measures for how long conditions have held in every round. A new leader begins at zero. */
+export class Durations {
+  readonly #now: () => number;
+  #earlier = new Map<string, number>();
+  #current = new Map<string, number>();
+
+  constructor(now: () => number) {
+    this.#now = now;
+  }
+
+  /** Notes that the condition holds in this round, and returns its milliseconds. */
+  of(condition: string): number {
+    const since = this.#earlier.get(condition) ?? this.#now();
+    this.#current.set(condition, since);
+    return this.#now() - since;
+  }
+
+  isNew(condition: string): boolean {
+    this.of(condition);
+    return !this.#earlier.has(condition);
+  }
+
+  endRound(): void {
+    this.#earlier = this.#current;
+    this.#current = new Map();
+  }
+}

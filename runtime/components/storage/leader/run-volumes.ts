@@ -1,0 +1,177 @@
+/** Runs on one node: provisions and repairs volumes, judges their health, and moves their pods. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { eventRecorder, type RecordEvent } from '../../../kubernetes/client/machinery/record-events.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
+import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
+import {
+  type Copy,
+  healthAnnotation,
+  recordOf,
+  replicatedClass,
+  replicatedProvisioner,
+  type VolumeRecord,
+} from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { repeat } from '../repeat.ts';
+import { originOf, titleOf, withRecord } from '../volume-object.ts';
+import { Durations } from './durations.ts';
+import { healthOf } from './health.ts';
+import { planClaim, requestedBytesOf, volumeNameOf, whyRefused } from './plan-claim.ts';
+import { isFenced, isMisplaced } from './plan-pods.ts';
+import { isStalled, type ObservedVolume, planVolume } from './plan-volume.ts';
+import { isReleased, isTerminating, nodeOf, Site } from './site.ts';
+
+export interface VolumesOptions {
+  readonly client: ApiClient;
+  readonly clusterId: string;
+  /** Null while no leader answers. */
+  readonly members: () => readonly Member[] | null;
+  readonly settings: () => { readonly enabled: boolean; readonly replaceAfterSeconds: number };
+}
+
+const roundMilliseconds = 1_000;
+/** A copy that has been away briefly catches up within this time, and its pod can stay. */
+const misplacedMilliseconds = 20_000;
+/** Events expire, so that of a waiting claim is repeated. */
+const remindMilliseconds = 600_000;
+
+export function runVolumes(context: ControllerContext, options: VolumesOptions): void {
+  const keeper = new VolumeKeeper(context, options);
+  void repeat(context, roundMilliseconds, () => keeper.round());
+}
+
+export class VolumeKeeper {
+  readonly #context: ControllerContext;
+  readonly #options: VolumesOptions;
+  readonly #durations: Durations;
+  readonly #tell: RecordEvent;
+  readonly #informers;
+  /** The resource version of the last volume that was written. */
+  #written = '0';
+
+  constructor(context: ControllerContext, options: VolumesOptions) {
+    const { informers, clock, log } = context;
+    this.#context = context;
+    this.#options = options;
+    this.#durations = new Durations(clock.now);
+    this.#tell = eventRecorder({ client: options.client, component: replicatedProvisioner, clock, log });
+    this.#informers = {
+      volumes: informers.of(resources.persistentVolumes),
+      claims: informers.of(resources.persistentVolumeClaims),
+      classes: informers.of(resources.storageClasses),
+      nodes: informers.of(resources.nodes),
+      pods: informers.of(resources.pods),
+    };
+  }
+
+  async round(): Promise<void> {
+    const { volumes, claims, nodes, pods } = this.#informers;
+    await Promise.all(Object.values(this.#informers).map(({ synced }) => synced));
+    const members = this.#options.members();
+    if (members === null || !volumes.hasReached(this.#written)) return;
+    const objects = { members, nodes: nodes.lister.all(), pods: pods.lister.all() };
+    const byName = new Map<unknown, ApiObject>(volumes.lister.all().map((one) => [one.metadata.name, one]));
+    const look = () => new Site({ ...objects, volumes: [...byName.values()] });
+    let site = look();
+    const users = new Set(site.volumes.flatMap((volume) => site.usersOf(titleOf(volume))));
+    const tasks = [
+      ...site.volumes.map((volume) => () => this.#keep(volume, site)),
+      ...[...users].map((pod) => () => this.#move(pod, site)),
+      ...claims.lister
+        .all()
+        .flatMap((claim) => (byName.has(volumeNameOf(claim)) ? [] : () => this.#provision(claim, site))),
+      () => this.#makeClass(),
+    ];
+    const failures: unknown[] = [];
+    for (const task of tasks) {
+      const written = await task().catch((error: unknown) => void failures.push(error));
+      if (!written) continue;
+      // The next choice of a machine must know this one.
+      this.#written = written.metadata.resourceVersion ?? '0';
+      byName.set(written.metadata.name, written);
+      site = look();
+    }
+    this.#durations.endRound();
+    if (failures.length > 0) throw failures[0];
+  }
+
+  async #makeClass(): Promise<null> {
+    const { client, settings } = this.#options;
+    if (settings().enabled && this.#informers.classes.lister.byKey('replicated') === null)
+      await perform(client, { kind: 'create', of: resources.storageClasses, object: replicatedClass });
+    return null;
+  }
+
+  async #keep(volume: ApiObject, site: Site): Promise<ApiObject | null> {
+    const record = recordOf(volume);
+    if (record === null) return null;
+    const seen = this.#observe(volume, record, site);
+    const next = planVolume(seen);
+    const health = JSON.stringify(healthOf({ ...seen, record: next ?? record }, titleOf(volume)));
+    if (next === null && stringAt(volume.metadata, 'annotations', healthAnnotation) === health) return null;
+    const { metadata, ...rest } = next === null ? volume : withRecord(volume, next);
+    const annotations = { ...objectAt(metadata, 'annotations'), [healthAnnotation]: health };
+    const object = { ...rest, metadata: { ...metadata, annotations } };
+    return await this.#options.client.update<unknown>(resources.persistentVolumes, object);
+  }
+
+  #observe(volume: ApiObject, record: VolumeRecord, site: Site): ObservedVolume {
+    const { clusterId, settings } = this.#options;
+    // A newer claim may have the name of a released volume's claim.
+    const title = isReleased(volume) ? '' : titleOf(volume);
+    const claim = this.#informers.claims.lister.byKey(title);
+    const stalledFor = (copy: Copy): number =>
+      isStalled(copy, site.isOnline(copy.node)) ? this.#durations.of(`${volume.metadata.uid} ${copy.id}`) : 0;
+    const stalled = new Map(record.copies.map((copy) => [copy.id, stalledFor(copy)]));
+    return {
+      record,
+      origin: originOf(clusterId, volume),
+      machines: site.machinesFor(title),
+      userNodes: site.usersOf(title).flatMap((pod) => (isTerminating(pod) ? [] : nodeOf(pod))),
+      requestedBytes:
+        claim !== null && claim.spec?.volumeName === volume.metadata.name ? requestedBytesOf(claim) : 0,
+      stalledMilliseconds: ({ id }) => stalled.get(id) ?? 0,
+      replaceAfterMilliseconds: settings().replaceAfterSeconds * 1000,
+    };
+  }
+
+  async #move(pod: ApiObject, site: Site): Promise<null> {
+    const { client, clusterId } = this.#options;
+    const { uid = '' } = pod.metadata;
+    const ref = refIn(resources.pods, pod.metadata);
+    if (isFenced(pod, site, clusterId)) {
+      await perform(client, { kind: 'remove', ref, options: { uid, graceSeconds: 0 } });
+      const message = `${nodeOf(pod)} is offline and can no longer write to the pod's volumes, so the pod was removed`;
+      void this.#tell(pod, { type: 'Normal', reason: 'VolumeFenced', message });
+    } else if (isMisplaced(pod, site, clusterId) && this.#durations.of(uid) >= misplacedMilliseconds) {
+      await perform(client, { kind: 'remove', ref, options: { uid } });
+      const message = `${nodeOf(pod)} has no current copy of a volume, so the pod is replaced on a node that has one`;
+      void this.#tell(pod, { type: 'Normal', reason: 'VolumeElsewhere', message });
+    }
+    return null;
+  }
+
+  async #provision(claim: ApiObject, site: Site): Promise<ApiObject | null> {
+    const { client, clusterId, settings } = this.#options;
+    const { clock, random } = this.#context;
+    const storageClass = this.#informers.classes.lister.byKey(stringAt(claim, 'spec', 'storageClassName'));
+    if (storageClass?.provisioner !== replicatedProvisioner || !settings().enabled) return null;
+    if (stringAt(claim, 'spec', 'volumeName') !== '' || isTerminating(claim)) return null;
+    // The binder sets this annotation when the claim has a pod, and no existing volume fits.
+    const isAsked =
+      stringAt(claim.metadata, 'annotations', 'volume.kubernetes.io/storage-provisioner') !== '';
+    const result =
+      whyRefused(claim, storageClass) ??
+      (isAsked ? planClaim({ claim, storageClass, site, clusterId, random: random() }) : null);
+    if (typeof result !== 'string')
+      return result && (await client.create<unknown>(resources.persistentVolumes, result));
+    if (
+      this.#durations.isNew(`${claim.metadata.uid} ${Math.floor(clock.now() / remindMilliseconds)} ${result}`)
+    )
+      await this.#tell(claim, { type: 'Warning', reason: 'ProvisioningFailed', message: result });
+    return null;
+  }
+}

@@ -1,0 +1,94 @@
+/** The machines and pods, as far as they matter for replicated volumes. Pure. */
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { hasEnded } from '../../../kubernetes/client/machinery/pod-state.ts';
+import { fitOf } from '../../../kubernetes/controllers/daemon-sets/node-fit.ts';
+import type { Member } from '../../../kubernetes/controllers/nodes/watch-nodes.ts';
+import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { offerOf } from '../offer.ts';
+import { titleOf } from '../volume-object.ts';
+import type { Machine } from './placement.ts';
+
+export interface SiteObjects {
+  readonly members: readonly Member[];
+  readonly nodes: readonly ApiObject[];
+  readonly pods: readonly ApiObject[];
+  readonly volumes: readonly ApiObject[];
+}
+
+export function nodeOf(pod: ApiObject): string {
+  return stringAt(pod, 'spec', 'nodeName');
+}
+
+export function isTerminating({ metadata }: ApiObject): boolean {
+  return isSet(metadata, 'deletionTimestamp');
+}
+
+/** Claims are named `NAMESPACE/NAME`. */
+export class Site {
+  readonly nodes: readonly ApiObject[];
+  /** Only the replicated ones. */
+  readonly volumes: readonly ApiObject[];
+  readonly #members: readonly Member[];
+  readonly #nodeByName: ReadonlyMap<string | undefined, ApiObject>;
+  readonly #byClaim: ReadonlyMap<string, ApiObject>;
+  readonly #users = new Map<string, ApiObject[]>();
+  /** Space that nodes have been told to reserve, and still count as free. */
+  readonly #promised = new Map<string, number>();
+
+  constructor({ members, nodes, pods, volumes }: SiteObjects) {
+    this.nodes = nodes;
+    this.volumes = volumes.filter((volume) => recordOf(volume) !== null);
+    this.#members = members;
+    this.#nodeByName = new Map(nodes.map((node) => [node.metadata.name, node]));
+    this.#byClaim = new Map(volumes.filter((one) => !isReleased(one)).map((one) => [titleOf(one), one]));
+    for (const pod of pods.filter((one) => !hasEnded(one)))
+      for (const claim of claimKeys(pod)) this.#users.set(claim, [...this.usersOf(claim), pod]);
+    for (const { copies, wantedBytes } of this.volumes.flatMap((volume) => recordOf(volume) ?? []))
+      for (const { node, bytes } of copies.filter(({ problem }) => problem === ''))
+        this.#promised.set(node, (this.#promised.get(node) ?? 0) + wantedBytes - bytes);
+  }
+
+  isOnline(node: string): boolean {
+    return this.#members.some(({ name, isOnline }) => name === node && isOnline);
+  }
+
+  /** The pods that have not ended. */
+  usersOf(claim: string): readonly ApiObject[] {
+    return this.#users.get(claim) ?? [];
+  }
+
+  volumeOf(claim: string): ApiObject | null {
+    return this.#byClaim.get(claim) ?? null;
+  }
+
+  machinesFor(claim: string): readonly Machine[] {
+    const [pod] = this.usersOf(claim);
+    const spec = { ...objectAt(pod ?? null, 'spec'), nodeName: '' } as unknown as PodSpec;
+    const siblings = (pod === undefined ? [] : claimKeys(pod))
+      .filter((other) => other !== claim)
+      .flatMap((other) => recordOf(this.volumeOf(other))?.copies ?? []);
+    return this.#members.map(({ name, isOnline }) => {
+      const node = this.#nodeByName.get(name) ?? null;
+      const offer = offerOf(node);
+      return {
+        name,
+        isOnline,
+        domain: node?.metadata.labels?.['topology.kubernetes.io/zone'] ?? `node ${name}`,
+        freeBytes: offer === null ? null : offer - (this.#promised.get(name) ?? 0),
+        fitsPod: node !== null && fitOf(spec, node) === 'run',
+        hasSibling: siblings.some((copy) => copy.node === name && copy.problem === ''),
+      };
+    });
+  }
+}
+
+export function claimKeys(pod: ApiObject): readonly string[] {
+  return claimsOf(pod).map((name) => `${pod.metadata.namespace}/${name}`);
+}
+
+export function isReleased(volume: ApiObject): boolean {
+  return stringAt(volume, 'status', 'phase') === 'Released';
+}

@@ -1,0 +1,153 @@
+/** Carries out the steps of `plan-copy.ts`. */
+import type { Clock } from '../../../base/clock.ts';
+import type { AskHelper } from '../../../base/helper.ts';
+import type { Log } from '../../../base/logging/log.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { copyOn } from '../arbiter.ts';
+import { titleOf } from '../volume-object.ts';
+import { CopyFolder } from './copy-folder.ts';
+import { DeviceHistory } from './device-history.ts';
+import { Drbd } from './drbd.ts';
+import { requireRoom } from './free-space.ts';
+import type { Links } from './links.ts';
+import type { ObservedCopy, Step } from './observed-copy.ts';
+import { needsForce } from './plan-copy.ts';
+import type { Records } from './records.ts';
+import { type Directories, VolumeMount } from './volume-mount.ts';
+
+/** What all copies of a node share. */
+export interface StorageNode {
+  readonly name: string;
+  readonly clusterId: string;
+  readonly directories: Directories & { readonly run: string };
+  readonly records: Records;
+  readonly links: Links;
+  readonly ask: AskHelper;
+  readonly isOnline: (node: string) => boolean;
+  readonly hasQuorum: () => boolean;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly signal: AbortSignal;
+}
+
+export class CopyActor {
+  readonly drbd: Drbd;
+  readonly folder: CopyFolder;
+  readonly mount: VolumeMount;
+  readonly history: DeviceHistory;
+  readonly #node: StorageNode;
+  readonly #name: string;
+
+  constructor(node: StorageNode, name: string, minor: number) {
+    const { directories, ask, clock } = node;
+    this.#node = node;
+    this.#name = name;
+    this.drbd = new Drbd(minor, directories.run, ask);
+    this.folder = new CopyFolder(directories.pods, name, ask);
+    this.mount = new VolumeMount(directories, name, ask);
+    this.history = new DeviceHistory(`${this.mount.point}.failed`, clock.now);
+  }
+
+  async act(step: Step, seen: ObservedCopy, volume: ApiObject): Promise<void> {
+    const { drbd, folder, mount } = this;
+    const { records, directories, ask } = this.#node;
+    const { record, device, files } = seen;
+    const { wantedBytes } = record;
+    switch (step.kind) {
+      case 'record':
+        await records.store(volume, step.record);
+        return;
+      case 'promote':
+        if (await records.store(volume, step.record))
+          await drbd.promote(device !== null && needsForce(seen, device));
+        return;
+      case 'makeFiles':
+        return await this.#makeFiles(seen, volume);
+      case 'growFiles':
+        requireRoom(folder.directory(), directories.pods, wantedBytes - (files?.bytes ?? 0));
+        return await drbd.growFiles(folder.directory(), wantedBytes).finally(() => folder.forget());
+      case 'removeFiles':
+        return await this.remove();
+      case 'saveRecord':
+        return await this.#save(seen, volume);
+      case 'attach':
+        return await this.#attach(seen, volume);
+      case 'connect':
+        return await this.#connect(seen);
+      case 'disconnect':
+        return await drbd.disconnect();
+      case 'mount':
+        return await mount.mount(drbd.minor, record.phase !== 'formatted');
+      case 'growFileSystem':
+        await drbd.resize(record.copies.length > 1);
+        await ask({ operation: 'growFileSystem', path: mount.point, sizeBytes: wantedBytes });
+        await records.store(volume, { ...record, fileSystemBytes: wantedBytes });
+        return;
+      case 'demote':
+        return await this.demote();
+      case 'takeDown':
+        return await this.takeDown();
+    }
+  }
+
+  async demote(): Promise<void> {
+    await this.mount.unmount(this.drbd.minor);
+    await this.drbd.demote();
+  }
+
+  /** Stops a writer as a power cut would. It also works while another step hangs on the frozen device. */
+  async abort(): Promise<void> {
+    await this.mount.killPods();
+    await this.drbd.abort();
+  }
+
+  async takeDown(): Promise<void> {
+    if (this.drbd.state()?.isPrimary) {
+      await this.abort();
+      await this.demote();
+    }
+    await this.drbd.remove();
+    this.folder.forget();
+  }
+
+  async remove(): Promise<void> {
+    await this.takeDown();
+    await this.mount.remove();
+    await this.folder.remove();
+    this.history.reset();
+  }
+
+  async #makeFiles(seen: ObservedCopy, volume: ApiObject): Promise<void> {
+    const { wantedBytes, phase, generation } = seen.record;
+    await this.remove();
+    const directory = this.folder.begin();
+    requireRoom(directory, this.#node.directories.pods, wantedBytes);
+    await this.drbd.create(directory, wantedBytes, phase === 'blank' || generation === 0 ? this.#name : null);
+    await this.#save(seen, volume);
+  }
+
+  #save({ node, record, origin }: ObservedCopy, volume: ApiObject): Promise<void> {
+    return this.folder.save({ id: copyOn(record, node)?.id ?? 0, origin, title: titleOf(volume), record });
+  }
+
+  async #attach({ node, record, origin, hasFailed }: ObservedCopy, volume: ApiObject): Promise<void> {
+    const verdict = this.history.verdict();
+    if (verdict !== '' && copyOn(record, node)?.state !== 'current') throw new Error(verdict);
+    if (hasFailed && record.origin === origin) {
+      // This write makes sure that no decision from before the failure can call the copy current.
+      if (!(await this.#node.records.store(volume, record))) return;
+    }
+    this.history.clearFailure();
+    await this.drbd.attach(this.folder.directory());
+  }
+
+  async #connect({ record, hasRightLink }: ObservedCopy): Promise<void> {
+    const { links, hasQuorum } = this.#node;
+    this.history.connect(hasRightLink);
+    // The peer may have refused the secret, because somebody has deleted the key.
+    if (hasRightLink && hasQuorum()) await links.readKey();
+    const link = links.of(this.#name, record);
+    if (link === null) throw new Error('the node of the other copy has no address');
+    await this.drbd.connect(link);
+  }
+}

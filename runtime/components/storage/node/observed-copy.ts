@@ -1,0 +1,50 @@
+/** What a node knows about its copy of one volume, and the steps that it can take. */
+
+import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { Asking } from '../arbiter.ts';
+import type { SavedCopy } from './copy-folder.ts';
+
+export interface ObservedCopy extends Asking {
+  /** Null if this node has no complete files. */
+  readonly files: (Pick<SavedCopy, 'id' | 'origin' | 'record'> & { readonly bytes: number }) | null;
+  readonly isMounted: boolean;
+  /** How long something has been waiting for the volume, or holding it open; null if nothing does. */
+  readonly wantedMilliseconds: number | null;
+  /** Whether a pod of this node has it. */
+  readonly isUsed: boolean;
+  /** Whether the disk has failed, and the record may not say so yet. */
+  readonly hasFailed: boolean;
+  /** Why the copy cannot be used; otherwise ''. */
+  readonly problem: string;
+  /** Whether the device's connection has the peer and the generation of the record. */
+  readonly hasRightLink: boolean;
+  readonly isPeerOnline: boolean;
+  /** How long the device has not been connected to a writer. */
+  readonly aloneMilliseconds: number;
+  readonly percent: number | null;
+}
+
+export type Step =
+  /** `promote` makes the device primary, after the record was stored. */
+  | { readonly kind: 'record' | 'promote'; readonly record: VolumeRecord; readonly why: string }
+  | { readonly kind: Action };
+
+export type Action =
+  | 'makeFiles'
+  | 'growFiles'
+  | 'removeFiles'
+  | 'saveRecord'
+  | 'attach'
+  | 'connect'
+  | 'disconnect'
+  | 'mount'
+  | 'growFileSystem'
+  /** Unmounts the volume, and makes the device secondary. */
+  | 'demote'
+  /** Kills the volume's pods, and removes the device. */
+  | 'takeDown';
+
+/** A writer whose device has been frozen for this long kills its pods. */
+export const giveUpMilliseconds = 15_000;
+/** The other copy waits longer, because the two nodes notice a broken link up to six seconds apart. */
+export const deposeMilliseconds = 25_000;

@@ -1,0 +1,167 @@
+/**
+ * Plans the steps for this node's copy of one volume, the most urgent first. The node takes one step, and
+ * then observes again. A later step of the list is for the case that the earlier ones keep failing. Pure.
+ */
+import type { Copy, VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import {
+  copyOn,
+  isOnlyCurrent,
+  peerOf,
+  withCopy,
+  withPeerOutdated,
+  withWriter,
+  withWriterDeposed,
+} from '../arbiter.ts';
+import { type Device, isComplete, isDetached, isMirrored } from '../device.ts';
+import { deposeMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
+
+/** A pod waits this long for the other copy, before it starts with one. */
+const patienceMilliseconds = 10_000;
+
+export function planCopy(seen: ObservedCopy): readonly Step[] {
+  const { node, record, files, device } = seen;
+  const isTrusted = record.origin === seen.origin;
+  const own = copyOn(record, node);
+  if (device !== null && isDetached(device.disk)) return [{ kind: 'takeDown' }];
+  if (!isTrusted && files !== null && files.record.generation > record.generation)
+    return store(
+      { ...files.record, minor: record.minor, origin: '' },
+      'this node knows a newer pair of copies',
+    );
+  if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
+  const isSaved = files.record.generation === record.generation && files.origin === seen.origin;
+  if (!isSaved) return [{ kind: 'saveRecord' }];
+  if (!isTrusted) return device === null ? [{ kind: 'attach' }] : planComparison(seen, own, device);
+  if (own.state === 'new') {
+    const state = record.phase === 'blank' ? 'current' : 'partial';
+    return store(withCopy(record, node, { state, bytes: files.bytes }), 'the copy was made');
+  }
+  if (device?.isPrimary && (record.writer !== node || own.state !== 'current')) return [{ kind: 'takeDown' }];
+  const isDoubted = seen.hasFailed || (device !== null && !isComplete(device.disk));
+  if (isDoubted && own.state === 'current' && !isOnlyCurrent(record, node)) {
+    const state = device?.disk === 'Inconsistent' ? 'partial' : 'outdated';
+    return store(withCopy(record, node, { state }), 'this copy may lack writes');
+  }
+  if (device === null) return [{ kind: 'attach' }, ...planRelease(seen, own), ...planReport(seen, own)];
+  const link = planLink(seen, device);
+  if (link[0]?.kind === 'disconnect') return link;
+  return [
+    ...link,
+    ...(own.state === 'current' ? [...planPeer(seen, device), ...planWriting(seen, device)] : []),
+    ...planRelease(seen, own),
+    ...planReport(seen, own),
+    ...(files.bytes < record.wantedBytes ? [{ kind: 'growFiles' } as const] : []),
+  ];
+}
+
+function store(record: VolumeRecord, why: string): readonly Step[] {
+  return [{ kind: 'record', record, why }];
+}
+
+function planWithoutCopy(seen: ObservedCopy, own: Copy | undefined, isTrusted: boolean): readonly Step[] {
+  const { record, files, device } = seen;
+  if (device !== null) return [{ kind: 'takeDown' }];
+  if (!isTrusted) return [];
+  if (own === undefined) {
+    // After a restore, the record may not know that these files are the best ones.
+    const isSpare = record.copies.filter(({ state }) => state === 'current').length === 2;
+    return [...planRelease(seen, own), ...(isSpare ? [{ kind: 'removeFiles' } as const] : [])];
+  }
+  // Only a new copy may be created. Anything else would turn lost data into an empty volume.
+  const creation: Step = { kind: files === null ? 'makeFiles' : 'removeFiles' };
+  return [...(own.state === 'new' ? [creation] : []), ...planRelease(seen, own), ...planReport(seen, own)];
+}
+
+/** After `recover` or `restore`, only the two copies together can tell which one is newer. */
+function planComparison(seen: ObservedCopy, own: Copy, device: Device): readonly Step[] {
+  const { node, record, origin } = seen;
+  const peer = peerOf(record, node);
+  if (peer === undefined ? isComplete(device.disk) : seen.hasRightLink && isMirrored(device)) {
+    const writer = device.isPrimary ? node : device.isPeerPrimary ? (peer?.node ?? null) : null;
+    const copies = record.copies.map((copy) => ({ ...copy, state: 'current', percent: null }) as const);
+    return store({ ...withWriter(record, writer), origin, copies }, 'the copies were compared');
+  }
+  const state = device.disk === 'Inconsistent' ? 'partial' : 'outdated';
+  const isTold = own.state === state && own.problem === '';
+  return [
+    ...planConnection(seen, device, peer !== undefined),
+    ...(isTold
+      ? []
+      : store(withCopy(record, node, { state, problem: '' }), 'the copy awaits its comparison')),
+  ];
+}
+
+function planLink(seen: ObservedCopy, device: Device): readonly Step[] {
+  const { node, record } = seen;
+  // Without its peer, a recalled writer freezes, and then stops its pods.
+  const isFencing = record.isRecalled && record.writer !== node;
+  const isWanted = peerOf(record, node) !== undefined && !isFencing && !needsForce(seen, device);
+  return planConnection(seen, device, isWanted);
+}
+
+function planConnection({ hasRightLink }: ObservedCopy, device: Device, isWanted: boolean): readonly Step[] {
+  if (device.connection === 'StandAlone') return isWanted ? [{ kind: 'connect' }] : [];
+  return isWanted && hasRightLink ? [] : [{ kind: 'disconnect' }];
+}
+
+/** Whether the record knows better than the kernel. A promotion then tells the kernel. */
+export function needsForce({ record, node }: Pick<ObservedCopy, 'record' | 'node'>, device: Device): boolean {
+  return isOnlyCurrent(record, node) && !isComplete(device.disk);
+}
+
+function planPeer({ node, record, aloneMilliseconds }: ObservedCopy, device: Device): readonly Step[] {
+  const peer = peerOf(record, node);
+  if (record.isRecalled && record.writer !== node && aloneMilliseconds >= deposeMilliseconds)
+    return store(withWriterDeposed(record, node), 'the offline writer was deposed');
+  if (peer === undefined || peer.state === 'new') return [];
+  if (peer.state === 'current')
+    return isDetached(device.peerDisk)
+      ? store(withPeerOutdated(record, node), 'the other disk has failed')
+      : [];
+  if (!isMirrored(device)) return [];
+  const mirrored = withCopy(record, peer.node, { state: 'current', percent: null });
+  return store({ ...mirrored, retired: null }, 'both copies are current');
+}
+
+function planWriting(seen: ObservedCopy, device: Device): readonly Step[] {
+  const { node, record, wantedMilliseconds } = seen;
+  if (device.isPrimary) return device.isFrozen ? [] : planPrimary(seen, device);
+  const isFree = (record.writer ?? node) === node && !device.isPeerPrimary;
+  if (!isFree || (wantedMilliseconds === null && !needsForce(seen, device))) return [];
+  const taken = withWriter(record, node);
+  if (isMirrored(device)) return [{ kind: 'promote', record: taken, why: 'this node writes to both copies' }];
+  const { state, problem } = peerOf(record, node) ?? {};
+  const isExpected = seen.isPeerOnline && problem === '' && (state === 'current' || state === 'new');
+  if (isExpected && wantedMilliseconds !== null && wantedMilliseconds < patienceMilliseconds) return [];
+  return [{ kind: 'promote', record: withPeerOutdated(taken, node), why: 'this node writes alone' }];
+}
+
+function planPrimary(seen: ObservedCopy, device: Device): readonly Step[] {
+  const { record } = seen;
+  const { copies, wantedBytes } = record;
+  if (seen.wantedMilliseconds === null && !seen.isUsed) return [{ kind: 'demote' }];
+  if (!seen.isMounted) return [{ kind: 'mount' }];
+  if (record.phase !== 'formatted') return store({ ...record, phase: 'formatted' }, 'it has a file system');
+  const hasRoom =
+    copies.every(({ bytes }) => bytes >= wantedBytes) && (copies.length === 1 || isMirrored(device));
+  return record.fileSystemBytes < wantedBytes && hasRoom ? [{ kind: 'growFileSystem' }] : [];
+}
+
+function planRelease(seen: ObservedCopy, own: Copy | undefined): readonly Step[] {
+  const { node, record, device } = seen;
+  if (record.writer !== node || device?.isPrimary) return [];
+  const isNeeded = seen.wantedMilliseconds !== null || seen.isUsed;
+  if (isNeeded && own?.state === 'current' && seen.problem === '') return [];
+  return store(withWriter(record, null), 'this node no longer writes');
+}
+
+function planReport({ node, record, files, problem, percent }: ObservedCopy, own: Copy): readonly Step[] {
+  const bytes = files?.id === own.id ? files.bytes : own.bytes;
+  if (own.problem === problem && own.percent === percent && own.bytes === bytes) return [];
+  // A restored record can be older than the last growth.
+  const wantedBytes = Math.max(record.wantedBytes, bytes);
+  return store(
+    { ...withCopy(record, node, { problem, percent, bytes }), wantedBytes },
+    'the copy has changed',
+  );
+}

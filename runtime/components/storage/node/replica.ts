@@ -1,0 +1,194 @@
+/** Looks after this node's copy of one volume: observes, plans and acts, one step at a time. */
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { within } from '../../../base/within.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { ApiError } from '../../../kubernetes/api/status.ts';
+import { recordOf, type VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
+import { copyOn, peerOf } from '../arbiter.ts';
+import { type Device, isComplete } from '../device.ts';
+import { originOf } from '../volume-object.ts';
+import { CopyActor, type StorageNode } from './copy-actor.ts';
+import { explainWait } from './explain-wait.ts';
+import { giveUpMilliseconds, type ObservedCopy, type Step } from './observed-copy.ts';
+import { planCopy } from './plan-copy.ts';
+import { StepFailures } from './step-failures.ts';
+
+const openMilliseconds = 15_000;
+const pollMilliseconds = 200;
+/** A volume stays wanted for this long after a failed `open`, because its pod will try again. */
+const lingerMilliseconds = 5_000;
+/** At shutdown, a file system gets this long to write its cache. */
+const unmountMilliseconds = 5_000;
+
+export class Replica {
+  readonly name: string;
+  readonly actor: CopyActor;
+  readonly #node: StorageNode;
+  readonly #failures: StepFailures;
+  readonly #holders = new Set<string>();
+  #wantedSince = 0;
+  #wantedUntil = Number.NEGATIVE_INFINITY;
+  #work: Promise<void> | null = null;
+  #step: Step['kind'] | null = null;
+  #isAborting = false;
+
+  constructor(node: StorageNode, name: string, minor: number) {
+    this.name = name;
+    this.actor = new CopyActor(node, name, minor);
+    this.#node = node;
+    this.#failures = new StepFailures(node.clock.now);
+  }
+
+  /** The running steps; null if there are none. */
+  get work(): Promise<void> | null {
+    return this.#work;
+  }
+
+  /** Called every second, and after each change of the record. */
+  look(): void {
+    this.#readDevice();
+    if (this.actor.history.facts().frozenMilliseconds >= giveUpMilliseconds) void this.#giveUp();
+    this.#work ??= this.#takeSteps().finally(() => {
+      this.#work = null;
+    });
+  }
+
+  /** @throws VolumeNotReady */
+  async open(holder: string): Promise<string> {
+    const { clock, signal, records } = this.#node;
+    if (!this.#isWanted()) this.#wantedSince = clock.now();
+    this.#holders.add(holder);
+    try {
+      for (const end = clock.now() + openMilliseconds; clock.now() < end && !signal.aborted; ) {
+        if (this.#isReady()) return await this.actor.mount.dataDirectory();
+        this.look();
+        await pause(clock, pollMilliseconds, signal);
+      }
+      throw new VolumeNotReady(this.problem() || explainWait(this.#node, records.known(this.name)));
+    } catch (error) {
+      this.#wantedUntil = clock.now() + lingerMilliseconds;
+      this.close(holder);
+      throw error;
+    }
+  }
+
+  close(holder: string): void {
+    this.#holders.delete(holder);
+  }
+
+  /** A lasting failure that the record does not show; otherwise ''. */
+  problem(): string {
+    return this.#failures.lasting(
+      'promote',
+      'mount',
+      'demote',
+      'takeDown',
+      'disconnect',
+      'saveRecord',
+      'growFiles',
+      'growFileSystem',
+    );
+  }
+
+  async shutDown(): Promise<void> {
+    const { actor } = this;
+    // If this fails or hangs, the rest has the effect of a power cut, which loses nothing that was synced.
+    if (actor.drbd.state()?.isPrimary) await within(unmountMilliseconds, actor.demote()).catch(() => {});
+    await actor.takeDown();
+  }
+
+  #isWanted(): boolean {
+    return this.#holders.size > 0 || this.#node.clock.now() < this.#wantedUntil;
+  }
+
+  #isReady(): boolean {
+    if (this.#isAborting || this.#step === 'demote' || this.#step === 'takeDown') return false;
+    const device = this.#readDevice();
+    return device !== null && isComplete(device.disk) && !device.isFrozen && this.actor.mount.isMounted();
+  }
+
+  #readDevice(): Device | null {
+    const { drbd, history, folder } = this.actor;
+    const device = drbd.state();
+    history.see(device, folder.read()?.bytes ?? 1);
+    return device;
+  }
+
+  async #giveUp(): Promise<void> {
+    if (this.#isAborting) return;
+    const { log } = this.#node;
+    this.#isAborting = true;
+    log.warn({ volume: this.name }, 'a volume has neither its other copy nor a permit: killing its pods');
+    await this.actor
+      .abort()
+      .catch((error: unknown) =>
+        log.warn({ volume: this.name, error: messageOf(error) }, 'the volume could not be stopped yet'),
+      );
+    this.#isAborting = false;
+  }
+
+  async #takeSteps(): Promise<void> {
+    const { records, links, signal } = this.#node;
+    /** An action that has no effect must not be repeated without a pause. */
+    const taken = new Set<Step['kind']>();
+    while (!signal.aborted && !this.#isAborting && links.isReady) {
+      const volume = records.known(this.name);
+      const record = recordOf(volume);
+      if (volume === null || record?.minor !== this.actor.drbd.minor) return;
+      const seen = this.#observe(volume, record);
+      const step = this.#failures.due(planCopy(seen)).find(({ kind }) => !taken.has(kind));
+      if (step === undefined) return;
+      if (step.kind !== 'record') taken.add(step.kind);
+      await this.#take(step, seen, volume);
+    }
+  }
+
+  async #take(step: Step, seen: ObservedCopy, volume: ApiObject): Promise<void> {
+    const { log } = this.#node;
+    const fields = { volume: this.name, step: step.kind, ...('why' in step && { why: step.why }) };
+    this.#step = step.kind;
+    try {
+      await this.actor.act(step, seen, volume);
+      this.#failures.forget(step.kind);
+      log.info(fields, 'a replicated volume has taken a step');
+    } catch (error) {
+      const message = messageOf(error).replaceAll(/\s+/g, ' ');
+      if (this.#failures.add(step.kind, message, error instanceof ApiError))
+        log.warn({ ...fields, error: message }, 'a step of a replicated volume has failed, and is repeated');
+    }
+    this.#step = null;
+  }
+
+  #observe(volume: ApiObject, record: VolumeRecord): ObservedCopy {
+    const { name: node, clusterId, links, isOnline, clock } = this.#node;
+    const { drbd, folder, mount, history } = this.actor;
+    const device = this.#readDevice();
+    const link = drbd.link();
+    return {
+      ...history.facts(),
+      node,
+      record,
+      device,
+      origin: originOf(clusterId, volume),
+      files: folder.read(),
+      isMounted: device?.isPrimary === true && mount.isMounted(),
+      isUsed: record.writer === node && mount.isUsed(),
+      wantedMilliseconds: this.#isWanted() ? clock.now() - this.#wantedSince : null,
+      problem: this.#whyUnusable(record),
+      hasRightLink: link !== null && link.join() === links.of(this.name, record)?.join(),
+      isPeerOnline: isOnline(peerOf(record, node)?.node ?? node),
+    };
+  }
+
+  #whyUnusable(record: VolumeRecord): string {
+    const { folder, history } = this.actor;
+    const { id, state } = copyOn(record, this.#node.name) ?? {};
+    if (state !== 'new' && folder.read()?.id !== id) return folder.explainMissing();
+    return (
+      this.#failures.lasting('makeFiles', 'removeFiles', 'attach') ||
+      (state === 'current' ? '' : history.verdict())
+    );
+  }
+}

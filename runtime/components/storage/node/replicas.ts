@@ -1,0 +1,126 @@
+/** All copies on this node. It is also the driver with which pods open their volumes. */
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import type { Informer } from '../../../kubernetes/client/machinery/informer.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { listVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { type VolumeDriver, VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
+import { copyOn } from '../arbiter.ts';
+import { freeMinor, newVolume } from '../volume-object.ts';
+import type { StorageNode } from './copy-actor.ts';
+import { CopyFolder, type SavedCopy } from './copy-folder.ts';
+import { explainWait } from './explain-wait.ts';
+import { copiesFolder } from './folders.ts';
+import { Replica } from './replica.ts';
+
+const unknownMilliseconds = 2_000;
+
+export class Replicas implements VolumeDriver {
+  readonly #node: StorageNode;
+  readonly #volumes: Informer;
+  readonly #client: ApiClient;
+  readonly #byName = new Map<string, Replica>();
+
+  constructor(node: StorageNode, volumes: Informer, client: ApiClient) {
+    this.#node = node;
+    this.#volumes = volumes;
+    this.#client = client;
+    for (const name of listVolumeData(node.directories.pods, copiesFolder)) this.#find(name);
+    volumes.listen(({ next }) => next && this.#find(next.metadata.name ?? '')?.look());
+  }
+
+  all(): readonly Replica[] {
+    return [...this.#byName.values()];
+  }
+
+  withMinor(minor: number): Replica | undefined {
+    return this.all().find(({ actor }) => actor.drbd.minor === minor);
+  }
+
+  async open(name: string, holder: string): Promise<string> {
+    const { records, clock, signal } = this.#node;
+    if (this.#find(name) === undefined) await pause(clock, unknownMilliseconds, signal);
+    const replica = this.#find(name);
+    if (replica === undefined) throw new VolumeNotReady(explainWait(this.#node, records.known(name)));
+    return await replica.open(holder);
+  }
+
+  close(name: string, holder: string): void {
+    this.#byName.get(name)?.close(holder);
+  }
+
+  async shutDown(): Promise<void> {
+    const { log } = this.#node;
+    const warn = (error: unknown) => log.warn({ error: messageOf(error) }, 'a volume could not be stopped');
+    await Promise.all(this.all().map((replica) => replica.shutDown().catch(warn)));
+  }
+
+  /** Removes the copies of deleted volumes, and forgets the copies that have moved away. */
+  async tidy(): Promise<void> {
+    const { directories, records, log } = this.#node;
+    if (!this.#volumes.hasSynced()) return;
+    for (const name of new Set([...listVolumeData(directories.pods, copiesFolder), ...this.#byName.keys()])) {
+      const replica = this.#byName.get(name);
+      if (replica?.work) continue;
+      if (records.known(name) === null)
+        await this.#tidyUnknown(name, replica).catch((error: unknown) =>
+          log.debug({ volume: name, error: messageOf(error) }, 'a copy without a volume stays for now'),
+        );
+      else if (replica !== undefined && this.#minorOf(name) !== replica.actor.drbd.minor) {
+        await replica.actor.takeDown();
+        this.#byName.delete(name);
+      }
+    }
+    for (const { metadata } of this.#volumes.lister.all()) this.#find(metadata.name ?? '');
+  }
+
+  /** Two volumes have the same number while the copy of a deleted one remains. The new one waits. */
+  #find(name: string): Replica | undefined {
+    const minor = this.#byName.has(name) ? null : this.#minorOf(name);
+    if (minor !== null && this.withMinor(minor) === undefined)
+      this.#byName.set(name, new Replica(this.#node, name, minor));
+    return this.#byName.get(name);
+  }
+
+  /** Returns null if this node has nothing to do with the volume. */
+  #minorOf(name: string): number | null {
+    const record = recordOf(this.#node.records.known(name));
+    if (record === null) return this.#folderOf(name).read()?.record.minor ?? null;
+    const isOwn = copyOn(record, this.#node.name) !== undefined || record.writer === this.#node.name;
+    return isOwn || this.#folderOf(name).exists() ? record.minor : null;
+  }
+
+  #folderOf(name: string): CopyFolder {
+    return new CopyFolder(this.#node.directories.pods, name, this.#node.ask);
+  }
+
+  async #tidyUnknown(name: string, replica: Replica | undefined): Promise<void> {
+    const { records, clusterId, log } = this.#node;
+    if ((await records.read(name)) !== null) return;
+    const folder = this.#folderOf(name);
+    const saved = folder.read();
+    if (saved !== null && !saved.origin.startsWith(`${clusterId}/`)) return await this.#revive(name, saved);
+    await (replica?.actor ?? folder).remove();
+    this.#byName.delete(name);
+    log.info({ volume: name }, 'the copy of a deleted volume was removed');
+  }
+
+  /** A backup can be older than a volume. The operator then decides whether to bind or delete the volume. */
+  async #revive(name: string, { record, title }: SavedCopy): Promise<void> {
+    const [namespace, claim] = title.split('/');
+    const spec = {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: 'replicated',
+      persistentVolumeReclaimPolicy: 'Retain',
+      // With the UID of its former claim, no other claim gets it by accident.
+      claimRef: { namespace, name: claim ?? name, uid: name.replace(/^pvc-/, '') },
+    };
+    const taken = new Set(this.#volumes.lister.all().map((volume) => recordOf(volume)?.minor));
+    const minor = taken.has(record.minor) ? freeMinor(taken, Math.random()) : record.minor;
+    if (minor === undefined) return;
+    const volume = newVolume(name, spec, { ...record, minor, origin: '', phase: 'opened' });
+    await this.#client.create<unknown>(resources.persistentVolumes, volume);
+  }
+}

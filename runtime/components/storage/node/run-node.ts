@@ -1,0 +1,86 @@
+/** Starts this node's work for replicated volumes. The devices keep running when it ends. */
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { pause } from '../../../base/clock.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { openInformers } from '../../../kubernetes/client/machinery/informers.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { replicatedProvisioner } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { ConfigError } from '../../../kubernetes/node/container/config-error.ts';
+import { Quorum } from '../../../kubernetes/node/local-copy/quorum.ts';
+import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
+import { directoryForNewVolumes } from '../../../kubernetes/node/volumes/volume-data.ts';
+import type { ComponentContext } from '../../component.ts';
+import { needsNewOffer, writeOffer } from '../offer.ts';
+import { repeat } from '../repeat.ts';
+import type { StorageNode } from './copy-actor.ts';
+import { roomIn } from './free-space.ts';
+import { serveHandler } from './handler-server.ts';
+import { runDirectory, whyKernelWaits } from './kernel.ts';
+import { Links } from './links.ts';
+import { Records } from './records.ts';
+import { Replicas } from './replicas.ts';
+
+const lookMilliseconds = 1_000;
+const choreMilliseconds = 5_000;
+
+/** Resolves when the kernel and the node's network are ready; with null if the component has stopped. */
+export async function runNode(
+  context: ComponentContext,
+  running: RunningNode,
+  api: ApiClient,
+): Promise<Replicas | null> {
+  const { config, members, clock, log, signal } = context;
+  mkdirSync(runDirectory, { recursive: true });
+  const network = await running.network;
+  while (whyKernelWaits() !== null && !signal.aborted) await pause(clock, lookMilliseconds, signal);
+  if (signal.aborted) return null;
+  const { nodeName: name, ask } = network;
+  const { clusterId } = context.credentials();
+  const pods = path.join(config().dataDirectory, 'pods');
+  const quorum = new Quorum(context.serving, clock, signal);
+  const client = quorum.guard(api);
+  const informers = openInformers({ client, clock, random: Math.random, log, signal });
+  const volumes = informers.of(resources.persistentVolumes);
+  const own = informers.of(resources.nodes, { fieldSelector: `metadata.name=${name}` });
+  const links = new Links(network, client, clusterId);
+  const node: StorageNode = {
+    name,
+    clusterId,
+    directories: { pods, kubelet: config().containers.kubelet, run: runDirectory },
+    records: new Records(client, volumes),
+    links,
+    ask,
+    isOnline: members.isOnline,
+    hasQuorum: () => !quorum.isLost,
+    clock,
+    log,
+    signal,
+  };
+  const replicas = new Replicas(node, volumes, client);
+  running.volumeDrivers.register(replicatedProvisioner, replicas);
+  serveHandler(node, (minor) => replicas.withMinor(minor));
+  void repeat(context, lookMilliseconds, () => links.isReady || links.readKey());
+  void repeat(context, lookMilliseconds, () => {
+    for (const replica of replicas.all()) replica.look();
+  });
+  void repeat(context, choreMilliseconds, () => replicas.tidy());
+  void repeat(context, choreMilliseconds, () => links.filter());
+  void repeat(context, choreMilliseconds, async () => {
+    await own.synced;
+    const object = own.lister.byKey(name);
+    const bytes = config().addons.storage?.enabled ? roomForCopies(pods) : null;
+    if (object !== null && needsNewOffer(object, bytes)) await writeOffer(client, name, bytes);
+  });
+  return replicas;
+}
+
+function roomForCopies(pods: string): number {
+  try {
+    mkdirSync(pods, { recursive: true });
+    return roomIn(directoryForNewVolumes(pods), pods);
+  } catch (error) {
+    if (error instanceof ConfigError) return 0;
+    throw error;
+  }
+}

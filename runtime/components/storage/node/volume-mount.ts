@@ -1,0 +1,86 @@
+/** The mounted file system of one volume, and the pods that have it. Nothing here reads the device. */
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import type { AskHelper } from '../../../base/helper.ts';
+import { namesIn } from '../../../kubernetes/node/logs/log-files.ts';
+import { localVolumePath } from '../../../kubernetes/node/volumes/kubelet-layout.ts';
+import { mountsFolder } from './folders.ts';
+
+export interface Directories {
+  readonly pods: string;
+  readonly kubelet: string;
+}
+
+const drbdMajor = 147;
+
+export class VolumeMount {
+  readonly point: string;
+  readonly #name: string;
+  readonly #directories: Directories;
+  readonly #ask: AskHelper;
+  #lastUser: string | undefined;
+
+  constructor(directories: Directories, volumeName: string, ask: AskHelper) {
+    this.point = path.join(directories.pods, mountsFolder, volumeName);
+    this.#name = volumeName;
+    this.#directories = directories;
+    this.#ask = ask;
+  }
+
+  isMounted(): boolean {
+    const { dev = 0 } = statSync(this.point, { throwIfNoEntry: false }) ?? {};
+    return ((dev >>> 8) & 0xfff) === drbdMajor;
+  }
+
+  isUsed(): boolean {
+    if (this.#lastUser === undefined || !this.#isUsedBy(this.#lastUser)) [this.#lastUser] = this.#users();
+    return this.#lastUser !== undefined;
+  }
+
+  async mount(minor: number, formatIfBlank: boolean): Promise<void> {
+    await this.remove();
+    await this.#ask({ operation: 'makeDirectory', path: this.point, mode: 0o700 });
+    await this.#ask({ operation: 'mountReplica', path: this.point, minor, formatIfBlank });
+  }
+
+  /** Pods get a folder of the file system, because databases refuse a directory that has `lost+found`. */
+  async dataDirectory(): Promise<string> {
+    const directory = path.join(this.point, 'data');
+    await this.#ask({ operation: 'makeDirectory', path: directory, mode: 0o777 });
+    return directory;
+  }
+
+  /** When this resolves, no process of the pods executes another instruction of its own. */
+  async killPods(): Promise<void> {
+    const parents = ['/kubepods', '/kubepods/burstable', '/kubepods/besteffort'];
+    const groups = this.#users().flatMap((uid) => parents.map((parent) => `${parent}/pod${uid}`));
+    for (const group of groups.filter((one) => existsSync(`/sys/fs/cgroup${one}`)))
+      await this.#ask({ operation: 'makeCgroup', path: group, settings: { 'cgroup.kill': '1' } });
+  }
+
+  /** Also removes the mount points. Only that ends the mounts that other namespaces have copied. */
+  async unmount(minor: number): Promise<void> {
+    const { pods, kubelet } = this.#directories;
+    const points = readFileSync('/proc/self/mountinfo', 'utf8')
+      .split('\n')
+      .map((line) => line.split(' '))
+      .flatMap(([, , device, , point = '']) => (device === `${drbdMajor}:${minor}` ? point : []))
+      .filter((point) => point.startsWith(`${pods}/`) || point.startsWith(`${kubelet}/`));
+    for (const point of new Set(points.toReversed()))
+      await this.#ask({ operation: 'remove', path: point, unmount: true });
+    // containerd creates missing directories. A file here keeps a late container from getting an empty one.
+    if (points.includes(this.point)) writeFileSync(this.point, '');
+  }
+
+  async remove(): Promise<void> {
+    await this.#ask({ operation: 'remove', path: this.point, unmount: true });
+  }
+
+  #users(): readonly string[] {
+    return namesIn(path.join(this.#directories.kubelet, 'pods')).filter((uid) => this.#isUsedBy(uid));
+  }
+
+  #isUsedBy(uid: string): boolean {
+    return existsSync(path.join(this.#directories.kubelet, 'pods', uid, localVolumePath(this.#name, false)));
+  }
+}

@@ -1,0 +1,28 @@
+/** A node that can keep copies says so in an annotation of its Node, with its free space in bytes. */
+
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { factsIn } from '../rollout/system-facts.ts';
+import { mebibyte } from './volume-object.ts';
+
+const offerAnnotation = 'trivet/storage';
+
+export function offerOf(node: ApiObject | null): number | null {
+  const bytes = Number.parseInt(stringAt(node, 'metadata', 'annotations', offerAnnotation), 10);
+  return Number.isNaN(bytes) ? null : bytes;
+}
+
+/** Small changes are not worth a write. */
+export function needsNewOffer(node: ApiObject, bytes: number | null): boolean {
+  const old = offerOf(node);
+  // A machine on trial may return to a version that cannot read its copies.
+  if (old === null) return bytes !== null && factsIn(node)?.state !== 'trial';
+  return bytes === null || Math.abs(bytes - old) > Math.max(32 * mebibyte, old / 20);
+}
+
+export async function writeOffer(client: ApiClient, name: string, bytes: number | null): Promise<void> {
+  const body = { metadata: { annotations: { [offerAnnotation]: bytes?.toString() ?? null } } };
+  await client.patch({ ...resources.nodes, namespace: '', name }, { kind: 'merge', body });
+}

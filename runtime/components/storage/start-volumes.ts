@@ -1,0 +1,61 @@
+/**
+ * Starts the component that does the work of the addon `storage`. It outlasts the addon on nodes that have
+ * copies, because a writer without its arbiter would freeze at the next broken link.
+ */
+import { addonSettings } from '../../config/addons/list.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { replicationOf } from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { ComponentContext, RunningComponent, Server } from '../component.ts';
+import { runVolumes } from './leader/run-volumes.ts';
+import { hasPrograms, lacksDrbd, whyKernelWaits } from './node/kernel.ts';
+import type { Replicas } from './node/replicas.ts';
+import { runNode } from './node/run-node.ts';
+
+declare module '../component.ts' {
+  interface UsableComponents {
+    readonly 'replicated-volumes': RunningComponent & Required<Pick<RunningComponent, 'waitsFor'>>;
+  }
+}
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { config, server, serving, members } = context;
+  const { node } = await context.use('containers');
+  const { clusterId } = context.credentials();
+  const client = clientOf(server);
+  const settings = () => addonSettings(config(), 'storage');
+  const known = () => (serving.obstacle === null ? members.known() : null);
+  let replicas: Replicas | null = null;
+  if (node !== null && hasPrograms())
+    void runNode(context, node, client).then((started) => {
+      replicas = started;
+    });
+  return {
+    lead: (term, tracked) =>
+      runVolumes(term, { client: clientOf(tracked), clusterId, members: known, settings }),
+    waitsFor: () => {
+      if (node === null || replicas !== null) return null;
+      return hasPrograms() ? (whyKernelWaits() ?? 'The network of pods is starting.') : lacksDrbd;
+    },
+    warnings: () =>
+      (replicas?.all() ?? []).flatMap((replica) => {
+        const problem = replica.problem();
+        const title = replica.actor.folder.read()?.title ?? replica.name;
+        return problem === ''
+          ? []
+          : `The volume ${title} has a fault on this node. It is tried again: ${problem}`;
+      }),
+    // The enabled addon reports them itself.
+    clusterWarnings: async () => (settings().enabled ? [] : readWarnings(client)),
+  };
+}
+
+export async function readWarnings(client: ApiClient): Promise<readonly string[]> {
+  const { items } = await client.list({ ...resources.persistentVolumes, namespace: '' });
+  return items.flatMap((volume) => replicationOf(volume)?.sentence || []);
+}
+
+export function clientOf(server: Server): ApiClient {
+  return clientAs({ server, userAgent: 'trivet-storage/1' }, masterUser);
+}

@@ -1,0 +1,44 @@
+/** Starts the addon `storage`. It serves the operator, and `start-volumes.ts` serves the volumes. */
+
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { perform } from '../../kubernetes/client/writes.ts';
+import { replicatedProvisioner } from '../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { ComponentContext, NodeServices, RunningComponent } from '../component.ts';
+import { acceptCopy } from './accept.ts';
+import { offerOf, writeOffer } from './offer.ts';
+import { clientOf, readWarnings } from './start-volumes.ts';
+
+const classRef = { ...resources.storageClasses, namespace: '', name: 'replicated' };
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { use, server, serving, members, config, credentials } = context;
+  const { waitsFor } = await use('replicated-volumes');
+  const client = clientOf(server);
+  return {
+    waitsFor,
+    details: () => ['StorageClass: replicated'],
+    methods: {
+      'volumes.accept': (params) => {
+        const cluster = { id: credentials().clusterId, name: config().cluster.name };
+        return acceptCopy(
+          { client, cluster, members: serving.obstacle === null ? members.known() : null },
+          params,
+        );
+      },
+    },
+    clusterWarnings: async () => {
+      const { provisioner = replicatedProvisioner } = (await client.find(classRef)) ?? {};
+      const foreign = `The StorageClass replicated belongs to ${provisioner}: delete it, or create another class with the provisioner ${replicatedProvisioner}.`;
+      return [...(provisioner === replicatedProvisioner ? [] : [foreign]), ...(await readWarnings(client))];
+    },
+  };
+}
+
+/** Existing volumes keep working. They end with their claims. */
+export async function cleanUp({ server }: NodeServices): Promise<void> {
+  const client = clientOf(server);
+  if ((await client.find(classRef))?.provisioner === replicatedProvisioner)
+    await perform(client, { kind: 'remove', ref: classRef });
+  for (const node of (await client.list({ ...resources.nodes, namespace: '' })).items)
+    if (offerOf(node) !== null) await writeOffer(client, node.metadata.name ?? '', null);
+}
