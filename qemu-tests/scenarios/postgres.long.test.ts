@@ -1,0 +1,125 @@
+/**
+ * Debian's PostgreSQL runs on a replicated volume, while machines lose their power or their network. After
+ * the setup, the operator only looks.
+ */
+import t, { type Test } from 'tap';
+import { recordOf } from '../../runtime/kubernetes/controllers/volumes/replicated-class.ts';
+import { inspectSite, operateSite, patiently, type SiteNode } from './testing/operated-site.ts';
+import { createTable, PostgresClients, query } from './testing/postgres-clients.ts';
+import { stageImage, stageLab } from './testing/stage.ts';
+
+const timeout = 9_000_000;
+t.setTimeout(timeout);
+
+const image = await stageImage('qemu-tests/scenarios/testing/postgres.yaml');
+const lab = stageLab(t, image, { direct: true, memoryMebibytes: 1024 });
+const site = await operateSite(lab);
+const { nodes } = site;
+const [first] = nodes;
+for (const { name, machine, forward } of nodes)
+  t.comment(`${machine.name} is ${name}: --server 127.0.0.1:${forward.peerPort} --keys ${site.keys}`);
+const clients = new PostgresClients(nodes.map(({ forward }) => forward.pagePort));
+t.teardown(() => clients.stop());
+
+type Roles = Readonly<Record<'writer' | 'copy' | 'third', SiteNode>>;
+
+/** Each step needs the earlier ones. */
+async function step(name: string, body: (t: Test) => Promise<void>): Promise<void> {
+  if (!t.passing()) return;
+  await t.test(name, { timeout }, body);
+  if (!t.passing()) await inspectSite(t, site);
+}
+
+async function readRecord(node: SiteNode) {
+  return recordOf(JSON.parse(await node.kubectl('get', '--raw', '/api/v1/persistentvolumes')).items[0]);
+}
+
+function untilComplete(): Promise<Roles> {
+  return patiently('the volume has a writer and two current copies', async () => {
+    const record = await readRecord(first);
+    const current = nodes.filter(({ name }) =>
+      record?.copies.some(({ node, state }) => node === name && state === 'current'),
+    );
+    const writer = current.find(({ name }) => name === record?.writer);
+    const copy = current.find((node) => node !== writer);
+    if (!writer || !copy) throw new Error(JSON.stringify(record));
+    const third = nodes.find((node) => !current.includes(node))!;
+    // The next fault must leave a quorum, so the third machine must be back too.
+    await readRecord(third);
+    return { writer, copy, third };
+  });
+}
+
+async function untilMoved({ writer, third }: Roles): Promise<void> {
+  await patiently(`another machine than ${writer.name} is the writer`, async () => {
+    const record = await readRecord(third);
+    if (!record?.writer || record.writer === writer.name) throw new Error(JSON.stringify(record));
+  });
+}
+
+async function checkRows(t: Test, through: SiteNode): Promise<void> {
+  const wanted = clients.committed.length + 2 * nodes.length;
+  await patiently('the database commits new rows', async () => clients.committed.length >= wanted || null);
+  const missing = await patiently('the rows are read', () => clients.missingAt(through.forward.pagePort));
+  t.same(missing, [], `none of at least ${wanted} committed rows is missing`);
+}
+
+/** The router still reaches the machine, so its clients keep trying. */
+function isolate({ machine }: SiteNode): void {
+  const others = lab.machines.filter((other) => other !== machine).map(({ name }) => name);
+  lab.virtualSwitch.partition([machine.name], others);
+}
+
+await step('the database starts on a replicated volume', async (t) => {
+  await patiently('the addon runs', () => first.trivet('enable', 'storage', '--timeout', '300'));
+  await patiently('the objects exist', () =>
+    first.kubectl('apply', '--validate=false', '-f', 'qemu-tests/scenarios/testing/postgres-objects.yaml'),
+  );
+  await patiently('the table exists', () => query(first.forward.pagePort, createTable));
+  await checkRows(t, first);
+});
+
+await step('it returns on another machine when its own loses power', async (t) => {
+  const roles = await untilComplete();
+  await roles.writer.machine.cutPower();
+  await untilMoved(roles);
+  await checkRows(t, roles.third);
+  await roles.writer.machine.powerOn();
+});
+
+await step('it continues when the other copy is cut off', async (t) => {
+  const { writer, copy } = await untilComplete();
+  isolate(copy);
+  await checkRows(t, writer);
+  lab.virtualSwitch.heal();
+});
+
+await step('it moves when its own machine is cut off', async (t) => {
+  const roles = await untilComplete();
+  isolate(roles.writer);
+  await untilMoved(roles);
+  await checkRows(t, roles.third);
+  lab.virtualSwitch.heal();
+});
+
+await step('it continues when only the link between the copies breaks', async (t) => {
+  const { writer, copy, third } = await untilComplete();
+  lab.virtualSwitch.partition([writer.machine.name], [copy.machine.name]);
+  await checkRows(t, third);
+  lab.virtualSwitch.heal();
+});
+
+await step('it returns when both copies lose power at once', async (t) => {
+  const { writer, copy, third } = await untilComplete();
+  await Promise.all([writer, copy].map(({ machine }) => machine.cutPower()));
+  await Promise.all([writer, copy].map(({ machine }) => machine.powerOn()));
+  await checkRows(t, third);
+  const table = await patiently('the volume is healthy', async () => {
+    const text = await third.trivet('volumes');
+    if (!text.includes('Healthy')) throw new Error(text);
+    return text;
+  });
+  t.match(table, /default\/data-postgres-0 +replicated +128 MiB .*\(writer\)/);
+});
+
+await clients.stop();
