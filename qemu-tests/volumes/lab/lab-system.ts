@@ -45,7 +45,7 @@ export async function placeLabSystem(system: string): Promise<void> {
   await placeText(
     system,
     'usr/lib/modprobe.d/drbd.conf',
-    'options drbd usermode_helper=/usr/lib/trivet/drbd-handler\n',
+    'options drbd minor_count=2 usermode_helper=/usr/lib/trivet/drbd-handler\n',
   );
   // Use the image's own settings, with crun, whatever cgroups this computer has.
   await placeText(
