@@ -18,7 +18,7 @@ const evictAfterSeconds = 15;
 /** Rejects at the first violation, or if a volume does not come back. */
 export async function runFaults(lab: Lab, { plan, volumes, random, say }: RunOptions): Promise<void> {
   const writers = new Writers(lab, volumes);
-  await writers.start(evictAfterSeconds);
+  await writers.start('replicated', evictAfterSeconds);
   const done = { cuts: 0, partitions: 0, hangs: 0 };
   const progress = (): string => {
     const histories = writers.names.map((name) => writers.historyOf(name));

@@ -1,4 +1,4 @@
-/** A StatefulSet in the lab whose pods write numbered records, each to a replicated volume of its own. */
+/** A StatefulSet in the lab whose pods write numbered records, each to a volume of its own. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -25,9 +25,9 @@ export class Writers {
   }
 
   /** @param evictAfterSeconds default: that of the cluster */
-  async start(evictAfterSeconds?: number): Promise<void> {
+  async start(storageClass: string, evictAfterSeconds?: number): Promise<void> {
     for (const name of this.names) mkdirSync(path.join(this.#lab.outside, name), { recursive: true });
-    const manifest = JSON.stringify(statefulSet(this.names.length, evictAfterSeconds));
+    const manifest = JSON.stringify(statefulSet(this.names.length, storageClass, evictAfterSeconds));
     await this.#lab.kubectl(['create', '--validate=false', '-f', '-'], manifest);
   }
 
@@ -118,7 +118,7 @@ export function readWriters(directory: string): readonly Writer[] {
     });
 }
 
-function statefulSet(replicas: number, tolerationSeconds?: number): object {
+function statefulSet(replicas: number, storageClass: string, tolerationSeconds?: number): object {
   const labels = { app: 'writer' };
   const field = (name: string, fieldPath: string) => ({ name, valueFrom: { fieldRef: { fieldPath } } });
   const taints = tolerationSeconds === undefined ? [] : ['unreachable', 'not-ready'];
@@ -156,13 +156,12 @@ function statefulSet(replicas: number, tolerationSeconds?: number): object {
       podManagementPolicy: 'Parallel',
       selector: { matchLabels: labels },
       template: { metadata: { labels }, spec },
-      volumeClaimTemplates: [claimOf('data', '128Mi', 'replicated')],
+      volumeClaimTemplates: [claimOf('data', '128Mi', storageClass)],
     },
   };
 }
 
-/** @param storageClassName default: the cluster's default class */
-export function claimOf(name: string, storage: string, storageClassName?: string): object {
+export function claimOf(name: string, storage: string, storageClassName: string): object {
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',

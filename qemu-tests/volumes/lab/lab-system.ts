@@ -41,7 +41,6 @@ export async function placeLabSystem(system: string): Promise<void> {
   await placeTree(path.join(system, 'usr/lib/modules'), path.join(debian, 'usr/lib/uml/modules'));
   await placeLink(system, 'usr/sbin/modprobe', '../bin/kmod');
   await placeCopy(system, 'usr/share/factory/etc/mke2fs.conf', path.join(debian, 'etc/mke2fs.conf'));
-  await placeLink(system, 'usr/lib/trivet/drbd-handler', 'native');
   await placeText(
     system,
     'usr/lib/modprobe.d/drbd.conf',
