@@ -50,13 +50,24 @@ export function withWriterDeposed(record: VolumeRecord, survivor: string): Volum
   return { ...withWriter(withPeerOutdated(record, survivor), null), generation: record.generation + 1 };
 }
 
-/** Gives the copy `kept` a new peer on `node`. */
+/** Gives the copy `kept` a new peer on `node`. The old peer must not be current. */
 export function withNewPeer(record: VolumeRecord, kept: Copy, node: string): VolumeRecord {
-  const old = peerOf(withPeerOutdated(record, kept.node), kept.node);
+  const old = peerOf(record, kept.node);
   const retired = old?.state === 'outdated' ? old : record.retired;
   const generation = record.generation + 1;
   const copies = [kept, newCopy(generation + 2, node)];
-  return { ...record, generation, copies, retired: retired?.node === node ? null : retired };
+  return {
+    ...record,
+    generation,
+    copies,
+    dismissed: undefined,
+    retired: retired?.node === node ? null : retired,
+  };
+}
+
+/** A restored record may lack later generations, whose numbers must not be used again. */
+export function withTrust(record: VolumeRecord, origin: string): VolumeRecord {
+  return { ...record, origin, dismissed: undefined, generation: record.generation + 1_000_000 };
 }
 
 /** An operator declares a copy current. This is the only rule that can lose acknowledged writes. */
@@ -64,12 +75,8 @@ export function withAccepted(record: VolumeRecord, accepted: Copy, origin: strin
   const other = record.copies.find(
     ({ node, state }) => node !== accepted.node && (state === 'current' || state === 'outdated'),
   );
-  // A restored record may lack later generations. Their numbers must not be used again.
-  const step = record.origin === origin ? 1 : 1_000_000;
   return {
-    ...withWriter(record, null),
-    origin,
-    generation: record.generation + step,
+    ...withTrust(withWriter(record, null), origin),
     copies: [{ ...accepted, state: 'current', percent: null }],
     retired: other === undefined ? null : { ...other, state: 'outdated' },
   };

@@ -58,7 +58,7 @@ function explainLoss(seen: ObservedVolume, title: string): string {
   const sentences = [
     isTrusted
       ? `Its current data is on ${nodes}.`
-      : `After a recovery or restore, its copies on ${nodes} must be compared.`,
+      : `After a recovery, a restore or a disk error, its copies on ${nodes} must be compared.`,
     ...needed.map((copy) => whyUnusable(seen, copy)),
     older === undefined
       ? 'If no copy can come back, restore the claim from a backup.'

@@ -53,7 +53,8 @@ function planCopies(seen: ObservedVolume): VolumeRecord | null {
   const good = usableCopies(record).filter(({ node }) => machineOf(seen, node)?.isOnline);
   // The writer's copy is never the one that is replaced.
   const kept = good.find(({ node }) => node === (record.writer ?? node));
-  if (kept === undefined) return planFreshStart(seen);
+  const unchanged = record.dismissed === undefined ? null : { ...record, dismissed: undefined };
+  if (kept === undefined) return planFreshStart(seen) ?? unchanged;
   const old = peerOf(record, kept.node);
   // A copy that is made again on its own node reuses its space.
   const offers = machines.map((one) => {
@@ -62,9 +63,12 @@ function planCopies(seen: ObservedVolume): VolumeRecord | null {
   });
   const avoid = [old?.node, record.retired?.node];
   const chosen = chooseMachine(offers, { bytes: record.wantedBytes, beside: kept.node, avoid });
-  if (chosen === undefined) return null;
+  if (chosen === undefined) return unchanged;
   const isNeeded = old === undefined || isHopeless(seen, old, chosen) || isBetter(seen, kept, old, chosen);
-  return isNeeded ? withNewPeer(record, kept, chosen.name) : null;
+  if (!isNeeded) return unchanged;
+  if (old?.state !== 'current') return withNewPeer(record, kept, chosen.name);
+  // Only the node of the kept copy knows whether its disk is still good.
+  return record.dismissed === old.id ? null : { ...record, dismissed: old.id };
 }
 
 function isHopeless(seen: ObservedVolume, copy: Copy, chosen: Machine): boolean {
@@ -76,7 +80,12 @@ function isHopeless(seen: ObservedVolume, copy: Copy, chosen: Machine): boolean 
 
 function isBetter(seen: ObservedVolume, kept: Copy, old: Copy, chosen: Machine): boolean {
   const [domain, oldDomain] = [kept, old].map(({ node }) => machineOf(seen, node)?.domain);
-  return old.state === 'current' && oldDomain === domain && chosen.domain !== domain && chosen.fitsPod;
+  return (
+    (old.state === 'current' || old.id === seen.record.dismissed) &&
+    oldDomain === domain &&
+    chosen.domain !== domain &&
+    chosen.fitsPod
+  );
 }
 
 /** A volume that never had a writer has no data, so it may begin again anywhere. */

@@ -9,6 +9,7 @@ import {
   peerOf,
   withCopy,
   withPeerOutdated,
+  withTrust,
   withWriter,
   withWriterDeposed,
 } from '../arbiter.ts';
@@ -29,6 +30,13 @@ export function planCopy(seen: ObservedCopy): readonly Step[] {
       'this node knows a newer pair of copies',
     );
   if (own === undefined || own.id !== files?.id) return planWithoutCopy(seen, own, isTrusted);
+  if (isTrusted && seen.hasFailed && isOnlyCurrent(record, node)) {
+    // A peer that had just caught up may have taken writes in place of the failed disk, and been replaced
+    // since.
+    const { copies } = files.record.generation === record.generation ? record : files.record;
+    const doubted = { ...record, copies, retired: null, origin: '', generation: record.generation + 1 };
+    return store(doubted, 'the disk has failed, so the copies must be compared');
+  }
   const isSaved = files.record.generation === record.generation && files.origin === seen.origin;
   if (!isSaved) return [{ kind: 'saveRecord' }];
   if (!isTrusted) return device === null ? [{ kind: 'attach' }] : planComparison(seen, own, device);
@@ -76,10 +84,12 @@ function planWithoutCopy(seen: ObservedCopy, own: Copy | undefined, isTrusted: b
 function planComparison(seen: ObservedCopy, own: Copy, device: Device): readonly Step[] {
   const { node, record, origin } = seen;
   const peer = peerOf(record, node);
-  if (peer === undefined ? isComplete(device.disk) : seen.hasRightLink && isMirrored(device)) {
-    const writer = device.isPrimary ? node : device.isPeerPrimary ? (peer?.node ?? null) : null;
+  // A writer must judge for itself. It may not know yet that its peer has caught up.
+  const isEqual = seen.hasRightLink && isMirrored(device) && !device.isPeerPrimary;
+  if (peer === undefined ? isComplete(device.disk) : isEqual) {
+    const writer = device.isPrimary ? node : null;
     const copies = record.copies.map((copy) => ({ ...copy, state: 'current', percent: null }) as const);
-    return store({ ...withWriter(record, writer), origin, copies }, 'the copies were compared');
+    return store({ ...withTrust(withWriter(record, writer), origin), copies }, 'the copies were compared');
   }
   const state = device.disk === 'Inconsistent' ? 'partial' : 'outdated';
   const isTold = own.state === state && own.problem === '';
@@ -114,6 +124,10 @@ function planPeer({ node, record, aloneMilliseconds }: ObservedCopy, device: Dev
   if (record.isRecalled && record.writer !== node && aloneMilliseconds >= deposeMilliseconds)
     return store(withWriterDeposed(record, node), 'the offline writer was deposed');
   if (peer === undefined || peer.state === 'new') return [];
+  if (peer.id === record.dismissed)
+    return peer.state === 'current' && record.writer !== peer.node
+      ? store(withPeerOutdated(record, node), 'the other copy will be replaced')
+      : [];
   if (peer.state === 'current')
     return isDetached(device.peerDisk)
       ? store(withPeerOutdated(record, node), 'the other disk has failed')

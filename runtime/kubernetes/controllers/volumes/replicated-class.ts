@@ -45,6 +45,8 @@ export interface VolumeRecord {
   /** Grows when a writer is deposed. Only copies that know the same generation can connect. */
   readonly generation: number;
   readonly copies: readonly Copy[];
+  /** The id of a current copy that the leader wants to replace. The other copy must first outdate it. */
+  readonly dismissed?: number | undefined;
   /** A replaced copy. Its node keeps it until the replacement is complete. */
   readonly retired: Copy | null;
   /** The only node that may mount the volume. */
