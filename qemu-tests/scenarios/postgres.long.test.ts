@@ -1,6 +1,6 @@
 /**
- * Debian's PostgreSQL runs on a replicated volume, while machines lose their power or their network. After
- * the setup, the operator only looks.
+ * Debian's PostgreSQL runs on a replicated volume, while machines lose their power or their network. No
+ * command helps it to recover.
  */
 import t, { type Test } from 'tap';
 import { recordOf } from '../../runtime/kubernetes/controllers/volumes/replicated-class.ts';
@@ -120,6 +120,30 @@ await step('it returns when both copies lose power at once', async (t) => {
     return text;
   });
   t.match(table, /default\/data-postgres-0 +replicated +128 MiB .*\(writer\)/);
+});
+
+await step('its claim grows while it runs', async (t) => {
+  const claim = 'pvc/data-postgres-0';
+  const patch = JSON.stringify({ spec: { resources: { requests: { storage: '192Mi' } } } });
+  await patiently('the claim is changed', () => first.kubectl('patch', claim, '-p', patch));
+  await patiently('the claim has grown', () =>
+    first.kubectl('wait', claim, '--for=jsonpath={.status.capacity.storage}=192Mi'),
+  );
+  const size = await patiently('the pod tells the size', () =>
+    first.kubectl('exec', 'postgres-0', '--', 'df', '-m', '--output=size', '/data'),
+  );
+  t.ok(Number(/\d+$/.exec(size.trim())) > 128, 'the file system has grown too');
+  await checkRows(t, first);
+});
+
+await step('its machine shuts down cleanly, and returns', async (t) => {
+  const { writer, third } = await untilComplete();
+  await patiently('the machine agrees to shut down', () => writer.trivet('shutdown'));
+  await patiently('the machine is off', async () => !writer.machine.isRunning || null);
+  t.notMatch(writer.machine.report(), /Failed unmounting|Unable to finalize|blocked for more than/);
+  await writer.machine.powerOn();
+  await checkRows(t, third);
+  await untilComplete();
 });
 
 await clients.stop();

@@ -19,11 +19,11 @@ const evictAfterSeconds = 15;
 export async function runFaults(lab: Lab, { plan, volumes, random, say }: RunOptions): Promise<void> {
   const writers = new Writers(lab, volumes);
   await writers.start('replicated', evictAfterSeconds);
-  const done = { cuts: 0, partitions: 0, hangs: 0 };
+  const done = { cuts: 0, partitions: 0, hangs: 0, moments: 0 };
   const progress = (): string => {
     const histories = writers.names.map((name) => writers.historyOf(name));
     const moves = histories.reduce((sum, history) => sum + countMoves(history), 0);
-    return `${done.cuts} cuts, ${done.partitions} partitions, ${done.hangs} hangs; ${countAcknowledged(histories.flat())} records, ${moves} moves`;
+    return `${done.cuts} cuts of machines at ${done.moments} moments, ${done.partitions} partitions, ${done.hangs} hangs; ${countAcknowledged(histories.flat())} records, ${moves} moves`;
   };
   for (const [index, name] of plan.entries()) {
     const scene = await nextScene(lab, writers, random);
@@ -35,6 +35,7 @@ export async function runFaults(lab: Lab, { plan, volumes, random, say }: RunOpt
     await lab.breakLinks([]);
     for (const machine of lab.machines) machine.powerOn();
     done[kind] += count;
+    if (kind === 'cuts') done.moments += 1;
   }
   await nextScene(lab, writers, random);
   say(`${progress()}. Checking the file systems.`);

@@ -63,7 +63,10 @@ t.test('volumes shows size, use, copies and state', async (t) => {
   ];
   await addVolume('orders', 'a', 'Bound', {
     [replicationAnnotation]: JSON.stringify({ revision: 1, writer: 'a', copies }),
-    [healthAnnotation]: JSON.stringify({ state: 'syncing', sentence: 'Wait for b.' }),
+    [healthAnnotation]: JSON.stringify({
+      state: 'syncing',
+      sentence: 'The volume default/orders waits for b.',
+    }),
   });
   await addVolume('cache', 'b', 'Bound');
   await addVolume('logs', 'c', 'Bound');
@@ -82,7 +85,7 @@ t.test('volumes shows size, use, copies and state', async (t) => {
     '',
     'default/logs: Its only copy is on c',
     'default/old: Its data is gone',
-    'default/orders: Wait for b.',
+    /^The volume default.orders waits/,
   ]);
   t.equal(answer.volumes[4]?.node, '', 'a claim learns nothing about the volume of another');
 });

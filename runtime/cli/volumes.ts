@@ -41,7 +41,7 @@ export function formatVolumes({ volumes, warnings }: VolumesAnswer): readonly st
       .trimEnd(),
   );
   const notes = [
-    ...volumes.filter(({ advice }) => advice !== '').map((volume) => `${nameOf(volume)}: ${volume.advice}`),
+    ...volumes.filter(({ advice }) => advice !== '').map(adviceOf),
     ...warnings.map((text) => `warning: ${text}`),
   ];
   return [
@@ -56,6 +56,11 @@ function rowOf(volume: ListedVolume): readonly string[] {
     usedBytes === null ? '' : `${bytes(usedBytes)} (${Math.round((100 * usedBytes) / sizeBytes)}%)`;
   const cells = [nameOf(volume), storageClass, bytes(sizeBytes), used, state.text, copiesText(copies)];
   return cells.map((cell) => cell.replaceAll('\u00a0', ' ') || '-');
+}
+
+function adviceOf(volume: ListedVolume): string {
+  const { namespace, name, advice } = volume;
+  return advice.includes(namespace === '' ? name : nameOf(volume)) ? advice : `${nameOf(volume)}: ${advice}`;
 }
 
 function nameOf({ namespace, name }: ListedVolume): string {
