@@ -15,6 +15,7 @@ import {
   wifiDropIn,
 } from '../../runtime/config/machine/network-files.ts';
 import { sysctlFiles } from '../../runtime/config/machine/sysctls.ts';
+import { quotaSupportLine } from '../../runtime/machine/updates/quota-support.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../architecture.ts';
 import { basePackages } from '../packages/base-packages.ts';
 import type { RecipeFile } from '../recipe/file-schema.ts';
@@ -264,6 +265,7 @@ function osRelease(name: string, version: string): string {
     `VERSION_ID="${version}"`,
     `IMAGE_ID=${name}`,
     `IMAGE_VERSION=${version}`,
+    quotaSupportLine,
     '',
   ].join('\n');
 }

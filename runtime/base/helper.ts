@@ -45,6 +45,15 @@ export type HelperRequest =
       readonly subPath: string;
       readonly target: string;
     }
+  /** `source` is `SERVER:PATH`. `options` go to the kernel, and must include `addr` and `vers`. */
+  | {
+      readonly operation: 'mountNfs';
+      readonly source: string;
+      readonly target: string;
+      readonly options: string;
+    }
+  /** Sets or removes the quota of a directory. Fails with `EOPNOTSUPP` on a file system without quotas. */
+  | { readonly operation: 'limitSize'; readonly path: string; readonly sizeBytes?: number }
   | { readonly operation: 'unmount'; readonly path: string }
   | { readonly operation: 'makeDirectory'; readonly path: string; readonly mode: number }
   /** Removes a file or directory tree. Never enters a mount: unmounts it, or fails with `EBUSY`. */

@@ -42,6 +42,8 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'updates.settleMinutes': 'now',
   'scheduler.percentageOfNodesToScore': 'now',
   'scheduler.profiles': 'now',
+  'node.addQuotas': 'now',
+  'node.disks': 'nextStart',
   'node.maxPods': 'nextStart',
   'node.allowedSysctls': 'nextStart',
   'datastore.spaceLimitBytes': 'nextStart',

@@ -3,6 +3,7 @@
  * defaults here, so that a source overrides only the fields that it names.
  */
 import * as z from 'zod';
+import { disksSchema, sizeWithUnit } from './disks-schema.ts';
 
 const name = '[A-Za-z0-9]([\\w.-]{0,61}[A-Za-z0-9])?';
 const domainPart = '[a-z0-9]([a-z0-9-]*[a-z0-9])?';
@@ -49,10 +50,6 @@ const taintSchema = z.strictObject({
     .describe('The effect on pods without a toleration.'),
 });
 
-const size = z
-  .string()
-  .regex(/^\d{1,9}(\.\d{1,3})?[MGT]i?$/, 'must be a size with a unit, such as 500Mi or 2Gi');
-
 const reservedSchema = z.strictObject({
   cpu: z
     .union([z.string(), z.number().min(0)])
@@ -62,8 +59,8 @@ const reservedSchema = z.strictObject({
     )
     .optional()
     .describe('Processors. Default: `100m`.'),
-  memory: size.optional().describe('Memory. Default: `200Mi`.'),
-  storage: size.optional().describe('Space on the data partition. Default: a tenth of it.'),
+  memory: sizeWithUnit.optional().describe('Memory. Default: `200Mi`.'),
+  storage: sizeWithUnit.optional().describe('Space on the data partition. Default: a tenth of it.'),
 });
 
 const podSysctl = z
@@ -93,6 +90,13 @@ export const nodeSettingsSchema = z.strictObject({
     .optional()
     .describe(
       'Sysctls that pods may set besides the safe ones, such as `net.ipv4.ip_forward` or `net.core.*`.',
+    ),
+  disks: disksSchema.optional().describe('Further disks, for volumes and container images.'),
+  addQuotas: z
+    .boolean()
+    .optional()
+    .describe(
+      'At its next boot, a machine from before version 0.3 gets the quotas that enforce the sizes of claims. It can then never run an older version.',
     ),
 });
 

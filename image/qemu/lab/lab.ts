@@ -23,7 +23,8 @@ export interface LabOptions {
   readonly memoryMebibytes?: number;
 }
 
-export interface AddMachineOptions extends Pick<MachineOptions, 'endsAtRestart' | 'hasHotPlugSlot'> {
+export interface AddMachineOptions
+  extends Pick<MachineOptions, 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory'> {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
   /** Raw disks that are attached in addition to the machine's own. */

@@ -221,7 +221,7 @@ function extraDiskArguments(files: readonly string[]): string[] {
     '-drive',
     `if=none,id=extra${index},format=raw,cache=writeback,file=${escapeValue(file)}`,
     '-device',
-    `virtio-blk-pci,drive=extra${index}`,
+    `virtio-blk-pci,drive=extra${index},serial=extra${index}`,
   ]);
 }
 

@@ -115,7 +115,7 @@ await t.test('a pod that fills the disk with its own files is evicted', async (t
 
 await t.test('a claim that fills the disk is named, and leaves the datastore its space', async (t) => {
   await create(
-    smallClaim,
+    { ...smallClaim, metadata: { name: 'big', annotations: { 'trivet.local/enforce-size': 'false' } } },
     greedyPod('claim', fillDisk('/v/x'), { persistentVolumeClaim: { claimName: 'big' } }),
   );
   await survive(t, readWarnings, /The claim default\/big uses \d{4}Mi/);

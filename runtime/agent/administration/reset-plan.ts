@@ -12,7 +12,7 @@ export function planReset(status: ClusterStatus, hasSecret: boolean): ResetAnswe
   return {
     name: status.self.name,
     losses: [
-      'everything on its data partition, and its identity: it comes back as a new machine',
+      'everything on its data partition and on its disks for volumes and images, and its identity: it comes back as a new machine',
       ...(isMember ? ["its copy of the cluster's data"] : []),
       ...(isMember && !hasSecret
         ? [

@@ -8,7 +8,7 @@ import path from 'node:path';
 export interface DiskRecord {
   readonly name: string;
   /** Empty if the settings no longer name the disk. It then only serves the volumes that it has. */
-  readonly use: readonly ('volumes' | 'images')[];
+  readonly use: readonly ('volumes' | 'images' | 'backups')[];
   /** Of the file system, or of the LUKS header around it. Null until a disk is chosen. */
   readonly uuid: string | null;
   /** False from the choice of a disk until its file system is complete. */
@@ -36,4 +36,10 @@ export function readDiskRecords(podsDirectory: string): readonly DiskRecord[] {
 
 export function isDiskMounted(podsDirectory: string, name: string): boolean {
   return existsSync(path.join(diskDirectory(podsDirectory, name), diskMark));
+}
+
+/** Returns the name of the mounted disk for container images; null if there is none. */
+export function imagesDiskOf(podsDirectory: string): string | null {
+  const disk = readDiskRecords(podsDirectory).find(({ use }) => use.includes('images'));
+  return disk && isDiskMounted(podsDirectory, disk.name) ? disk.name : null;
 }

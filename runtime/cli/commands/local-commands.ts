@@ -61,6 +61,16 @@ export const localCommands: readonly Command[] = [
     },
   },
   {
+    name: 'disks',
+    takes: '[operation]',
+    summary: 'Prepare the machine’s disks (started by systemd)',
+    options: [],
+    examples: [],
+    place: 'device',
+    isInternal: true,
+    run: async (input) => (await import('../disks.ts')).disksCommand(input.args[0]),
+  },
+  {
     name: 'console',
     summary: 'Show the status on the machine’s consoles, and keep it current (started by systemd)',
     options: [

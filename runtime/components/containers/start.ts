@@ -13,6 +13,7 @@ import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers
 import { readMaxProcesses } from '../../kubernetes/node/container/process-limits.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/node/start-node.ts';
+import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { FollowedMembers } from '../runner/members.ts';
 
@@ -42,8 +43,23 @@ export async function start(context: ComponentContext): Promise<Containers> {
     return { node: null, problem: () => why };
   }
   const { startNode } = await import('../../kubernetes/node/start-node.ts');
+  const pass = (request: typeof requestDisks): void => {
+    try {
+      request(config().node);
+    } catch (error) {
+      log.warn({ error: messageOf(error) }, 'the settings for disks could not be saved');
+    }
+  };
+  pass(requestDisks);
+  pass(requestQuotas);
   const node = startNode(nodeOptionsOf(context));
-  return { node, problem: node.problem, warnings: node.warnings, stop: node.stop };
+  return {
+    node,
+    problem: node.problem,
+    warnings: () => [...node.warnings(), ...diskWarnings(config().node)],
+    onConfig: () => pass(requestQuotas),
+    stop: node.stop,
+  };
 }
 
 function nodeOptionsOf(context: ComponentContext): NodeOptions {

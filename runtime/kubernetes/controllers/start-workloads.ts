@@ -28,6 +28,7 @@ import type { Controllers } from './start-controllers.ts';
 import { runStatefulSets } from './stateful-sets/run-stateful-sets.ts';
 import { runEvictions } from './taints/run-evictions.ts';
 import { runClaimBinding } from './volumes/bind-claims.ts';
+import { followLocalVolumes } from './volumes/follow-local-volumes.ts';
 import { runEphemeralClaims } from './volumes/make-ephemeral-claims.ts';
 
 export interface WorkloadsOptions extends ClientOptions, UrgentFirstOptions {
@@ -91,6 +92,7 @@ export function startWorkloads(options: WorkloadsOptions): Controllers {
       runJobs(context);
       runCronJobs(context, options.isTimeAgreed);
       runClaimBinding(context);
+      followLocalVolumes(context);
       runEphemeralClaims(context);
       runPodRanges(context, options.podRange);
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));

@@ -38,7 +38,7 @@ import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
-import { removeDeletedClaims } from './volumes/remove-claims.ts';
+import { keepLocalVolumes } from './volumes/keep-local-volumes.ts';
 import { VolumeDrivers } from './volumes/volume-driver.ts';
 
 export interface NodePaths {
@@ -262,7 +262,7 @@ async function start(
   state.connected ??= await connect(options, engine, state, signal);
   const { own, api, volumes, master, ask, objects, network, policies, dnsAddress } = state.connected;
   await network.blocking.written;
-  void removeDeletedClaims({ volumes, podsDirectory: paths.pods, ask, clock, log, signal });
+  keepLocalVolumes({ volumes, api, nodeName: own.name, podsDirectory: paths.pods, ask, clock, log, signal });
   state.devices = new NodeDevices({
     kubeletDirectory: paths.kubelet,
     checkpointFile: path.join(path.dirname(paths.pods), 'devices.json'),

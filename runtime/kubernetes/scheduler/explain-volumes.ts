@@ -1,8 +1,9 @@
 /** Tells users that a local volume ties their pod to one machine. Pure. */
+
 import { stringAt } from '../api/objects/read-path.ts';
 import type { EventText } from '../client/machinery/record-events.ts';
-import { volumeSpecOf } from '../controllers/volumes/find-volume.ts';
 import { localProvisioner } from '../controllers/volumes/local-class.ts';
+import { explainLoss, isLost, nodeOfVolume } from '../controllers/volumes/local-state.ts';
 import type { PodFacts } from './cluster/pod-facts.ts';
 import type { Snapshot } from './cluster/snapshot.ts';
 
@@ -11,15 +12,14 @@ import type { Snapshot } from './cluster/snapshot.ts';
  * its volume. A claim without a volume is tied to the node of a pod that uses the claim.
  */
 export function explainVolumes({ namespace, claims }: PodFacts, cluster: Snapshot): readonly EventText[] {
-  return claims.flatMap((name) => {
+  return claims.flatMap((name): EventText[] => {
     const claim = cluster.claim(namespace, name);
     if (claim === null || stringAt(cluster.classOf(claim), 'provisioner') !== localProvisioner) return [];
     const volume = cluster.volume(stringAt(claim, 'spec', 'volumeName'));
-    const [term] =
-      volume === null ? [] : (volumeSpecOf(volume).nodeAffinity?.required?.nodeSelectorTerms ?? []);
-    const host = term?.matchExpressions?.find(({ key }) => key === 'kubernetes.io/hostname');
-    const [node] = volume === null ? cluster.nodesOfClaim(namespace, name) : (host?.values ?? []);
-    if (node === undefined) return [];
+    if (volume !== null && isLost(volume))
+      return [{ type: 'Warning', reason: 'ClaimLost', message: explainLoss(volume) }];
+    const [node] = volume === null ? cluster.nodesOfClaim(namespace, name) : [nodeOfVolume(volume)];
+    if (!node) return [];
     const message = `The data of the claim "${name}" is on the node ${node}. The pod runs only there, and waits while this node is unavailable.`;
     return [{ type: 'Normal', reason: 'LocalVolume', message } as const];
   });

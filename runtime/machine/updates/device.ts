@@ -44,6 +44,8 @@ export interface DevicePaths {
   readonly notes: string;
   /** If this file exists, the initrd resets the machine to its factory state. */
   readonly factoryReset: string;
+  /** Exists if the data partition has quotas. */
+  readonly hasQuotas: string;
   /** When one of these files appears, a systemd unit restarts the machine or switches it off. */
   readonly powerRequests: { readonly reboot: string; readonly shutdown: string };
   /** The result of the last attempt to install, kept until the machine restarts. */
@@ -64,6 +66,7 @@ export const devicePaths: DevicePaths = {
   networkDevices: '/sys/class/net',
   notes: '/var/lib/trivet-update',
   factoryReset: '/var/lib/.factory-reset',
+  hasQuotas: '/run/trivet-has-quotas',
   powerRequests: { reboot: '/run/trivet/reboot', shutdown: '/run/trivet/shutdown' },
   lastOutcome: '/run/trivet-update.json',
   bootLoader: '/usr/lib/trivet/boot-loader',

@@ -2,6 +2,7 @@
  * Installs an update into the inactive slot. That slot's kernel image is removed first and written last. This
  * order keeps the machine bootable at all times, even after a power cut in the middle of a step.
  */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream, existsSync, readdirSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
@@ -20,6 +21,7 @@ import { decideInstall, type InstallObservation } from './decide.ts';
 import { type Device, otherSlot, partitionFile, type Slot } from './device.ts';
 import { partOf, type UpdatePart } from './format.ts';
 import { type OpenedUpdate, openUpdate } from './open-update.ts';
+import { requireQuotaSupport } from './quota-support.ts';
 import { sha256OfStart, sizeOfDevice, writeDifferences } from './slot-writer.ts';
 import { UpdateError } from './update-error.ts';
 import type { UpdateSource } from './update-file.ts';
@@ -64,6 +66,7 @@ export async function installUpdate(
     if (decision.kind === 'pending') return { kind: 'installed', version };
     tell(`Version ${version} is for this machine. Reading it once before anything is changed.`);
     await update.checkWhole();
+    await requireQuotaSupport(device, update);
     tell(`Writing version ${version} to slot ${otherSlot(device.slot)}.`);
     for (const step of planSteps(device, update)) await step.run();
     return { kind: 'installed', version };

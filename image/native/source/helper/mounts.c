@@ -12,6 +12,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "nfs.h"
 #include "operations.h"
 #include "paths.h"
 
@@ -124,7 +125,10 @@ bool detach(int parent, const char *name) {
   /* umount2 takes no descriptor. This path refers to the open directory, so it cannot be redirected. */
   char path[512];
   snprintf(path, sizeof path, "/proc/self/fd/%d/%s", parent, name);
-  return umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0;
+  const int handed_over = hand_over_nfs(parent, name);
+  const bool is_done = umount2(path, MNT_DETACH | UMOUNT_NOFOLLOW) == 0;
+  if (handed_over >= 0) close(handed_over);
+  return is_done;
 }
 
 bool unmount(const struct json *request, struct problem *problem) {

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 enum field_type { END, PATH, TEXT, SIZE, ID, MODE, PORT, FLAG, OBJECT };
 
@@ -23,6 +24,8 @@ static const struct operation operations[] = {
     {"mountHugePages", mount_huge_pages, {{"path", PATH}, {"pageBytes", SIZE}, {"mode", MODE}}},
     {"bindHostPath", bind_host_path, {{"source", PATH}, {"target", PATH}, {"options", TEXT}}},
     {"bindSubPath", bind_sub_path, {{"volume", PATH}, {"subPath", TEXT}, {"target", PATH}}},
+    {"mountNfs", mount_nfs, {{"source", TEXT}, {"target", PATH}, {"options", TEXT}}},
+    {"limitSize", limit_size, {{"path", PATH}, {"sizeBytes", SIZE, true}}},
     {"unmount", unmount, {{"path", PATH}}},
     {"makeDirectory", make_directory, {{"path", PATH}, {"mode", MODE}}},
     {"remove", remove_tree, {{"path", PATH}, {"unmount", FLAG, true}}},
@@ -113,6 +116,17 @@ static bool check_fields(const struct operation *operation, const struct json *r
   return true;
 }
 
+/* Only a fatal signal ends the wait for an NFS server. The client then sees that its connection is closed. */
+static bool run_in_time(const struct operation *operation, const struct json *request,
+                        struct problem *problem) {
+  enum { max_server_seconds = 30 };
+  if (operation->run == mount_nfs || operation->run == bind_sub_path || operation->run == bind_host_path)
+    alarm(max_server_seconds);
+  const bool is_done = operation->run(request, problem);
+  alarm(0);
+  return is_done;
+}
+
 long long measured_bytes;
 long long measured_files;
 
@@ -124,7 +138,7 @@ bool run_operation(const struct json *request, struct problem *problem) {
   for (size_t index = 0; index < sizeof operations / sizeof operations[0]; index += 1) {
     const struct operation *operation = &operations[index];
     if (strcmp(name, operation->name) != 0) continue;
-    return check_fields(operation, request, problem) && operation->run(request, problem);
+    return check_fields(operation, request, problem) && run_in_time(operation, request, problem);
   }
   return fail(problem, EINVAL, "There is no operation \"%s\". Perhaps this helper is older than the agent",
               name);

@@ -23,6 +23,8 @@ bool bind_mount(const struct json *request, struct problem *problem);
 bool mount_huge_pages(const struct json *request, struct problem *problem);
 bool bind_host_path(const struct json *request, struct problem *problem);
 bool bind_sub_path(const struct json *request, struct problem *problem);
+bool mount_nfs(const struct json *request, struct problem *problem);
+bool limit_size(const struct json *request, struct problem *problem);
 bool unmount(const struct json *request, struct problem *problem);
 bool make_directory(const struct json *request, struct problem *problem);
 bool remove_tree(const struct json *request, struct problem *problem);

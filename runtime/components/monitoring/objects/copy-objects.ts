@@ -1,7 +1,9 @@
 /** The claim and the Deployment of one copy of the history. Pure. */
+
 import { addonImageReference } from '../../../base/addon-images.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import type { Container, PodSpec } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import { enforceAnnotation } from '../../../kubernetes/controllers/volumes/local-state.ts';
 import {
   copyLabel,
   metadataOf,
@@ -31,7 +33,9 @@ const nobody = 65_534;
 export function claimOf(name: string, { maxMegabytes }: Settings): ApiObject {
   const resources = { requests: { storage: `${maxMegabytes}M` } };
   const spec = { storageClassName: 'local', accessModes: ['ReadWriteOnce'], resources };
-  return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadataOf(name), spec };
+  // The addon shortens the history after it has exceeded this size. A quota would stop it before that.
+  const metadata = { ...metadataOf(name), annotations: { [enforceAnnotation]: 'false' } };
+  return { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec };
 }
 
 export function deploymentOf(options: CopyOptions): ApiObject {

@@ -47,7 +47,7 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 - **The default seccomp profile is \`RuntimeDefault\`**, as with the kubelet's \`--seccomp-default\`. In Kubernetes it is
   \`Unconfined\`. A container that needs a blocked system call, as \`unshare -U\` does, must set
   \`securityContext.seccompProfile.type: Unconfined\`.
-- The size of a claim is not enforced. A volume of the class \`local\` can fill the node's data partition.
+- The size of a local claim is [enforced only on some nodes](volumes.md#sizes).
 - A node admits a critical pod that does not fit, and evicts no other pod for it.
 - A node that is short of memory or disk space evicts pods, but does not reject new pods that name it in \`nodeName\`.
 - Ports with the protocol SCTP need the kernel module \`sctp\`. Add it to \`kernel.modules\` in the recipe.

@@ -4,7 +4,7 @@
  * stays true if the controller shows none.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
-import { booleanAt, isSet, stringAt } from '../../api/objects/read-path.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
 
 export interface UnusedKind {
   readonly kinds: readonly string[];
@@ -50,12 +50,19 @@ export const unusedKinds: readonly UnusedKind[] = [
   },
   {
     kinds: ['StorageClass'],
-    text: "parameters and allowVolumeExpansion have no effect with Trivet's provisioner, whose volumes are directories without a size limit",
+    text: "parameters have no effect with Trivet's provisioner",
     when: {
-      words: 'it has one of these fields',
+      words: 'it has that provisioner and parameters',
+      applies: (object) => hasOwnProvisioner(object) && isSet(object, 'parameters'),
+    },
+  },
+  {
+    kinds: ['StorageClass'],
+    text: 'Trivet does not call CSI drivers, so pods cannot mount the volumes of this class; use the StorageClass "local" or "replicated", or an nfs volume',
+    when: {
+      words: 'its provisioner or its parameters name CSI',
       applies: (object) =>
-        hasOwnProvisioner(object) &&
-        (isSet(object, 'parameters') || booleanAt(object, 'allowVolumeExpansion') === true),
+        /\bcsi\b/.test([object.provisioner, ...Object.keys(object.parameters ?? {})].join(' ')),
     },
   },
 ];

@@ -4,17 +4,22 @@ import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
 import { featureOff, namesIn, type SupportTable } from './support.ts';
 
 const mountOptions = namesIn('ro rw exec noexec nosuid nodev noatime nodiratime relatime strictatime');
+const csi = {
+  fields: 'csi',
+  text: 'Trivet does not call CSI drivers, so pods with this volume do not start; use the StorageClass "local" or "replicated", or an nfs volume',
+};
 
 export const volumeFields: SupportTable = {
   Volume: { implemented: 'name' },
   VolumeSource: {
-    implemented: `hostPath emptyDir secret persistentVolumeClaim downwardAPI configMap projected ephemeral`,
+    implemented: `hostPath nfs emptyDir secret persistentVolumeClaim downwardAPI configMap projected ephemeral`,
     warned: [
+      csi,
       {
-        fields: `awsElasticBlockStore azureDisk azureFile cephfs cinder csi fc flexVolume flocker
-          gcePersistentDisk gitRepo glusterfs iscsi nfs photonPersistentDisk portworxVolume
+        fields: `awsElasticBlockStore azureDisk azureFile cephfs cinder fc flexVolume flocker
+          gcePersistentDisk gitRepo glusterfs iscsi photonPersistentDisk portworxVolume
           quobyte rbd scaleIO storageos vsphereVolume`,
-        text: 'Trivet cannot mount this kind of volume, so the pod does not start; use a claim of the StorageClass "local", or hostPath',
+        text: 'Trivet cannot mount this kind of volume, so the pod does not start; use a claim of the StorageClass "local", nfs or hostPath',
       },
     ],
     refused: [{ fields: 'image', text: 'the feature ImageVolume is off, as by default in Kubernetes 1.32' }],
@@ -88,25 +93,28 @@ export const volumeFields: SupportTable = {
       },
       {
         fields: 'mountOptions',
-        text: `Trivet applies options only to local volumes, and only these: ${mountOptions.join(', ')}`,
+        text: `Trivet applies options only to nfs and local volumes, and to local ones only these: ${mountOptions.join(', ')}`,
         when: (_, spec) =>
-          spec.local === undefined ||
-          stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one)),
+          spec.nfs === undefined &&
+          (spec.local === undefined ||
+            stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one))),
       },
       featureOff('volumeAttributesClassName', 'VolumeAttributesClass'),
     ],
   },
   PersistentVolumeSource: {
-    implemented: 'hostPath local',
+    implemented: 'hostPath local nfs',
     warned: [
+      csi,
       {
-        fields: `awsElasticBlockStore azureDisk azureFile cephfs cinder csi fc flexVolume flocker
-          gcePersistentDisk glusterfs iscsi nfs photonPersistentDisk portworxVolume quobyte rbd
+        fields: `awsElasticBlockStore azureDisk azureFile cephfs cinder fc flexVolume flocker
+          gcePersistentDisk glusterfs iscsi photonPersistentDisk portworxVolume quobyte rbd
           scaleIO storageos vsphereVolume`,
-        text: 'Trivet cannot mount this kind of volume, so pods that use it do not start; use local or hostPath',
+        text: 'Trivet cannot mount this kind of volume, so pods that use it do not start; use local, nfs or hostPath',
       },
     ],
   },
+  NFSVolumeSource: { implemented: 'server path readOnly' },
   LocalVolumeSource: {
     implemented: 'path',
     warned: [

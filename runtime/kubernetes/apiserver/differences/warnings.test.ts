@@ -30,15 +30,15 @@ t.test('a pod gets warnings for ignored and dropped fields, but not for harmless
     send('POST', `${core}/pods?dryRun=All`, { metadata, spec: { containers: [container], ...spec } });
   const harmless = { seLinuxOptions: {}, appArmorProfile: { type: 'Unconfined' } };
   t.same(await create({ hostUsers: true, securityContext: harmless }), []);
-  const nfs = { server: 's', path: '/' };
+  const csi = { driver: 'd' };
   const initContainers = [{ ...container, name: 'i', securityContext: { seLinuxOptions: { type: 't' } } }];
-  t.same(await create({ hostUsers: false, initContainers, volumes: [{ name: 'v', nfs }] }), [
+  t.same(await create({ hostUsers: false, initContainers, volumes: [{ name: 'v', csi }] }), [
     'spec.hostUsers',
     'spec.initContainers[0].securityContext.seLinuxOptions',
-    'spec.volumes[0].nfs',
+    'spec.volumes[0].csi',
   ]);
   await t.rejects(create({ volumes: [{ name: 'v', image: { reference: 'i' } }] }), /specify a volume type/);
-  const volumes = Array.from({ length: 500 }, (_, index) => ({ name: `v${index}`, nfs }));
+  const volumes = Array.from({ length: 500 }, (_, index) => ({ name: `v${index}`, csi }));
   t.equal((await create({ volumes })).length, 21, 'the number of warnings is limited');
 });
 

@@ -74,7 +74,7 @@ export async function createDefaults(options: BootstrapOptions, signal: AbortSig
     await eachOf(systemPriorityClasses, (object) =>
       createMissing(client, resources.priorityClasses, object as unknown as ApiObject),
     );
-    await createMissing(client, resources.storageClasses, localClass);
+    await installLocalClass(client);
     await installFlowControl(client);
   });
 }
@@ -141,6 +141,15 @@ async function installNamespaces(client: ApiClient): Promise<void> {
 async function createMissing(client: ApiClient, of: ResourceName, object: ApiObject): Promise<void> {
   if ((await client.find(refIn(of, object.metadata))) !== null) return;
   await perform(client, { kind: 'create', of, object });
+}
+
+/** The class of earlier versions did not let claims grow. An operator's own choice stays. */
+async function installLocalClass(client: ApiClient): Promise<void> {
+  const of = resources.storageClasses;
+  const existing = await client.find(refIn(of, localClass.metadata));
+  if (existing === null) await perform(client, { kind: 'create', of, object: localClass });
+  else if (existing.provisioner === localClass.provisioner && existing.allowVolumeExpansion === undefined)
+    await perform(client, { kind: 'update', of, object: { ...existing, allowVolumeExpansion: true } });
 }
 
 async function installFlowControl(client: ApiClient): Promise<void> {

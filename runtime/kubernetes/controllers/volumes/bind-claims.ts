@@ -1,4 +1,5 @@
 /** The controllers that bind claims to volumes, and delete the volumes of deleted claims. */
+
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
@@ -7,6 +8,7 @@ import { openOwnWrites } from '../../client/machinery/own-writes.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 import { claimOf } from './find-volume.ts';
+import { localProvisioner } from './local-class.ts';
 import { type ObservedBinding, planBinding, planVolumePhase } from './plan-binding.ts';
 import { claimsOf } from './plan-protection.ts';
 
@@ -46,8 +48,8 @@ export function runClaimBinding(context: ControllerContext): void {
         { informer: volumes, keysOf: keysOfVolume },
         { informer: classes, keysOf: unboundKeys },
         { informer: pods, keysOf: keysOfPod },
+        { informer: nodes, keysOf: unboundKeys },
       ],
-      reads: [nodes],
       // One key stands for all claims, because each claim must see which volumes the others have taken.
       isCurrent: () => writes.areShown('claims'),
       observe: (key) => {
@@ -59,16 +61,19 @@ export function runClaimBinding(context: ControllerContext): void {
             : pods.lister
                 .inNamespace(namespace)
                 .find((pod) => keysOfPod(pod).includes(key) && claimsOf(pod).includes(name));
-        const nodeName = stringAt(user, 'spec', 'nodeName');
-        const labels = nodes.lister.get('', nodeName)?.metadata.labels ?? {};
+        const nodeName =
+          stringAt(user, 'spec', 'nodeName') ||
+          stringAt(claim, 'metadata', 'annotations', 'volume.kubernetes.io/selected-node');
+        const node = nodes.lister.get('', nodeName);
+        const storageClass = classes.lister.get('', stringAt(claim, 'spec', 'storageClassName'));
+        // A local volume on a node that has not joined yet would count as lost.
+        const isTooEarly = node === null && stringAt(storageClass, 'provisioner') === localProvisioner;
         return {
           claim,
           volumes: volumes.lister.all(),
-          storageClass: classes.lister.get(
-            '',
-            stringAt(claim ?? { metadata: {} }, 'spec', 'storageClassName'),
-          ),
-          node: user === undefined ? null : { name: nodeName, labels },
+          storageClass,
+          node:
+            nodeName === '' || isTooEarly ? null : { name: nodeName, labels: node?.metadata.labels ?? {} },
         };
       },
       plan: (observed) => planBinding(observed).map((write) => ({ key: 'claims', write })),

@@ -5,62 +5,95 @@ import { namespaceOf, runControllers, runWorkloads } from '../testing/open-clust
 import { openVirtualCluster, until } from '../testing/virtual-time.ts';
 import { noProvisioner } from './find-volume.ts';
 import { directoryFinalizer, localClass } from './local-class.ts';
+import { dataAnnotation, enforceAnnotation } from './local-state.ts';
 import { planBinding, planVolumePhase } from './plan-binding.ts';
 
 t.setTimeout(60_000);
 
-t.test('a claim gets a local volume on the node of its first pod, until the claim is deleted', async (t) => {
-  const cluster = await openVirtualCluster(t);
-  const { client } = cluster;
-  runControllers(t, cluster);
-  const { warnings } = runWorkloads(t, cluster);
-  await client.create(resources.namespaces, namespaceOf('d'));
-  const claim = { ...resources.persistentVolumeClaims, namespace: 'd', name: 'data' };
-  const spec = {
-    accessModes: ['ReadWriteOnce'],
-    resources: { requests: { storage: '1Gi' } },
-    storageClassName: 'local',
-  };
-  await until('the class exists', () =>
-    client.find({ ...resources.storageClasses, namespace: '', name: 'local' }),
-  );
-  await client.create(resources.persistentVolumeClaims, {
-    kind: 'PersistentVolumeClaim',
-    apiVersion: 'v1',
-    metadata: { name: 'data', namespace: 'd' },
-    spec,
-  } as ApiObject);
-  await client.create(resources.pods, {
-    kind: 'Pod',
-    apiVersion: 'v1',
-    metadata: { name: 'p', namespace: 'd' },
-    spec: {
-      nodeName: 'one',
-      containers: [{ name: 'c', image: 'i' }],
-      volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }],
-    },
-  } as ApiObject);
-  const bound = await until('the claim is bound', async () => {
-    const found = await client.get(claim);
-    return (found.status as { phase?: string }).phase === 'Bound' ? found : null;
-  });
-  t.match(bound, { status: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'] } });
-  const { volumeName } = bound.spec as { volumeName: string };
-  const volume = { ...resources.persistentVolumes, namespace: '', name: volumeName };
-  await until('the volume is bound', async () => {
-    const found = await client.get(volume);
-    return (found.status as { phase?: string }).phase === 'Bound';
-  });
-  t.match(JSON.stringify(await client.get(volume)), '"values":["one"]');
-  await client.remove({ ...resources.pods, namespace: 'd', name: 'p' }, { graceSeconds: 0 });
-  await client.remove(claim);
-  const deleted = await until('the volume waits for its node', async () => {
-    const found = await client.get(volume);
-    return found.metadata.deletionTimestamp === undefined ? null : found;
-  });
-  t.match(deleted.metadata.finalizers, [directoryFinalizer]);
-  t.same(warnings, []);
-});
+t.test(
+  'a claim gets a local volume on the node of its first pod, grows, is lost, and is deleted',
+  async (t) => {
+    const cluster = await openVirtualCluster(t);
+    const { client } = cluster;
+    runControllers(t, cluster);
+    const { warnings } = runWorkloads(t, cluster);
+    await client.create(resources.namespaces, namespaceOf('d'));
+    const claim = { ...resources.persistentVolumeClaims, namespace: 'd', name: 'data' };
+    const spec = {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+      storageClassName: 'local',
+    };
+    await until('the class exists', () =>
+      client.find({ ...resources.storageClasses, namespace: '', name: 'local' }),
+    );
+    await client.create(resources.persistentVolumeClaims, {
+      kind: 'PersistentVolumeClaim',
+      apiVersion: 'v1',
+      metadata: { name: 'data', namespace: 'd' },
+      spec,
+    } as ApiObject);
+    const node = { kind: 'Node', apiVersion: 'v1', metadata: { name: 'one' } };
+    await client.create(resources.nodes, node);
+    await client.create(resources.pods, {
+      kind: 'Pod',
+      apiVersion: 'v1',
+      metadata: { name: 'p', namespace: 'd' },
+      spec: {
+        nodeName: 'one',
+        containers: [{ name: 'c', image: 'i' }],
+        volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }],
+      },
+    } as ApiObject);
+    const bound = await until('the claim is bound', async () => {
+      const found = await client.get(claim);
+      return (found.status as { phase?: string }).phase === 'Bound' ? found : null;
+    });
+    t.match(bound, { status: { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'] } });
+    const { volumeName } = bound.spec as { volumeName: string };
+    const volume = { ...resources.persistentVolumes, namespace: '', name: volumeName };
+    await until('the volume is bound', async () => {
+      const found = await client.get(volume);
+      return (found.status as { phase?: string }).phase === 'Bound';
+    });
+    t.match(JSON.stringify(await client.get(volume)), '"values":["one"]');
+    const body = {
+      metadata: { annotations: { [enforceAnnotation]: 'true' } },
+      spec: { resources: { requests: { storage: '2Gi' } } },
+    };
+    await client.patch(claim, { kind: 'merge', body });
+    await until(
+      'the claim has grown',
+      async () => (await client.get(claim)).status?.capacity?.storage === '2Gi',
+    );
+    t.has((await client.get(volume)).metadata, body.metadata);
+
+    await client.remove({ ...resources.nodes, namespace: '', name: 'one' });
+    await until('the claim is lost', async () => (await client.get(claim)).status?.phase === 'Lost');
+    await until('an event says what to do', async () =>
+      /is lost: the node one.*trivet restore/.test(
+        JSON.stringify(await client.list({ ...resources.events, namespace: 'd' })),
+      ),
+    );
+    await client.create(resources.nodes, node);
+    await client.patch(volume, {
+      kind: 'merge',
+      body: { metadata: { annotations: { [dataAnnotation]: 'present' } } },
+    });
+    await until('the data is back', async () => (await client.get(claim)).status?.phase === 'Bound');
+
+    await client.remove({ ...resources.pods, namespace: 'd', name: 'p' }, { graceSeconds: 0 });
+    await client.remove(claim);
+    const deleted = await until('the volume waits for its node', async () => {
+      const found = await client.get(volume);
+      return found.metadata.deletionTimestamp === undefined ? null : found;
+    });
+    t.match(deleted.metadata.finalizers, [directoryFinalizer]);
+    await client.remove({ ...resources.nodes, namespace: '', name: 'one' });
+    await until('it does not wait for a removed node', async () => (await client.find(volume)) === null);
+    t.same(warnings, []);
+  },
+);
 
 t.test('a claim without a class gets the smallest volume that fits, or waits for one', async (t) => {
   const cluster = await openVirtualCluster(t);
@@ -196,4 +229,18 @@ t.test("a new local volume gets its class's mount options", async (t) => {
   const storageClass = { ...localClass, mountOptions: ['noexec'] };
   const writes = planBinding({ claim, volumes: [], storageClass, node: { name: 'one', labels: {} } });
   t.has(writes, [{ object: { spec: { mountOptions: ['noexec'] } } }]);
+});
+
+t.test('the class of an earlier version learns to let claims grow', async (t) => {
+  const cluster = await openVirtualCluster(t);
+  const ref = { ...resources.storageClasses, namespace: '', name: 'local' };
+  const { allowVolumeExpansion: _, ...earlier } = localClass;
+  await cluster.client.create(resources.storageClasses, earlier as ApiObject);
+  runControllers(t, cluster);
+  t.ok(
+    await until(
+      'the class has changed',
+      async () => (await cluster.client.get(ref)).allowVolumeExpansion === true,
+    ),
+  );
 });

@@ -74,6 +74,6 @@ export function volumeSpecOf(
   return volume.spec ?? {};
 }
 
-function bytesOf(quantity: string | undefined): number {
+export function bytesOf(quantity: string | undefined): number {
   return quantity === undefined ? 0 : Number(roundUpToWhole(quantity));
 }

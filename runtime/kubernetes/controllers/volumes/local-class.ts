@@ -1,5 +1,5 @@
 /**
- * The default StorageClass `local`. Its volumes are directories on the data partition of the node where the
+ * The default StorageClass `local`. Its volumes are directories on the node where the
  * first pod of the claim runs. The pods of the claim then stay on this node.
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -15,6 +15,7 @@ export const localClass: ApiObject = {
   apiVersion: 'storage.k8s.io/v1',
   metadata: { name: 'local', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
   provisioner: localProvisioner,
+  allowVolumeExpansion: true,
   reclaimPolicy: 'Delete',
   volumeBindingMode: 'WaitForFirstConsumer',
 };

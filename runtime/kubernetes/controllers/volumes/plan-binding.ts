@@ -3,6 +3,7 @@
  * external provisioner, asks that provisioner to create the volume.
  * (pkg/controller/volume/persistentvolume) Pure.
  */
+
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type { PersistentVolumeClaim } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -21,6 +22,8 @@ import {
   waitsForPod,
 } from './find-volume.ts';
 import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
+import { annotationOf, dataAnnotation, enforceAnnotation, isLost } from './local-state.ts';
+import { replicatedProvisioner } from './replicated-class.ts';
 
 export interface ObservedBinding {
   /** null if it was deleted */
@@ -28,7 +31,7 @@ export interface ObservedBinding {
   readonly volumes: readonly ApiObject[];
   /** null if it does not exist */
   readonly storageClass: ApiObject | null;
-  /** The node of a pod that uses the claim; null while there is none. */
+  /** The node of a pod that uses the claim, or the one that the claim selects; null while there is none. */
   readonly node: LabelledNode | null;
 }
 
@@ -48,6 +51,7 @@ export function planBinding({ claim, volumes, storageClass, node }: ObservedBind
     // Do nothing if another claim has the volume.
     if (owner !== null && owner.uid !== claim.metadata.uid && owner.uid) return [];
     if (owner?.uid !== claim.metadata.uid) return [reserve(volume, claim)];
+    if (isLost(volume)) return stringAt(claim, 'status', 'phase') === 'Lost' ? [] : [phaseOf(claim, 'Lost')];
     return isShownAsBound(claim, volume) ? [] : [boundStatus(claim, volume)];
   }
   const reserved = volumes.find((volume) => claimOf(volume)?.uid === claim.metadata.uid);
@@ -76,7 +80,7 @@ export function planVolumePhase(volume: ApiObject | null, claim: ApiObject | nul
     isMissing &&
     !isSet(volume.metadata, 'deletionTimestamp') &&
     volumeSpecOf(volume).persistentVolumeReclaimPolicy === 'Delete' &&
-    stringAt(volume.metadata, 'annotations', provisionerAnnotation) === localProvisioner;
+    [localProvisioner, replicatedProvisioner].includes(annotationOf(volume, provisionerAnnotation));
   const of = resources.persistentVolumes;
   const object = { ...volume, status: { ...(volume.status as object | undefined), phase } };
   return [
@@ -143,13 +147,18 @@ function localVolume(claim: ApiObject, storageClass: ApiObject, nodeName: string
   const { accessModes, resources: wanted, storageClassName } = claimSpecOf(claim);
   const name = `pvc-${claim.metadata.uid}`;
   const { reclaimPolicy, mountOptions } = storageClass as unknown as StorageClass;
+  const wish = annotationOf(claim, enforceAnnotation);
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: [nodeName] };
   const object = {
     kind: 'PersistentVolume',
     apiVersion: 'v1',
     metadata: {
       name,
-      annotations: { [provisionerAnnotation]: localProvisioner },
+      annotations: {
+        [provisionerAnnotation]: localProvisioner,
+        [dataAnnotation]: 'pending',
+        ...(wish && { [enforceAnnotation]: wish }),
+      },
       finalizers: [directoryFinalizer],
     },
     spec: {

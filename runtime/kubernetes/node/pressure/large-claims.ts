@@ -1,7 +1,5 @@
-/** Names the claims that fill a node's disk. No eviction frees their space, so a person must act. */
-import { readdir } from 'node:fs/promises';
-import path from 'node:path';
 import type { Clock } from '../../../base/clock.ts';
+import { imagesDiskOf } from '../../../base/files/disk-records.ts';
 import type {
   ObjectReference,
   PersistentVolume,
@@ -11,7 +9,7 @@ import type { ApiClient } from '../../client/api-client.ts';
 import { resources } from '../../client/object-ref.ts';
 import { withApiLimit } from '../api-limit.ts';
 import type { TellEvent } from '../events.ts';
-import { claimsDirectory } from '../volumes/claim-volumes.ts';
+import { findVolumeData, listVolumeData } from '../volumes/volume-data.ts';
 import { type MeasureOptions, measurePath } from './measure-pods.ts';
 import { mebibytes } from './shortage.ts';
 
@@ -42,19 +40,21 @@ export interface ClaimUse {
   readonly bytes: number;
 }
 
+/** Leaves out disks that hold only volumes, because the node does not need their space. */
 export async function measureClaims(
   { directories, ask, volumeReader, clock }: LargeClaimsOptions,
   minBytes = 0,
 ): Promise<readonly ClaimUse[]> {
-  const directory = claimsDirectory(directories.pods);
   const withClaim = async (name: string, bytes: number): Promise<ClaimUse> => {
     const reading = volumeReader.find({ ...resources.persistentVolumes, namespace: '', name });
     const found = (await withApiLimit(clock, reading).catch(() => null)) as PersistentVolume | null;
     return { volume: name, claim: found?.spec?.claimRef, bytes };
   };
   const uses: Promise<ClaimUse>[] = [];
-  for (const name of await readdir(directory).catch(() => [])) {
-    const bytes = await measurePath(ask, path.join(directory, name));
+  for (const name of listVolumeData(directories.pods, 'claims')) {
+    const data = findVolumeData(directories.pods, `claims/${name}`);
+    if (data.kind !== 'found' || ![null, imagesDiskOf(directories.pods)].includes(data.disk)) continue;
+    const bytes = await measurePath(ask, data.path);
     if (bytes >= minBytes) uses.push(withClaim(name, bytes));
   }
   return await Promise.all(uses);

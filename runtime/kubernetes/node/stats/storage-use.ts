@@ -48,14 +48,20 @@ export class StorageUse {
     };
   }
 
-  /** Leaves out host paths and block devices, as a kubelet does. */
+  /** Leaves out host paths and block devices, as a kubelet does, and NFS, whose server may hang. */
   async ofVolumes(sources: StatsSources, pod: Pod, which: 'all' | 'claims'): Promise<readonly VolumeStats[]> {
     const { namespace = '', name: podName } = pod.metadata ?? {};
     const all = (pod.spec?.volumes ?? []).map(
       async ({ name, hostPath, ephemeral, persistentVolumeClaim }) => {
         const claim = ephemeral ? `${podName}-${name}` : persistentVolumeClaim?.claimName;
         const provided = sources.volumesOf(pod).get(name);
-        if (!provided || provided.kind === 'device' || hostPath || (which === 'claims' && !claim)) return [];
+        if (
+          !provided ||
+          ['device', 'remote'].includes(provided.kind) ||
+          hostPath ||
+          (which === 'claims' && !claim)
+        )
+          return [];
         const stats = await this.#ofVolume(sources, provided.path);
         return stats ? [{ ...stats, name, ...(claim && { pvcRef: { name: claim, namespace } }) }] : [];
       },

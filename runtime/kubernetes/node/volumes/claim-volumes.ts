@@ -1,10 +1,10 @@
 /**
  * Gives a pod the volumes of its claims. They outlive the pod. A volume of the class `local` is a directory
- * that this node creates. A user's own PersistentVolume names a path of the node. (pkg/volume/local)
+ * that this node creates. A user's own PersistentVolume names a path of the node, or an NFS export.
+ * (pkg/volume/local)
  */
 
 import { statSync } from 'node:fs';
-import path from 'node:path';
 import { HelperError } from '../../../base/helper.ts';
 import { messageOf } from '../../../base/message-of.ts';
 import type { PersistentVolume, Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -15,6 +15,8 @@ import { restoreIdOf } from '../../controllers/volumes/restore-marks.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { provideHostPath } from './host-paths.ts';
 import { isUsedByOtherPod, localVolumePath, publishVolume } from './kubelet-layout.ts';
+import { provideLocalDirectory } from './local-directory.ts';
+import { provideNfs } from './nfs-volumes.ts';
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
 import { VolumeDrivers } from './volume-driver.ts';
 
@@ -22,16 +24,15 @@ import { VolumeDrivers } from './volume-driver.ts';
 const bindOptions = ['ro', 'noexec', 'nosuid', 'nodev', 'noatime', 'nodiratime', 'relatime', 'strictatime'];
 const defaultOptions = ['defaults', 'bind', 'rw', 'exec'];
 
-/** The directory of all local volumes, below the pods' directory. */
-export function claimsDirectory(podsDirectory: string): string {
-  return path.join(podsDirectory, 'claims');
-}
-
 /** @throws ApiError, ConfigError, HelperError */
 export async function provideClaim(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
   const { ask, paths, warn } = context;
   const found = await findVolume(context, volume);
   const { metadata: { name = '', annotations = {} } = {}, spec = {} } = found;
+  if (spec.nfs !== undefined) {
+    const readOnly = spec.nfs.readOnly === true || volume.persistentVolumeClaim?.readOnly === true;
+    return await provideNfs(context, { ...spec.nfs, name, readOnly, mountOptions: spec.mountOptions ?? [] });
+  }
   const wanted = (spec.mountOptions ?? []).flatMap((text) => text.split(','));
   const options = wanted.filter((one) => bindOptions.includes(one));
   const unknown = wanted.filter((one) => !options.includes(one) && !defaultOptions.includes(one));
@@ -40,8 +41,7 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
   const isReadOnly = volume.persistentVolumeClaim?.readOnly === true || options.includes('ro');
   const below = localVolumePath(name, spec.volumeMode === 'Block');
   if (annotations[provisionerAnnotation] === localProvisioner) {
-    const source = path.join(claimsDirectory(context.podsDirectory), name);
-    await ask({ operation: 'makeDirectory', path: source, mode: 0o777 });
+    const source = await provideLocalDirectory(context, found);
     return await provideDirectory(context, { source, below, options, isReadOnly, isManaged: true });
   }
   if (annotations[provisionerAnnotation] === replicatedProvisioner)
@@ -49,7 +49,7 @@ export async function provideClaim(context: VolumeContext, volume: Volume): Prom
   const source = (spec.local ?? spec.hostPath)?.path;
   if (source === undefined)
     throw new ConfigError(
-      `this version of Trivet does not support the kind of the PersistentVolume ${name}: use the StorageClass "local"`,
+      `this version of Trivet does not support the ${spec.csi ? 'CSI driver' : 'kind'} of the PersistentVolume ${name}: use the StorageClass "local", or nfs`,
     );
   if (spec.volumeMode === 'Block' && (await hasType(context, source, 'BlockDevice'))) {
     await publishVolume(paths, { source, below }, ask);
@@ -79,7 +79,7 @@ async function findVolume({ api, pod, refuse }: VolumeContext, volume: Volume): 
     throw new ConfigError(`the claim "${name}" is being restored from a backup: see "trivet status"`);
   const volumeName = claim.spec?.volumeName;
   // If the claim is not bound yet, the agent tries again: the controller binds it within seconds.
-  if (claim.status?.phase !== 'Bound' || !volumeName)
+  if (!['Bound', 'Lost'].includes(claim.status?.phase ?? '') || !volumeName)
     throw new ConfigError(`the claim "${name}" is not bound to a volume yet`);
   const ref = { ...resources.persistentVolumes, namespace: '', name: volumeName };
   return await api.get(ref);

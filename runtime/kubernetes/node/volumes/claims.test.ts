@@ -1,8 +1,7 @@
 /** Uses PersistentVolumeClaims in real containers. The test binds the claims itself. */
 import { randomUUID } from 'node:crypto';
-import { existsSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync } from 'node:fs';
 import t from 'tap';
-import type { AskHelper } from '../../../base/helper.ts';
 import { until } from '../../../testing/until.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -13,8 +12,6 @@ import {
 } from '../../controllers/volumes/local-class.ts';
 import { whyNoContainers } from '../engine/testing/engine.ts';
 import { openNode } from '../testing/open-node.ts';
-import { claimsDirectory } from './claim-volumes.ts';
-import { removeOnce } from './remove-claims.ts';
 
 t.setTimeout(180_000);
 
@@ -49,7 +46,7 @@ t.test('the data of a claim outlives its pods and the agent', { skip: whyNoConta
   );
   const claim = { ...resources.persistentVolumeClaims, namespace: 'd', name: 'data', subresource: 'status' };
   await node.api.patch(claim, { kind: 'merge', body: { status: { phase: 'Bound', capacity, accessModes } } });
-  const file = `${claimsDirectory(node.directories.pods)}/pvc-1/db/file`;
+  const file = `${node.directories.pods}/claims/pvc-1/db/file`;
   await until('the first pod has written the file', async () => existsSync(file), 40);
   await node.remove('first');
   // A new agent removes the directories of unknown pods, and nothing else.
@@ -61,17 +58,4 @@ t.test('the data of a claim outlives its pods and the agent', { skip: whyNoConta
   await until('the second pod reads it', async () => (await node.logOf('second')).includes('hello'), 40);
   await node.remove('second');
   t.ok(existsSync(ofOther), 'a directory that belongs to no pod stays');
-
-  const { api: client, directories } = node;
-  // Use a fake helper, because other tests cover how the helper removes directories.
-  const ask: AskHelper = async (request) => {
-    if (request.operation === 'remove') rmSync(request.path, { recursive: true });
-    return {};
-  };
-  await removeOnce({ volumes: client, podsDirectory: directories.pods, ask });
-  t.ok(existsSync(file), 'the volume still exists');
-  await client.remove({ ...resources.persistentVolumes, namespace: '', name: 'pvc-1' });
-  await removeOnce({ volumes: client, podsDirectory: directories.pods, ask });
-  t.notOk(existsSync(file));
-  t.equal(await client.find({ ...resources.persistentVolumes, namespace: '', name: 'pvc-1' }), null);
 });

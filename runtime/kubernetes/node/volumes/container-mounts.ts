@@ -32,7 +32,7 @@ export async function prepareMounts(context: MountContext): Promise<readonly Cri
   const sources = new Map<VolumeMount, string>();
   for (const [index, mount] of (container.volumeMounts ?? []).entries())
     sources.set(mount, await sourceOf(context, mount, paths.part(container.name, index)));
-  makeMountPoints(pod, sources);
+  makeMountPoints(pod, sources, (name) => volumes.get(name)?.kind === 'remote');
   // containerd 1.7 makes only the top mount read-only. So give it a copy of the tree that is read-only
   // already.
   for (const { mount, target } of readOnlyCopies(context)) {

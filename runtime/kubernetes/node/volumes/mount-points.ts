@@ -9,7 +9,11 @@ import { showsObjects } from './source-names.ts';
 import { makeDirectories } from './write-files.ts';
 
 /** @param sources for each mount of one container, its source on the node */
-export function makeMountPoints({ spec }: Pod, sources: ReadonlyMap<VolumeMount, string>): void {
+export function makeMountPoints(
+  { spec }: Pod,
+  sources: ReadonlyMap<VolumeMount, string>,
+  isRemote: (volume: string) => boolean,
+): void {
   const ofAgent = new Set((spec?.volumes ?? []).filter(showsObjects).map(({ name }) => name));
   const mounts = [...sources]
     .map(([{ name, mountPath }, source]) => ({ name, source, target: path.resolve('/', mountPath) }))
@@ -20,7 +24,7 @@ export function makeMountPoints({ spec }: Pod, sources: ReadonlyMap<VolumeMount,
     const below = path.relative(outer.target, inner.target);
     const point = path.join(outer.source, below);
     if (existsSync(point)) continue;
-    const isFile = existsSync(inner.source) && !statSync(inner.source).isDirectory();
+    const isFile = !isRemote(inner.name) && existsSync(inner.source) && !statSync(inner.source).isDirectory();
     makeDirectories(outer.source, isFile ? path.dirname(below) : below);
     if (isFile) writeFileSync(point, '');
   }

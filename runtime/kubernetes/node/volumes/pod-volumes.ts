@@ -18,6 +18,7 @@ import { isOutage } from '../status/status-writer.ts';
 import { provideClaim } from './claim-volumes.ts';
 import { provideHostPath } from './host-paths.ts';
 import { publishPod } from './kubelet-layout.ts';
+import { provideNfs } from './nfs-volumes.ts';
 import { provideOwnVolume } from './own-volumes.ts';
 import { type FileSources, planFiles } from './plan-files.ts';
 import { showsObjects } from './source-names.ts';
@@ -132,6 +133,7 @@ const plugins = {
   emptyDir: 'empty-dir',
   ephemeral: 'local-volume',
   hostPath: 'host-path',
+  nfs: 'nfs',
   persistentVolumeClaim: 'local-volume',
   projected: 'projected',
   secret: 'secret',
@@ -151,8 +153,9 @@ export function usedVolumes(pod: Pod): readonly Volume[] {
 }
 
 async function setUp(context: VolumeContext, volume: Volume): Promise<ProvidedVolume> {
-  const { emptyDir, hostPath, persistentVolumeClaim, ephemeral } = volume;
+  const { emptyDir, hostPath, nfs, persistentVolumeClaim, ephemeral } = volume;
   if (emptyDir !== undefined || showsObjects(volume)) return await provideOwnVolume(context, volume);
+  if (nfs !== undefined) return await provideNfs(context, { ...nfs, name: volume.name });
   if (hostPath !== undefined) return await provideHostPath(hostPath, context.ask);
   if ((persistentVolumeClaim ?? ephemeral) !== undefined) return await provideClaim(context, volume);
   const [kind] = Object.entries(volume).find(([key, value]) => key !== 'name' && value !== undefined) ?? [];

@@ -35,9 +35,10 @@ export interface VolumeContext {
 export interface ProvidedVolume {
   /**
    * `files`: the agent writes the content. `device`: a block device. `unchecked`: a `hostPath` without a
-   * type, which need not exist before a container mounts it. `path`: any other file or directory.
+   * type, which need not exist before a container mounts it. `remote`: a directory of a server, which the
+   * agent must not touch. `path`: any other file or directory.
    */
-  readonly kind: 'files' | 'device' | 'unchecked' | 'path';
+  readonly kind: 'files' | 'device' | 'unchecked' | 'remote' | 'path';
   readonly path: string;
   /** Whether all mounts of the volume are read-only. */
   readonly isReadOnly: boolean;

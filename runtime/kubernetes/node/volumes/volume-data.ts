@@ -5,9 +5,11 @@
  * For an entry on a further disk, the data partition has a symbolic link. So the node knows what a missing
  * disk holds, and version 0.2, whose helper follows no link, cannot give a pod an empty directory instead.
  */
+
 import { existsSync, lstatSync, mkdirSync, readlinkSync, rmSync, statfsSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
+import { syncDirectory } from '../../../base/files/durable.ts';
 import type { AskHelper } from '../../../base/helper.ts';
 import { ConfigError } from '../container/config-error.ts';
 import { namesIn } from '../logs/log-files.ts';
@@ -23,12 +25,14 @@ export function findVolumeData(podsDirectory: string, entry: string): VolumeData
   const status = lstatSync(own, { throwIfNoEntry: false });
   if (status?.isSymbolicLink() === false) return { kind: 'found', path: own, disk: null };
   const target = status && path.resolve(path.dirname(own), readlinkSync(own));
-  for (const { name: disk } of readDiskRecords(podsDirectory)) {
+  for (const { name: disk, use } of readDiskRecords(podsDirectory)) {
     const onDisk = path.join(diskDirectory(podsDirectory, disk), entry);
     // Entries have no link if their disk comes from another installation.
     if (target !== undefined && target !== onDisk) continue;
     if (existsSync(onDisk)) return { kind: 'found', path: onDisk, disk };
-    if (target === onDisk && !isDiskMounted(podsDirectory, disk)) return { kind: 'diskMissing', disk };
+    // A missing disk that the settings no longer name was given up.
+    if (target === onDisk && use.length > 0 && !isDiskMounted(podsDirectory, disk))
+      return { kind: 'diskMissing', disk };
   }
   return { kind: 'none' };
 }
@@ -46,7 +50,10 @@ export function placeVolumeData(podsDirectory: string, entry: string): string {
   const chosen = path.join(directoryForNewVolumes(podsDirectory), entry);
   for (const file of [own, chosen]) mkdirSync(path.dirname(file), { recursive: true });
   rmSync(own, { force: true });
-  if (chosen !== own) symlinkSync(path.relative(path.dirname(own), chosen), own);
+  if (chosen !== own) {
+    symlinkSync(path.relative(path.dirname(own), chosen), own);
+    syncDirectory(path.dirname(own));
+  }
   return chosen;
 }
 

@@ -10,6 +10,7 @@ import type { StorageClass } from '../../api/schemas/generated/types/api-storage
 import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
 import { localProvisioner } from '../../controllers/volumes/local-class.ts';
+import { isLost } from '../../controllers/volumes/local-state.ts';
 import { awaitedNodesOf } from '../../controllers/volumes/restore-marks.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
@@ -40,6 +41,7 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
   if (volumeName === '') return testUnbound(cluster, claim, cluster.nodesOfClaim(namespace, name));
   const volume = cluster.volume(volumeName);
   if (volume === null) return () => [`persistentvolume "${volumeName}" not found`];
+  if (isLost(volume)) return () => [`the data of persistentvolumeclaim "${name}" is lost`];
   return ({ facts }) => (reaches(facts, volume) ? fits : isElsewhere);
 }
 

@@ -67,6 +67,7 @@ export function makeDevice({
     efiVariables: at('efivars'),
     networkDevices: at('net'),
     notes: at('notes'),
+    hasQuotas: at('has-quotas'),
     factoryReset: at('.factory-reset'),
     powerRequests: { reboot: at('reboot'), shutdown: at('shutdown') },
     lastOutcome: at('outcome.json'),

@@ -1,0 +1,18 @@
+/** `trivet disks`, which systemd runs with access to the machine's devices. */
+import { existsSync } from 'node:fs';
+import { thisHost } from '../machine/disks/disk-host.ts';
+import { eraseDisks } from '../machine/disks/erase-disks.ts';
+import { setUpDisks } from '../machine/disks/set-up-disks.ts';
+import { devicePaths, readDevice } from '../machine/updates/device.ts';
+import { retireOldSlot } from '../machine/updates/quota-support.ts';
+import { usageError } from './words/command-error.ts';
+
+export function disksCommand(operation: string | undefined): Promise<void> {
+  const { request, beforeReset } = thisHost.paths;
+  if (operation === 'mount' && existsSync(request)) return setUpDisks(thisHost);
+  if (operation === 'reset' && existsSync(beforeReset)) return eraseDisks(thisHost);
+  if (operation === 'retire-slot' && existsSync(devicePaths.imageFacts)) return retireOldSlot(readDevice());
+  throw usageError(
+    'Only the units of an image run "trivet disks". To add a disk, use the setting node.disks.',
+  );
+}

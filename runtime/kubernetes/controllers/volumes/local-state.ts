@@ -1,0 +1,53 @@
+/** The annotations in which the leader and a node keep the state of a volume of the class `local`. Pure. */
+import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../api/objects/read-path.ts';
+import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { directoryFinalizer, localProvisioner, provisionerAnnotation } from './local-class.ts';
+
+/**
+ * `pending`: no pod has used the volume, and its node may create the directory. `present`: the node has it.
+ * `lost`: the node or the directory is gone. Versions before 0.3.0 write none of them.
+ */
+export const dataAnnotation = 'trivet.local/data';
+/** From the node: `enforced`, `none`, or `unsupported` if the file system has no quotas. */
+export const limitAnnotation = 'trivet.local/size-limit';
+/** From the owner of a claim: `true` or `false`. The leader copies it to the volume. */
+export const enforceAnnotation = 'trivet.local/enforce-size';
+
+type Volume = ObjectLike<PersistentVolume> | PersistentVolume;
+
+export function annotationOf(object: Volume | ApiObject, name: string): string {
+  return stringAt(object as ApiObject, 'metadata', 'annotations', name);
+}
+
+export function isLocalVolume(volume: Volume): boolean {
+  return annotationOf(volume, provisionerAnnotation) === localProvisioner;
+}
+
+export function isLost(volume: Volume): boolean {
+  return isLocalVolume(volume) && annotationOf(volume, dataAnnotation) === 'lost';
+}
+
+/** Returns '' if the volume names no node. */
+export function nodeOfVolume({ spec }: Volume): string {
+  const [term] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  return term?.matchExpressions?.find(({ key }) => key === 'kubernetes.io/hostname')?.values?.[0] ?? '';
+}
+
+export function explainLoss(volume: Volume): string {
+  return `The data of the claim "${volume.spec?.claimRef?.name}" is lost: the node ${nodeOfVolume(volume)} was removed or reset, or no longer has the disk. Bring it back with "trivet restore", or delete the claim and its pod to start with an empty one.`;
+}
+
+/** An empty value removes the annotation. */
+export function withAnnotations(volume: ApiObject, changes: Readonly<Record<string, string>>): ApiObject {
+  const all = Object.entries({ ...(volume.metadata.annotations as object | undefined), ...changes });
+  const annotations = Object.fromEntries(all.filter(([name]) => changes[name] !== ''));
+  return { ...volume, metadata: { ...volume.metadata, annotations } };
+}
+
+export function withoutDirectoryFinalizer(volume: ApiObject): ApiObject {
+  const finalizers = listAt(volume.metadata, 'finalizers').filter(
+    (one) => one !== directoryFinalizer,
+  ) as string[];
+  return { ...volume, metadata: { ...volume.metadata, finalizers } };
+}

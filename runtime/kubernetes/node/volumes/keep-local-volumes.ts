@@ -1,0 +1,91 @@
+/**
+ * Keeps this node's volumes of the class `local` in step with their PersistentVolumes: reports whether the
+ * data is here, follows the size, and removes the directory of a deleted volume. A directory that has no
+ * PersistentVolume at all is kept, because the cluster may have been restored from an older backup.
+ */
+import type { AskHelper } from '../../../base/helper.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { isSet, listAt } from '../../api/objects/read-path.ts';
+import type { PersistentVolume } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import { type ControllerDependencies, runController } from '../../client/machinery/controller.ts';
+import { openInformers } from '../../client/machinery/informers.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { directoryFinalizer } from '../../controllers/volumes/local-class.ts';
+import {
+  annotationOf,
+  dataAnnotation,
+  isLocalVolume,
+  isLost,
+  limitAnnotation,
+  nodeOfVolume,
+  withAnnotations,
+  withoutDirectoryFinalizer,
+} from '../../controllers/volumes/local-state.ts';
+import { applyLimit, entryOf, hasHadData } from './local-directory.ts';
+import { findVolumeData, removeVolumeData } from './volume-data.ts';
+
+export interface LocalVolumesOptions {
+  /** A client that may read and update all PersistentVolumes. */
+  readonly volumes: ApiClient;
+  /** The node's own client. */
+  readonly api: ApiClient;
+  readonly nodeName: string;
+  readonly podsDirectory: string;
+  readonly ask: AskHelper;
+}
+
+type Volume = ApiObject & PersistentVolume;
+
+/** Directories come and go without an event of the API: by a pod's start, a restore, or with their disk. */
+const againMilliseconds = { present: 30_000, absent: 2_000 };
+
+export function keepLocalVolumes(options: LocalVolumesOptions & ControllerDependencies): void {
+  const { volumes: client, nodeName, clock, log, signal } = options;
+  const informer = openInformers({ client, clock, random: Math.random, log, signal }).of(
+    resources.persistentVolumes,
+  );
+  const isOwn = (volume: ApiObject) => isLocalVolume(volume) && nodeOfVolume(volume) === nodeName;
+  runController<Volume | null, Volume>(
+    {
+      name: 'local volumes of this node',
+      sources: [{ informer, keysOf: (volume) => (isOwn(volume) ? [keyOf(volume)] : []) }],
+      observe: (key) => {
+        const volume = informer.lister.byKey(key);
+        return volume !== null && isOwn(volume) ? volume : null;
+      },
+      plan: (volume) => (volume === null ? [] : [volume]),
+      act: (volume) => keepLocalVolume(options, volume),
+      againAfter: (volume) =>
+        volume &&
+        againMilliseconds[annotationOf(volume, dataAnnotation) === 'present' ? 'present' : 'absent'],
+    },
+    options,
+  );
+}
+
+/** @throws ApiError, HelperError */
+export async function keepLocalVolume(options: LocalVolumesOptions, volume: Volume): Promise<void> {
+  const { volumes, api, nodeName: name, podsDirectory, ask } = options;
+  const data = findVolumeData(podsDirectory, entryOf(volume));
+  const report = async (changes: Readonly<Record<string, string>>): Promise<void> => {
+    if (Object.entries(changes).some(([key, value]) => annotationOf(volume, key) !== value))
+      await volumes.update(resources.persistentVolumes, withAnnotations(volume, changes));
+  };
+  if (data.kind === 'diskMissing') return;
+  // A deleted volume keeps its data for as long as it has its claim.
+  if (isSet(volume.metadata, 'deletionTimestamp') && volume.status?.phase !== 'Bound') {
+    if (!listAt(volume.metadata, 'finalizers').includes(directoryFinalizer)) return;
+    await removeVolumeData(podsDirectory, entryOf(volume), ask);
+    await volumes.update(resources.persistentVolumes, withoutDirectoryFinalizer(volume));
+  } else if (data.kind === 'none') {
+    if (await hasHadData(api, volume)) await report({ [dataAnnotation]: 'lost' });
+  } else {
+    // Without a Node, the leader would mark the volume as lost again at once.
+    if (isLost(volume) && (await api.find({ ...resources.nodes, namespace: '', name })) === null) return;
+    await report({
+      [dataAnnotation]: 'present',
+      [limitAnnotation]: await applyLimit(ask, volume, data.path),
+    });
+  }
+}

@@ -1,0 +1,78 @@
+/** Tells what a disk holds, from its first and last bytes. */
+import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from 'node:fs';
+
+export type DiskContent =
+  | { readonly kind: 'empty' | 'other' | 'unreadable' }
+  /** Made by Trivet, on this machine or on another. */
+  | { readonly kind: 'plain' | 'encrypted'; readonly uuid: string };
+
+export interface BlockDevice {
+  /** Such as `/dev/sdb`. */
+  readonly file: string;
+  readonly sizeBytes: number;
+}
+
+/** The label of the file system, and of the LUKS header. */
+export const diskLabel = 'trivet-disk';
+
+/** Partition tables, file systems, RAID and LVM all have a header this near to one end of the disk. */
+const endBytes = 4 * 2 ** 20;
+/** The size of a LUKS2 header with all its keys. */
+const erasedBytes = 16 * 2 ** 20;
+/** Offsets from the start of the disk. */
+const ext4 = { magic: 1080, uuid: 1128, label: 1144 };
+const luks = { label: 24, uuid: 168 };
+
+/** A disk is empty only if both ends are blank. So a format that no program knows still counts as data. */
+export function readContent({ file, sizeBytes }: BlockDevice): DiskContent {
+  try {
+    const start = readEnd(file, 0);
+    const isEmpty = isBlank(start) && isBlank(readEnd(file, sizeBytes - endBytes));
+    return isEmpty ? { kind: 'empty' } : decodeHeader(start);
+  } catch {
+    return { kind: 'unreadable' };
+  }
+}
+
+/** Makes the disk empty. Fails if it is in use. The start comes last, because it tells whose disk it is. */
+export function eraseEnds({ file, sizeBytes }: BlockDevice): void {
+  const descriptor = openSync(file, constants.O_WRONLY | constants.O_EXCL);
+  try {
+    const zeros = Buffer.alloc(erasedBytes);
+    for (const position of [sizeBytes - erasedBytes, 0]) {
+      writeSync(descriptor, zeros, 0, erasedBytes, position);
+      fsyncSync(descriptor);
+    }
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function readEnd(file: string, position: number): Buffer {
+  const descriptor = openSync(file, 'r');
+  try {
+    const bytes = Buffer.alloc(endBytes);
+    if (readSync(descriptor, bytes, 0, endBytes, position) < endBytes)
+      throw new RangeError('it ends too soon');
+    return bytes;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** Erased flash memory reads as ones. */
+function isBlank(bytes: Buffer): boolean {
+  return (bytes[0] === 0 || bytes[0] === 0xff) && bytes.subarray(1).equals(bytes.subarray(0, -1));
+}
+
+function decodeHeader(start: Buffer): DiskContent {
+  const has = (offset: number, text: string) =>
+    start.toString('latin1', offset, offset + text.length) === text;
+  if (has(0, 'LUKS\xba\xbe') && has(luks.label, `${diskLabel}\0`))
+    return { kind: 'encrypted', uuid: start.toString('latin1', luks.uuid, luks.uuid + 36) };
+  // A later partition table can leave the super block in place.
+  if (has(510, '\x55\xaa') || !has(ext4.magic, '\x53\xef') || !has(ext4.label, `${diskLabel}\0`))
+    return { kind: 'other' };
+  const digits = start.toString('hex', ext4.uuid, ext4.uuid + 16);
+  return { kind: 'plain', uuid: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') };
+}

@@ -1,0 +1,27 @@
+/** Extends a factory reset to the disks that this machine has used. Other disks stay as they are. */
+import { readFileSync } from 'node:fs';
+import type { DiskRecord } from '../../base/files/disk-records.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { eraseEnds } from './disk-content.ts';
+import { type DiskHost, waitForDisks } from './disk-host.ts';
+import { hasUuid, holdsBackups } from './plan-disks.ts';
+
+export async function eraseDisks(host: DiskHost): Promise<void> {
+  const all = JSON.parse(readFileSync(host.paths.beforeReset, 'utf8')) as DiskRecord[];
+  const records = all.filter((record) => record.uuid !== null && !holdsBackups(record));
+  const disks = await waitForDisks(host, (found) =>
+    records.every(({ uuid }) => found.some((disk) => hasUuid(disk, uuid))),
+  );
+  for (const { name, uuid } of records) {
+    try {
+      const disk = disks.find((one) => hasUuid(one, uuid));
+      if (disk === undefined) throw new Error('it is not connected');
+      // Many disks cannot discard their blocks.
+      host.run('busybox', 'blkdiscard', disk.file);
+      eraseEnds(disk);
+      host.tell(`factory reset: the disk "${name}" is erased`);
+    } catch (error) {
+      host.tell(`factory reset: the disk "${name}" keeps its data: ${messageOf(error)}`);
+    }
+  }
+}

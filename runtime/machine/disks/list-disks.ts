@@ -1,0 +1,95 @@
+/** Lists the disks that the setting `node.disks` can select, from sysfs. */
+import { closeSync, constants, existsSync, openSync, readdirSync, readFileSync, realpathSync } from 'node:fs';
+import path from 'node:path';
+import type { DiskKind } from '../../config/disks-schema.ts';
+import { updatePartitionName } from '../updates/format.ts';
+import { type BlockDevice, type DiskContent, readContent } from './disk-content.ts';
+
+export interface Disk extends BlockDevice {
+  /** The kernel counts up whenever a disk is connected. */
+  readonly sequence: string;
+  readonly kinds: readonly DiskKind[];
+  /** Empty if the disk tells none. */
+  readonly serial: string;
+  /** Whether it is mounted, or a part of another device. */
+  readonly isBusy: boolean;
+  readonly content: DiskContent;
+}
+
+const minBytes = 64 * 2 ** 20;
+const sectorBytes = 512;
+const configLabels = ['cidata', 'CIDATA', 'config-2', 'CONFIG-2'];
+
+/**
+ * Leaves out virtual and read-only devices, and disks with a system, an update or a cloud's configuration.
+ * @param root for tests
+ */
+export function listDisks(root = '/'): readonly Disk[] {
+  const names = readdirSync(path.join(root, 'sys/block')).filter((name) =>
+    /^((sd|vd|xvd)[a-z]+|nvme\d+n\d+|mmcblk\d+)$/.test(name),
+  );
+  return names.sort().flatMap((name) => {
+    const directory = path.join(root, 'sys/block', name);
+    const device = {
+      file: path.join(root, 'dev', name),
+      sizeBytes: Number(read(directory, 'size')) * sectorBytes,
+    };
+    if (device.sizeBytes < minBytes || read(directory, 'ro') === '1' || isReserved(root, directory))
+      return [];
+    return {
+      ...device,
+      sequence: read(directory, 'diskseq'),
+      kinds: kindsOf(realpathSync(directory)),
+      serial: serialOf(realpathSync(directory)),
+      isBusy: isBusy(device.file),
+      content: readContent(device),
+    };
+  });
+}
+
+function isReserved(root: string, directory: string): boolean {
+  const name = path.basename(directory);
+  const partitions = readdirSync(directory).filter((entry) => entry.startsWith(name));
+  const labels = partitions.map((one) => /^PARTNAME=(.*)$/m.exec(read(directory, `${one}/uevent`))?.[1]);
+  const hasConfig = configLabels
+    .map((label) => path.join(root, 'dev/disk/by-label', label))
+    .some((link) => existsSync(link) && [name, ...partitions].includes(path.basename(realpathSync(link))));
+  return hasConfig || labels.includes('root-a') || labels.includes(updatePartitionName);
+}
+
+function kindsOf(directory: string): readonly DiskKind[] {
+  const name = path.basename(directory);
+  if (name.startsWith('mmcblk')) return ['card'];
+  if (name.startsWith('nvme')) return ['nvme', 'ssd'];
+  const medium = read(directory, 'queue/rotational') === '1' ? 'hdd' : 'ssd';
+  if (/\/usb\d+\//.test(directory)) return ['usb', medium];
+  return /\/virtio\d+\//.test(directory) ? ['virtio', medium] : [medium];
+}
+
+function serialOf(directory: string): string {
+  // The SCSI page with the serial number has a header of four bytes.
+  let serial =
+    read(directory, 'serial') || read(directory, 'device/serial') || read(directory, 'device/vpd_pg80', 4);
+  for (let above = directory; serial === '' && /\/usb\d+\//.test(above); above = path.dirname(above)) {
+    serial = read(above, 'serial');
+    if (existsSync(path.join(above, 'idVendor'))) break;
+  }
+  return serial.replace(/[^ -~]/g, '').trim();
+}
+
+function isBusy(file: string): boolean {
+  try {
+    closeSync(openSync(file, constants.O_RDONLY | constants.O_EXCL));
+    return false;
+  } catch {
+    return true;
+  }
+}
+
+function read(directory: string, name: string, start = 0): string {
+  try {
+    return readFileSync(path.join(directory, name), 'latin1').slice(start).trim();
+  } catch {
+    return '';
+  }
+}

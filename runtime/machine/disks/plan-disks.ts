@@ -1,0 +1,120 @@
+/** Decides which disk serves each name in `node.disks`, and whether it may be formatted. Pure. */
+import type { DiskRecord } from '../../base/files/disk-records.ts';
+import { bytesOfSize, type DiskSetting } from '../../config/disks-schema.ts';
+import type { Disk } from './list-disks.ts';
+
+export interface ObservedDisks {
+  readonly settings: readonly DiskSetting[];
+  readonly records: readonly DiskRecord[];
+  readonly disks: readonly Disk[];
+  readonly encrypts: boolean;
+}
+
+export type DiskStep =
+  | { readonly kind: 'format' | 'mount'; readonly record: DiskRecord; readonly disk: Disk }
+  /** `record.problem` has the reason. */
+  | { readonly kind: 'missing'; readonly record: DiskRecord };
+
+/** Returns one step for each name in the settings, and for each disk that they have named earlier. */
+export function planDisks({ settings, records, disks, encrypts }: ObservedDisks): readonly DiskStep[] {
+  const steps = records.flatMap((record): DiskStep[] => {
+    const use = settings.find(({ name }) => name === record.name)?.use ?? [];
+    // Forget a disk with backups when its entry is removed, so that no reset erases it.
+    if (use.length === 0 && holdsBackups(record)) return [];
+    return findAgain({ ...record, use, problem: '' }, disks);
+  });
+  const unserved = settings.filter(({ name }) => !steps.some(({ record }) => record.name === name));
+  const choices = (setting: DiskSetting) => disks.filter((disk) => matches(setting, disk)).length;
+  // A setting with few choices goes first, so that a wider one does not take its disk.
+  for (const setting of unserved.toSorted(
+    (a, b) => Number(!a.serial) - Number(!b.serial) || choices(a) - choices(b),
+  )) {
+    const isTaken = (disk: Disk): boolean =>
+      steps.some((step) => hasUuid(disk, step.record.uuid) || ('disk' in step && step.disk === disk)) ||
+      settings.some((other) => other !== setting && other.serial === disk.serial);
+    steps.push(
+      choose(
+        setting,
+        disks.filter((disk) => !isTaken(disk)),
+        encrypts && !holdsBackups(setting),
+      ),
+    );
+  }
+  return steps;
+}
+
+/** Backups have their own encryption, and must outlive the machine with its key, and its reset. */
+export function holdsBackups({ use }: Pick<DiskRecord, 'use'>): boolean {
+  return use.includes('backups');
+}
+
+export function hasUuid({ content }: Disk, uuid: string | null): boolean {
+  return 'uuid' in content && content.uuid === uuid;
+}
+
+/** A name stays with its disk. Otherwise, a loose cable would make another disk take its place. */
+function findAgain(record: DiskRecord, disks: readonly Disk[]): DiskStep[] {
+  const [disk, twin] = disks.filter((one) => hasUuid(one, record.uuid));
+  if (disk && twin)
+    return [
+      missing(record, `${disk.file} and ${twin.file} are copies of each other. Disconnect one of them.`),
+    ];
+  if (disk) return [{ kind: record.isFormatted ? 'mount' : 'format', record, disk }];
+  if (!record.isFormatted) return [];
+  return [
+    missing(
+      record,
+      'it is not connected, or cannot be read. Connect it. To give up its volumes, remove or rename its entry in node.disks.',
+    ),
+  ];
+}
+
+function choose(setting: DiskSetting, free: readonly Disk[], encrypts: boolean): DiskStep {
+  const { name, use, ifNotEmpty } = setting;
+  const record = { name, use, uuid: null, isFormatted: false, problem: '' };
+  const fitting = free
+    .filter((disk) => matches(setting, disk) && !disk.isBusy && disk.content.kind !== 'unreadable')
+    .toSorted((a, b) => b.sizeBytes - a.sizeBytes);
+  for (const disk of ifNotEmpty === 'keep' && !encrypts ? fitting : [])
+    if (disk.content.kind === 'plain')
+      return { kind: 'mount', disk, record: { ...record, uuid: disk.content.uuid, isFormatted: true } };
+  const empty = fitting.find(({ content }) => content.kind === 'empty');
+  const disk = empty ?? (ifNotEmpty === 'erase' && fitting.length === 1 ? fitting[0] : undefined);
+  if (disk) return { kind: 'format', record, disk };
+  if (fitting.length === 0)
+    return missing(
+      record,
+      `no disk matches. Connect one, or correct node.disks. Other disks: ${describe(free) || 'none'}.`,
+    );
+  if (ifNotEmpty === 'erase')
+    return missing(record, `several disks with data match: ${describe(fitting)}. Name one by its serial.`);
+  const canKeep = !encrypts && fitting.some(({ content }) => content.kind === 'plain');
+  const keep = canKeep ? ' To use the volumes of an earlier Trivet, set "ifNotEmpty: keep".' : '';
+  return missing(
+    record,
+    `no matching disk is empty: ${describe(fitting)}.${keep} To destroy the data, set "ifNotEmpty: erase" in node.disks and restart the machine.`,
+  );
+}
+
+function matches({ kind, serial, minSize, maxSize }: DiskSetting, disk: Disk): boolean {
+  return (
+    (kind === undefined || disk.kinds.includes(kind)) &&
+    (serial === undefined || disk.serial === serial) &&
+    (minSize === undefined || disk.sizeBytes >= bytesOfSize(minSize)) &&
+    (maxSize === undefined || disk.sizeBytes <= bytesOfSize(maxSize))
+  );
+}
+
+function missing(record: DiskRecord, problem: string): DiskStep {
+  return { kind: 'missing', record: { ...record, problem } };
+}
+
+function describe(disks: readonly Disk[]): string {
+  const factsOf = ({ sizeBytes, kinds, serial, isBusy, content }: Disk) => [
+    `${Math.floor(sizeBytes / 1e7) / 100}G`,
+    ...kinds,
+    serial && `serial ${JSON.stringify(serial)}`,
+    content.kind === 'unreadable' ? 'unreadable' : isBusy && 'in use',
+  ];
+  return disks.map((disk) => `${disk.file} (${factsOf(disk).filter(Boolean).join(', ')})`).join(', ');
+}

@@ -1,0 +1,49 @@
+/**
+ * The agent's side. It has no access to devices, so it leaves its settings in files, and reports the results.
+ */
+import { existsSync, rmSync } from 'node:fs';
+import { isDiskMounted, readDiskRecords } from '../../base/files/disk-records.ts';
+import { writeFileDurably } from '../../base/files/durable.ts';
+import type { NodeSettings } from '../../config/node-schema.ts';
+import { devicePaths } from '../updates/device.ts';
+import { diskPaths } from './disk-paths.ts';
+
+const imagePaths = { ...diskPaths, imageFacts: devicePaths.imageFacts, hasQuotas: devicePaths.hasQuotas };
+
+/** Call this before containerd is requested, whose unit waits for the disks. */
+export function requestDisks({ disks = [] }: NodeSettings, paths = imagePaths): void {
+  if (existsSync(paths.imageFacts) && disks.length + readDiskRecords(paths.pods).length > 0)
+    writeFileDurably(paths.request, JSON.stringify(disks));
+}
+
+export function requestQuotas({ addQuotas = false }: NodeSettings, paths = imagePaths): void {
+  if (!existsSync(paths.imageFacts) || addQuotas === existsSync(paths.quotasRequest)) return;
+  if (addQuotas) writeFileDurably(paths.quotasRequest, '');
+  else rmSync(paths.quotasRequest);
+}
+
+/** Returns full sentences for `trivet status`. */
+export function diskWarnings({ disks = [], addQuotas }: NodeSettings, paths = imagePaths): readonly string[] {
+  if (!existsSync(paths.imageFacts))
+    return [disks.length > 0 && 'node.disks', addQuotas && 'node.addQuotas']
+      .filter(Boolean)
+      .map((field) => `${field} has no effect on this node, because it does not run a Trivet image.`);
+  const records = readDiskRecords(paths.pods);
+  const warnings = disks.flatMap(({ name, use }) => {
+    const record = records.find((one) => one.name === name);
+    if (isDiskMounted(paths.pods, name)) return [];
+    if (!record?.problem)
+      return existsSync(paths.engineMark) ? `The disk "${name}" was not set up. Restart the machine.` : [];
+    const effects = {
+      volumes: 'Pods that need its volumes wait.',
+      backups: 'Backups to it fail.',
+      images: 'Images go to the data partition.',
+    };
+    return `The disk "${name}" cannot be used: ${record.problem} ${use.map((one) => effects[one]).join(' ')}`;
+  });
+  if (addQuotas && !existsSync(paths.hasQuotas))
+    warnings.push(
+      'The data partition has no quotas yet (node.addQuotas). Restart the machine while no update is on trial.',
+    );
+  return warnings;
+}

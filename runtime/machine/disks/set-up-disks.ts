@@ -1,0 +1,90 @@
+/**
+ * Mounts the disks of `node.disks`. Runs before containerd starts, and again when a disk comes or goes. The
+ * failure of one disk is recorded for `trivet status`, and does not affect the others.
+ */
+import { randomUUID } from 'node:crypto';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { type DiskRecord, diskRecordsFile, readDiskRecords } from '../../base/files/disk-records.ts';
+import { makeDirectoryDurably, readTextIfPresent, writeFileDurably } from '../../base/files/durable.ts';
+import { messageOf } from '../../base/message-of.ts';
+import type { DiskSetting } from '../../config/disks-schema.ts';
+import { type DiskHost, waitForDisks } from './disk-host.ts';
+import type { Disk } from './list-disks.ts';
+import { blockMountPoint, formatDisk, mountDisk } from './mount-disk.ts';
+import { type DiskStep, planDisks } from './plan-disks.ts';
+
+export async function setUpDisks(host: DiskHost): Promise<void> {
+  const { paths } = host;
+  const settings = JSON.parse(readFileSync(paths.request, 'utf8')) as DiskSetting[];
+  const observed = {
+    settings,
+    records: readDiskRecords(paths.pods),
+    encrypts: existsSync(paths.encryptedData),
+  };
+  const earlier = readTextIfPresent(paths.mounted);
+  const mounted = new Map<string, string>(JSON.parse(earlier ?? '[]'));
+  const isSettled = (disks: readonly Disk[]) => !planDisks({ ...observed, disks }).some(isWorthWaiting);
+  const disks = earlier === null ? await waitForDisks(host, isSettled) : host.listDisks();
+  // Never erase a disk that somebody plugs into a running machine.
+  if (earlier !== null)
+    observed.settings = settings.map((one) =>
+      one.ifNotEmpty === 'erase' ? { ...one, ifNotEmpty: 'refuse' } : one,
+    );
+  const steps = planDisks({ ...observed, disks });
+  const records = new Map(steps.map(({ record }) => [record.name, record]));
+  const save = (record?: DiskRecord): void => {
+    if (record) records.set(record.name, record);
+    writeRecords(paths.pods, [...records.values()]);
+    writeFileSync(paths.mounted, JSON.stringify([...mounted]));
+  };
+  save();
+  for (const step of steps) {
+    const { name } = step.record;
+    if (disks.some(({ sequence }) => sequence === mounted.get(name))) continue;
+    let problem = step.record.problem;
+    try {
+      act(host, step, save);
+      if (step.kind !== 'missing') mounted.set(name, step.disk.sequence);
+    } catch (error) {
+      problem ||= `${messageOf(error)}. Restart the machine, or replace the disk and rename its entry in node.disks.`;
+    }
+    save({ ...(records.get(name) ?? step.record), problem });
+    host.tell(`the disk "${name}" ${problem ? `cannot be used: ${problem}` : 'is mounted'}`);
+  }
+}
+
+/** A disk with data is erased only after the wait, because the one that was meant may be slower. */
+function isWorthWaiting(step: DiskStep): boolean {
+  if (step.kind === 'missing') return step.record.use.length > 0;
+  return step.kind === 'format' && step.disk.content.kind !== 'empty';
+}
+
+function act(host: DiskHost, step: DiskStep, save: (record: DiskRecord) => void): void {
+  const { record } = step;
+  blockMountPoint(host, record.name);
+  if (step.kind === 'missing') return;
+  let { disk } = step;
+  if (step.kind === 'format') {
+    host.tell(`formatting ${step.disk.file} as the disk "${record.name}"`);
+    // Save the UUID first, so that the machine knows its own unfinished disk after a power cut.
+    const uuid = record.uuid ?? randomUUID();
+    save({ ...record, uuid });
+    disk = formatDisk(host, disk, record, uuid);
+    save({ ...record, uuid, isFormatted: true });
+  }
+  try {
+    mountDisk(host, disk, record);
+  } catch (error) {
+    blockMountPoint(host, record.name);
+    throw error;
+  }
+}
+
+function writeRecords(podsDirectory: string, records: readonly DiskRecord[]): void {
+  const file = diskRecordsFile(podsDirectory);
+  const text = `${JSON.stringify(records)}\n`;
+  if (readTextIfPresent(file) === text) return;
+  makeDirectoryDurably(path.dirname(file));
+  writeFileDurably(file, text);
+}
