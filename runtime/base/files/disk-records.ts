@@ -9,7 +9,7 @@ export interface DiskRecord {
   readonly name: string;
   /** Empty if the settings no longer name the disk. It then only serves the volumes that it has. */
   readonly use: readonly ('volumes' | 'images' | 'backups')[];
-  /** Of the file system, or of the LUKS header around it. Null until a disk is chosen. */
+  /** Identifies the file system, or the LUKS header around it. Null until a disk is chosen. */
   readonly uuid: string | null;
   /** False from the choice of a disk until its file system is complete. */
   readonly isFormatted: boolean;

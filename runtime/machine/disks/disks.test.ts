@@ -8,6 +8,7 @@ import {
   statSync,
   symlinkSync,
   truncateSync,
+  unlinkSync,
   writeFileSync,
 } from 'node:fs';
 import path from 'node:path';
@@ -125,6 +126,11 @@ t.test('a name stays with its disk', async (t) => {
   );
   renameSync(`${root}/dev/sda`, `${root}/dev/sdb`);
   t.equal(await follow(setting), 'mount sdb');
+  const mark = `${paths.pods}/disks/a/${diskMark}`;
+  rmSync(mark);
+  symlinkSync('.', mark);
+  t.match(await follow(setting), /^The disk "a" has failed/, 'it cannot be written');
+  unlinkSync(mark);
   state.failing = 'e2fsck';
   t.match(await boot(setting), /^The disk.*cannot be repaired/);
 });

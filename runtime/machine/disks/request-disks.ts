@@ -1,13 +1,16 @@
 /**
  * The agent's side. It has no access to devices, so it leaves its settings in files, and reports the results.
  */
-import { existsSync, rmSync } from 'node:fs';
-import { isDiskMounted, readDiskRecords } from '../../base/files/disk-records.ts';
+import { closeSync, existsSync, openSync, rmSync, statfsSync } from 'node:fs';
+import path from 'node:path';
+import { diskDirectory, diskMark, isDiskMounted, readDiskRecords } from '../../base/files/disk-records.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
+import { messageOf } from '../../base/message-of.ts';
 import type { NodeSettings } from '../../config/node-schema.ts';
 import { devicePaths } from '../updates/device.ts';
 import { diskPaths } from './disk-paths.ts';
 
+const minFree = { share: 0.05, bytes: 2 ** 30 };
 const imagePaths = { ...diskPaths, imageFacts: devicePaths.imageFacts, hasQuotas: devicePaths.hasQuotas };
 
 /** Call this before containerd is requested, whose unit waits for the disks. */
@@ -31,7 +34,7 @@ export function diskWarnings({ disks = [], addQuotas }: NodeSettings, paths = im
   const records = readDiskRecords(paths.pods);
   const warnings = disks.flatMap(({ name, use }) => {
     const record = records.find((one) => one.name === name);
-    if (isDiskMounted(paths.pods, name)) return [];
+    if (isDiskMounted(paths.pods, name)) return mountedDiskWarnings(name, diskDirectory(paths.pods, name));
     if (!record?.problem)
       return existsSync(paths.engineMark) ? `The disk "${name}" was not set up. Restart the machine.` : [];
     const effects = {
@@ -46,4 +49,20 @@ export function diskWarnings({ disks = [], addQuotas }: NodeSettings, paths = im
       'The data partition has no quotas yet (node.addQuotas). Restart the machine while no update is on trial.',
     );
   return warnings;
+}
+
+function mountedDiskWarnings(name: string, directory: string): readonly string[] {
+  try {
+    // After an error, ext4 refuses to open files for writing.
+    closeSync(openSync(path.join(directory, diskMark), 'r+'));
+    const { bavail, blocks, bsize } = statfsSync(directory);
+    if (bavail >= blocks * minFree.share || bavail * bsize >= minFree.bytes) return [];
+    return [
+      `The disk "${name}" is nearly full. Delete data on it: "trivet volumes" shows the use of each claim.`,
+    ];
+  } catch (error) {
+    return [
+      `The disk "${name}" has failed (${messageOf(error)}). Restart the machine, which tries to repair it.`,
+    ];
+  }
 }

@@ -16,7 +16,7 @@ import { kernelOptions, type NfsOptions, readNfsOptions } from './nfs-options.ts
 import type { ProvidedVolume, VolumeContext } from './volume-context.ts';
 
 export interface NfsVolume extends NFSVolumeSource {
-  /** Of the PersistentVolume, or in the pod. */
+  /** The name of the PersistentVolume, or of the pod's volume. */
   readonly name: string;
   readonly mountOptions?: readonly string[];
 }
