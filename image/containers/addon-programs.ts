@@ -15,4 +15,9 @@ export const addonPrograms: readonly AddonPrograms[] = [
     packages: ['victoria-metrics', 'libc6', 'libzstd1'],
     programs: ['usr/bin/victoria-metrics', 'usr/bin/vmauth', 'usr/bin/vmagent'],
   },
+  {
+    addon: 'backup',
+    packages: ['restic', 'coreutils', 'libc6'],
+    programs: ['usr/bin/restic', 'usr/bin/sleep', 'usr/bin/sync'],
+  },
 ];

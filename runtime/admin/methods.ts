@@ -104,11 +104,16 @@ export interface AdminMethods {
       from?: string | undefined;
       apiKeys?: string | null | undefined;
       withoutSecrets?: boolean | undefined;
+      replace?: boolean;
+      password?: string;
     };
     result: Empty;
   };
   'restore.piece': { params: { data: string }; result: { written: number } };
-  'restore.finish': { params: Empty; result: { clusterName: string } };
+  'restore.finish': {
+    params: { volumes?: { manifest: object; repository: object } | undefined };
+    result: { clusterName: string };
+  };
   recover: { params: Confirmation; result: RecoverAnswer };
 
   'system.reset': { params: Confirmation; result: ResetAnswer };

@@ -3,7 +3,7 @@
  * while its configuration changes.
  */
 import type { ClusterStatus } from '../admin/protocol.ts';
-import { type AdminCall, AdminRefusal } from '../admin/server.ts';
+import { type AdminCall, AdminRefusal, dispatch } from '../admin/server.ts';
 import type { Log } from '../base/logging/log.ts';
 import type { ConfigInForce } from '../config/cluster-settings.ts';
 import type { LoadedConfig } from '../config/load.ts';
@@ -80,6 +80,11 @@ export async function startNode(
       const { method, params, emit, signal } = call;
       const ofApi = api.answer(call);
       if (ofApi !== null) return await ofApi;
+      if (method.startsWith('restore.')) {
+        const { machineMethods } = await import('../components/backup/restore/machine-methods.ts');
+        const ofMachine = dispatch(machineMethods(config), call);
+        if (ofMachine !== null) return await ofMachine;
+      }
       const answer = await core.request(method, params, { emit, signal });
       return method === 'status' ? await withWarnings(answer as ClusterStatus, api) : answer;
     },

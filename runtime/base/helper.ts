@@ -85,6 +85,8 @@ export type HelperRequest =
       /** Values for the files of the cgroup, such as `{ 'memory.max': '67108864' }`. */
       readonly settings?: Readonly<Record<string, string>>;
     }
+  /** Freezes the cgroup on each line of `input`, until the connection closes or the time is over. */
+  | { readonly operation: 'freezeCgroups'; readonly input: string; readonly seconds: number }
   | { readonly operation: 'removeCgroup'; readonly path: string }
   /**
    * Makes the kernel forget UDP connections to the listed frontends that lead to no listed endpoint. Each

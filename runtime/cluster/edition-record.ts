@@ -46,3 +46,19 @@ export function editionToKeep(view: StateView): readonly StoredRecord[] {
     ...(kept.length === 0 ? [] : [{ key: settingsKeyOf('settings'), value }]),
   ];
 }
+
+/**
+ * Like `editionToKeep`, but with all settings, for a restore. The rules of enrolment stay behind, because
+ * they may admit only the lost machines.
+ */
+export function settingsToRestore(view: StateView): readonly StoredRecord[] {
+  const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(
+    ([name]) => !name.startsWith('cluster.enrolment.'),
+  );
+  return [
+    ...[editionKey, settingsKeyOf('addons'), settingsKeyOf('registries')].flatMap(
+      (key) => view.get(key) ?? [],
+    ),
+    { key: settingsKeyOf('settings'), value: text.encode(encodeSettings(Object.fromEntries(kept))) },
+  ];
+}

@@ -64,6 +64,8 @@ export interface RunningComponent {
   /** For `trivet addons`: facts such as the addresses in use, one line each. */
   readonly details?: () => readonly string[];
   readonly methods?: AdminHandlers;
+  /** What the same component on other nodes can ask for (`runner/node-calls.ts`). */
+  readonly calls?: Readonly<Record<string, NodeCall>>;
   /** Pages below `nodes/NAME/proxy`, by the first part of their path. */
   readonly pages?: Readonly<Record<string, PageFolder>>;
   /**
@@ -74,6 +76,9 @@ export interface RunningComponent {
   /** Called after the signal has aborted. Only `disabled` may remove what applications depend on. */
   readonly stop?: (reason: StopReason) => void | Promise<void>;
 }
+
+/** `signal` aborts when the caller has left. */
+export type NodeCall = (params: unknown, signal: AbortSignal) => Promise<unknown>;
 
 export type StopReason = 'disabled' | 'restart' | 'shutdown';
 

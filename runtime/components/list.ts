@@ -19,6 +19,25 @@ export const components: readonly Component[] = [
     earlyMethods: ['volumes.list'],
     load: () => import('./volumes/start.ts'),
   },
+  {
+    name: 'volume-backups',
+    lease: 'workloads',
+    methods: ['backup.volumes', 'backup.answer', 'restore.claim'],
+    load: () => import('./backup/start.ts'),
+  },
+  {
+    name: 'backup',
+    isEnabled: ({ addons }) => addons.backup?.enabled === true,
+    methods: [
+      'backups.list',
+      'backups.show',
+      'backups.run',
+      'backups.check',
+      'backups.delete',
+      'backups.restoreClaim',
+    ],
+    load: () => import('./backup/addon/start.ts'),
+  },
   { name: 'autoscaler', load: () => import('./autoscaler/start.ts') },
   {
     name: 'cluster-address',

@@ -3,11 +3,28 @@ import type { AdminCall } from '../../admin/server.ts';
 import type { Log } from '../../base/logging/log.ts';
 
 /** These requests are not logged, because one command sends many of them. */
-const repeated: readonly string[] = ['ping', 'backup.piece', 'restore.piece'];
+const repeated: readonly string[] = [
+  'ping',
+  'backup.piece',
+  'backup.answer',
+  'restore.piece',
+  'restore.upload',
+];
 /**
  * Only these parameters are logged. They identify what a request changes. The others may be secret or large.
  */
-const shownParams = ['action', 'node', 'key', 'id', 'unit', 'force', 'prefix', 'name', 'deleteData'] as const;
+const shownParams = [
+  'action',
+  'node',
+  'key',
+  'id',
+  'unit',
+  'force',
+  'prefix',
+  'name',
+  'as',
+  'deleteData',
+] as const;
 
 /** Writes one line for a request that an operator sent from another machine. */
 export function recordOperator({ operator, method, params }: AdminCall, log: Log): void {

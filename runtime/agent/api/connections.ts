@@ -1,6 +1,7 @@
 /** Serves the requests that reach into a node: logs, exec, port-forward and proxies. */
 
 import { ownAddons } from '../../components/addons/serve-addons.ts';
+import { answerCall } from '../../components/runner/node-calls.ts';
 import { textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { type AgentPagesOptions, agentPages } from '../../kubernetes/node/connections/agent-pages.ts';
 import {
@@ -50,7 +51,10 @@ export function openConnections(
       addresses: () => members.member(credentials().nodeId)?.addresses ?? [],
       isOnline: members.isOnline,
       identityHeaders: identityHeadersOf(config().api),
-      askAgent,
+      askAgent: (path, request, user) =>
+        path.startsWith('/calls/')
+          ? answerCall(components.runner.nodeCall(path.slice('/calls/'.length)), request, user)
+          : askAgent(path, request),
       random: Math.random,
     }),
   };

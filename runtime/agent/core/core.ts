@@ -156,12 +156,15 @@ export class Core implements AdminTarget {
     this.upkeep = new Upkeep({
       clusterName: config.cluster.name,
       dataDirectory: config.dataDirectory,
+      expectedNodes: config.cluster.expect,
       self: this.identity,
       member: () => this.#member,
       secretKeys: (clusterName) => {
         const { secret } = config.cluster;
         if (secret !== undefined) return deriveSecretKeys(clusterName, secret);
-        return clusterName === config.cluster.name ? this.#keys : null;
+        return clusterName === config.cluster.name
+          ? (this.#keys ?? this.#member?.enrolmentKeys ?? null)
+          : null;
       },
       closeMember: async () => {
         const member = this.#member;

@@ -21,7 +21,7 @@ import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
 import { realDependencies } from '../../datastore/clock.ts';
 import { openLogStorage } from '../../datastore/log/log-storage.ts';
 import { storagePaths } from '../../datastore/state-files.ts';
-import { countValues, renewState } from '../../datastore/state-machine/renewal.ts';
+import { countValues, type Renewal, renewState } from '../../datastore/state-machine/renewal.ts';
 import { openStateMachine } from '../../datastore/state-machine/state-machine.ts';
 import { openForReading } from '../../datastore/state-machine/tables.ts';
 import { encryptedMarker } from '../../kubernetes/apiserver/storage/encryption/value-cipher.ts';
@@ -63,7 +63,7 @@ export function beginRenewal(dataDirectory: string): string {
 export function prepareRenewal(
   dataDirectory: string,
   self: NodeId,
-  { predecessors, apiKeys }: RenewalOptions,
+  { predecessors, apiKeys, carryOver = editionToKeep }: RenewalOptions,
 ): void {
   const at = files(dataDirectory);
   const sealed = apiKeys === null ? [] : [sealWith(at.sealingKey, apiKeys)];
@@ -74,7 +74,7 @@ export function prepareRenewal(
       ...sealed,
       ...vouchersToKeep(old),
       ...rangesToKeep(old),
-      ...editionToKeep(old),
+      ...carryOver(old),
     ],
     configuration: { voters: [self], outgoing: [], learners: [] },
     worthless: apiKeys === null ? encryptedMarker : null,
@@ -94,6 +94,8 @@ export interface RenewalOptions {
    * in the state are deleted.
    */
   readonly apiKeys: ApiKeys | null;
+  /** Returns the settings that are kept, and changes of other keys. Default: as for a recovery. */
+  readonly carryOver?: Renewal['records'];
 }
 
 /** Encrypts the API keys with a new sealing key. That key is also written to a file, as on every voter. */

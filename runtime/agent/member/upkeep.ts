@@ -3,7 +3,7 @@
  * node's membership are only prepared here. The agent then stops, and its next start carries them out.
  */
 
-import { createHash, type Hash } from 'node:crypto';
+import { createHash, type Hash, randomUUID } from 'node:crypto';
 import { closeSync, fsyncSync, openSync, writeSync } from 'node:fs';
 import * as z from 'zod';
 import { checkParams } from '../../admin/check-params.ts';
@@ -11,18 +11,29 @@ import type { AdminResult } from '../../admin/methods.ts';
 import { type AdminHandlers, AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { version } from '../../base/version.ts';
+import { manifestSchema } from '../../cluster/backup/manifest.ts';
+import { repositorySchema } from '../../cluster/backup/repository.ts';
+import { settingsToRestore } from '../../cluster/edition-record.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { openFromBackup, sealForBackup } from '../../cluster/keys/backup-keys.ts';
-import { readPredecessors } from '../../cluster/members/roster.ts';
+import { readPredecessors, readRoster } from '../../cluster/members/roster.ts';
+import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import { StoreError } from '../../datastore/store.ts';
 import type { OpenedSnapshot } from '../../datastore/store-core.ts';
 import type { SecretKeys } from '../../peers/secret.ts';
 import type { MemberNode } from './member-node.ts';
-import { beginRenewal, copyOwnState, countEncrypted, prepareRenewal } from './renewal.ts';
+import {
+  beginRenewal,
+  copyOwnState,
+  countEncrypted,
+  prepareRenewal,
+  type RenewalOptions,
+} from './renewal.ts';
 
 export interface UpkeepParts {
   readonly clusterName: string;
   readonly dataDirectory: string;
+  readonly expectedNodes: number;
   readonly self: { readonly id: string; readonly name: string };
   member(): MemberNode | null;
   /**
@@ -43,9 +54,11 @@ export interface UpkeepParts {
 /** If a read takes longer than this, the cluster is assumed to have no quorum. */
 const quorumMilliseconds = 3_000;
 
+/** The password of a repository takes the place of the enrolment secret. */
+const openParams = z.object({ password: z.string().min(1).optional() });
 const pieceParams = z.object({ id: z.int(), offset: z.int().min(0) });
 const closeParams = z.object({ id: z.int() });
-const restoreParams = z.object({
+const restoreParams = openParams.extend({
   sizeBytes: z.int().min(1),
   digest: z.string().regex(/^[0-9a-f]{64}$/),
   /** The name of the new cluster, as confirmation. */
@@ -57,6 +70,12 @@ const restoreParams = z.object({
   apiKeys: z.base64().max(60_000).nullable().default(null),
   /** Whether to restore without the Secrets if the keys cannot be decrypted. */
   withoutSecrets: z.boolean().default(false),
+  /** Whether a cluster of only this machine is given up. */
+  replace: z.boolean().default(false),
+});
+/** An address that begins with a colon is on this machine. */
+const finishParams = z.object({
+  volumes: z.object({ manifest: manifestSchema, repository: repositorySchema }).optional(),
 });
 const writeParams = z.object({ data: z.base64() });
 const recoverParams = z.object({ confirm: z.string().optional() });
@@ -71,6 +90,7 @@ interface Upload {
   /** Whether the backup contains the keys that encrypt its Secrets. */
   readonly hasKeys: boolean;
   readonly withoutSecrets: boolean;
+  readonly replace: boolean;
   written: number;
 }
 
@@ -83,7 +103,7 @@ export class Upkeep {
   }
 
   readonly handlers: AdminHandlers = {
-    'backup.open': () => this.#openBackup(),
+    'backup.open': (params) => this.#openBackup(checkParams(openParams, params).password),
     'backup.piece': (params) => this.#backupPiece(checkParams(pieceParams, params)),
     'backup.close': (params) =>
       this.#requireMember()
@@ -92,26 +112,27 @@ export class Upkeep {
     'restore.begin': (params) => this.#beginRestore(checkParams(restoreParams, params)),
     'restore.piece': (params) =>
       this.#takePiece(Buffer.from(checkParams(writeParams, params).data, 'base64')),
-    'restore.finish': () => this.#finishRestore(),
+    'restore.finish': (params) => this.#finishRestore(checkParams(finishParams, params)),
     recover: (params) => this.#recover(checkParams(recoverParams, params).confirm ?? null),
   };
 
-  async #openBackup(): Promise<AdminResult<'backup.open'>> {
+  async #openBackup(password: string | undefined): Promise<AdminResult<'backup.open'>> {
     const member = this.#requireMember();
-    const quorum = await hasQuorum(member);
+    const claims = await countClaims(member);
     const status = await member.storeCore.status();
     const opened: OpenedSnapshot = await member.storeCore.openSnapshot();
     const { id, ...copied } = opened;
     return {
       id,
+      ...(claims !== null && { claims }),
       header: {
         clusterName: this.#parts.clusterName,
         clusterId: status.clusterId,
         node: this.#parts.self.name,
         version,
-        quorum,
+        quorum: claims !== null,
         ...copied,
-        apiKeys: sealedKeysOf(member),
+        apiKeys: sealedKeysOf(member.apiKeys, password ?? member.enrolmentKeys),
         madeAt: new Date().toISOString(),
       },
     };
@@ -123,13 +144,9 @@ export class Upkeep {
   }
 
   async #beginRestore(params: z.infer<typeof restoreParams>): Promise<AdminResult<'restore.begin'>> {
-    const { sizeBytes, digest, confirm, withoutSecrets } = params;
+    const { sizeBytes, digest, confirm, withoutSecrets, replace } = params;
     const { clusterName, dataDirectory } = this.#parts;
-    const member = this.#parts.member();
-    if (member !== null) {
-      const text = `This node is a member of the cluster "${clusterName}". A backup is restored into a new cluster: restore it on a blank machine.`;
-      throw new AdminRefusal('notBlank', text);
-    }
+    this.#requireBlank(replace);
     requireConfirmation(
       confirm,
       clusterName,
@@ -137,13 +154,30 @@ export class Upkeep {
     );
     this.#abandon();
     const handle = openSync(beginRenewal(dataDirectory), 'w', 0o600);
-    const kept = { apiKeys: this.#openKeys(params), hasKeys: params.apiKeys !== null, withoutSecrets };
+    const kept = {
+      apiKeys: this.#openKeys(params),
+      hasKeys: params.apiKeys !== null,
+      withoutSecrets,
+      replace,
+    };
     this.#upload = { handle, hash: createHash('sha256'), sizeBytes, digest, ...kept, written: 0 };
     return {};
   }
 
-  #openKeys({ apiKeys, from }: z.infer<typeof restoreParams>): ApiKeys | null {
-    const secret = this.#parts.secretKeys(from);
+  #requireBlank(replace: boolean): void {
+    const { clusterName, self } = this.#parts;
+    const member = this.#parts.member();
+    if (member === null) return;
+    const roster = readRoster(member.view);
+    const isAlone = roster.length === 1 && roster[0]?.id === self.id;
+    if (isAlone && replace) return;
+    const other = isAlone ? ', or add --replace to give up the cluster of this machine' : '';
+    const text = `This node is a member of the cluster "${clusterName}". A backup is restored into a new cluster: restore it on a blank machine${other}.`;
+    throw new AdminRefusal('notBlank', text);
+  }
+
+  #openKeys({ apiKeys, from, password }: z.infer<typeof restoreParams>): ApiKeys | null {
+    const secret = password ?? this.#parts.secretKeys(from);
     return apiKeys === null || secret === null ? null : openFromBackup(apiKeys, secret);
   }
 
@@ -157,18 +191,24 @@ export class Upkeep {
     return { written: upload.written };
   }
 
-  async #finishRestore(): Promise<AdminResult<'restore.finish'>> {
-    const { hash, digest, sizeBytes, written, handle, apiKeys, hasKeys, withoutSecrets } =
+  async #finishRestore({ volumes }: z.infer<typeof finishParams>): Promise<AdminResult<'restore.finish'>> {
+    const { siteChanges } = await import('../../components/backup/restore/stored-changes.ts');
+    const { hash, digest, sizeBytes, written, handle, apiKeys, hasKeys, withoutSecrets, replace } =
       this.#requireUpload();
-    const { dataDirectory, clusterName, self, restart, member } = this.#parts;
+    const { dataDirectory, clusterName, self, restart, expectedNodes } = this.#parts;
     fsyncSync(handle);
     this.#abandon();
     if (written !== sizeBytes || hash.digest('hex') !== digest)
       throw new AdminRefusal('invalid', 'The backup was damaged in transit: nothing was changed. Try again.');
-    if (member() !== null)
-      throw new AdminRefusal('notBlank', 'This node has joined a cluster meanwhile: nothing was changed.');
+    this.#requireBlank(replace);
     if (apiKeys === null && !withoutSecrets) requireNoSecrets(dataDirectory, hasKeys);
-    prepareRenewal(dataDirectory, self.id as never, { predecessors: [], apiKeys });
+    if (volumes) volumes.repository.address = volumes.repository.address.replace(/^:/, `${self.id}:`);
+    const site = volumes && { ...volumes, self: self.name, expectedNodes, newUid: randomUUID };
+    const carryOver: RenewalOptions['carryOver'] = (old) => [
+      ...settingsToRestore(old),
+      ...(site ? siteChanges(old, site, apiKeys) : []),
+    ];
+    prepareRenewal(dataDirectory, self.id as never, { predecessors: [], apiKeys, carryOver });
     restart('The backup is in place: the agent starts again and begins the new cluster with it.');
     return { clusterName };
   }
@@ -217,8 +257,8 @@ export class Upkeep {
   }
 }
 
-function sealedKeysOf({ apiKeys, enrolmentKeys }: MemberNode): string | null {
-  return apiKeys === null || enrolmentKeys === null ? null : sealForBackup(apiKeys, enrolmentKeys);
+function sealedKeysOf(apiKeys: ApiKeys | null, secret: SecretKeys | string | null): string | null {
+  return apiKeys === null || secret === null ? null : sealForBackup(apiKeys, secret);
 }
 
 function requireNoSecrets(dataDirectory: string, hasKeys: boolean): void {
@@ -234,16 +274,18 @@ function requireNoSecrets(dataDirectory: string, hasKeys: boolean): void {
   );
 }
 
-async function hasQuorum(member: MemberNode): Promise<boolean> {
-  const read = member.store.range({ key: Uint8Array.of(0x20), countOnly: true }).then(
-    () => true,
+/** Returns null without a quorum. */
+async function countClaims(member: MemberNode): Promise<number | null> {
+  const key = new TextEncoder().encode('/registry/persistentvolumeclaims/');
+  const read = member.store.range({ key, end: prefixEnd(key), countOnly: true }).then(
+    ({ count }) => count,
     (error: unknown) => {
-      if (error instanceof StoreError) return false;
+      if (error instanceof StoreError) return null;
       throw error;
     },
   );
-  const timeOver = new Promise<boolean>((resolve) =>
-    setTimeout(() => resolve(false), quorumMilliseconds).unref(),
+  const timeOver = new Promise<null>((resolve) =>
+    setTimeout(() => resolve(null), quorumMilliseconds).unref(),
   );
   return Promise.race([read, timeOver]);
 }

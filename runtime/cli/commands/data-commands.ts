@@ -1,4 +1,4 @@
-/** The commands for the datastore: reading and writing keys, backups, and recovery after a lost quorum. */
+/** The commands for the datastore: reading and writing keys, and recovery after a lost quorum. */
 import { kvCommand } from '../kv.ts';
 import { recoverCommand } from '../recover.ts';
 import type { Command } from '../words/command.ts';
@@ -32,49 +32,6 @@ export const dataCommands: readonly Command[] = [
         json: input.flag('json'),
         prefix: input.flag('prefix'),
         revision: input.text('revision') === undefined ? undefined : input.count('revision', 1),
-      });
-    },
-  },
-  {
-    name: 'backup',
-    takes: '<file>',
-    summary: 'Write a consistent copy of the datastore to FILE; works on any node, also without a quorum',
-    options: [['--force', 'Replace FILE if it exists'], json, ...nodeOptions],
-    examples: ['trivet backup monday.backup --server 192.0.2.11'],
-    place: 'node',
-    run: async (input) => {
-      const { backupCommand } = await import('../backup.ts');
-      return backupCommand(input.args[0] ?? '', {
-        agent: agentOf(input),
-        force: input.flag('force'),
-        json: input.flag('json'),
-      });
-    },
-  },
-  {
-    name: 'restore',
-    takes: '<file>',
-    summary: 'Start a new cluster on a blank machine with the data of a backup',
-    options: [
-      ['--confirm <name>', "The cluster's name (cluster.name), to confirm"],
-      ['--check', 'Only check FILE and show its description; needs no agent'],
-      [
-        '--without-secrets',
-        'Restore without the Secrets, if the backup’s cluster had a different enrolment secret',
-      ],
-      json,
-      ...nodeOptions,
-    ],
-    examples: ['trivet restore monday.backup --check', 'trivet restore monday.backup --confirm kitchen'],
-    place: 'node',
-    run: async (input) => {
-      const { restoreCommand } = await import('../backup.ts');
-      return restoreCommand(input.args[0] ?? '', {
-        agent: machineOf(input),
-        confirm: input.text('confirm') ?? null,
-        check: input.flag('check'),
-        withoutSecrets: input.flag('withoutSecrets'),
-        json: input.flag('json'),
       });
     },
   },

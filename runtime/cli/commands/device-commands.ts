@@ -2,6 +2,7 @@
 
 import type { Command } from '../words/command.ts';
 import { addonCommands } from './addon-commands.ts';
+import { backupCommands } from './backup-commands.ts';
 import { clusterCommands } from './cluster-commands.ts';
 import { dataCommands } from './data-commands.ts';
 import { installCommands } from './install-commands.ts';
@@ -15,6 +16,7 @@ export const deviceCommands: readonly Command[] = [
   ...machineCommands,
   ...volumeCommands,
   ...dataCommands,
+  ...backupCommands,
   ...installCommands,
   ...localCommands,
 ];

@@ -110,3 +110,43 @@ t.test('openBackup refuses damaged, foreign and missing files with different err
   }
   await t.rejects(openBackup(path.join(directory, 'missing')), { code: 'io' });
 });
+
+t.test(
+  'a file with volumes returns interleaved files, and is refused if it is cut off or damaged',
+  async (t) => {
+    const file = path.join(t.testdir(), 'b');
+    const manifest = { volumes: [], leftOut: [], problems: ['a problem'] };
+    await writeBackup(file, header, pieces, {
+      ...quiet,
+      addVolumes: async (files) => {
+        const write = (name: string, offset: number, text: string, isLast: boolean) =>
+          files({ action: 'write', name, offset, data: btoa(text), isLast });
+        await Promise.all([
+          write('0/a', 0, 'abc', false),
+          write('1/b', 0, 'other', true),
+          write('0/a', 3, 'def', true),
+          write('0/cut', 0, 'x', false),
+        ]);
+        t.same(await files({ action: 'read', name: '0/a', offset: 2, length: 3 }), {
+          size: 6,
+          data: btoa('cde'),
+        });
+        return manifest;
+      },
+    });
+    t.ok((await readAll(file)).equals(state));
+    const { archive, close } = await openBackup(file);
+    t.same(archive?.manifest, manifest);
+    t.same(
+      (await Array.fromAsync(archive!.piecesOf(['0']))).map(({ data }) => atob(data)),
+      ['abcdef'],
+    );
+    await close();
+    const good = readFileSync(file);
+    for (let at = good.indexOf('abcother'); at < good.length; at += 17)
+      for (const bytes of [good.subarray(0, at), good.with(at, good[at]! ^ 1)]) {
+        writeFileSync(file, bytes);
+        await t.rejects(openBackup(file), { code: 'damaged' });
+      }
+  },
+);

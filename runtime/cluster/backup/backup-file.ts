@@ -1,7 +1,7 @@
 /**
  * The format of a backup file. The first line names the format. The second line is the header in JSON,
  * followed by the header's digest. Then comes the datastore's state. The header has the size and the digest
- * of this state. `head -2 FILE` shows a person what the file contains.
+ * of this state. `head -2 FILE` shows it to a person. In format 2, the volumes follow (`volume-archive.ts`).
  */
 
 import { createHash } from 'node:crypto';
@@ -9,15 +9,12 @@ import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
 import { messageOf } from '../../base/message-of.ts';
-
-declare module '../../admin/methods.ts' {
-  interface AdminMethods {
-    'backup.open': { params: Empty; result: { id: number; header: BackupHeader } };
-  }
-}
+import type { Manifest } from './manifest.ts';
+import type { RepositoryFiles } from './repository.ts';
+import { type Archive, ArchiveWriter, openArchive } from './volume-archive.ts';
 
 const magic = 'trivet backup ';
-const format = 1;
+const formats = { state: '1', withVolumes: '2' };
 /**
  * The maximum length of the first two lines together. The header grows over time, because it includes the old
  * keys of the Kubernetes API: each rotation of the keys adds about 2.6 KB.
@@ -62,6 +59,13 @@ export class BackupError extends Error {
   }
 }
 
+export interface WriteOptions {
+  readonly overwrite: boolean;
+  readonly onProgress?: (doneBytes: number) => void;
+  /** Without it, the file has the format that all versions read. */
+  readonly addVolumes?: ((files: RepositoryFiles) => Promise<Manifest>) | undefined;
+}
+
 /**
  * Writes a backup. `read` returns the state piece by piece. The file appears under its name only when it is
  * complete, has the right digest, and is synced to the disk. Until then, an existing file stays unchanged.
@@ -70,14 +74,15 @@ export async function writeBackup(
   file: string,
   header: BackupHeader,
   read: (offset: number) => Promise<Uint8Array>,
-  options: { readonly overwrite: boolean; readonly onProgress: (doneBytes: number) => void },
-): Promise<void> {
+  options: WriteOptions,
+): Promise<Manifest | null> {
   if (!options.overwrite && (await exists(file)))
     throw new BackupError('exists', `${file} exists already: choose another name, or use --force.`);
   const partial = `${file}.part`;
-  const handle = await orSay(file, open(partial, 'w', 0o600));
+  const handle = await orSay(file, open(partial, 'w+', 0o600));
   try {
     const line = JSON.stringify(headerSchema.parse(header));
+    const format = options.addVolumes ? formats.withVolumes : formats.state;
     const head = `${magic}${format}\n${line} ${digestOf(line)}\n`;
     if (Buffer.byteLength(head) > maxHeadBytes)
       throw new BackupError(
@@ -92,17 +97,21 @@ export async function writeBackup(
       hash.update(piece);
       await orSay(file, handle.writeFile(piece));
       offset += piece.length;
-      options.onProgress(offset);
+      options.onProgress?.(offset);
     }
     if (hash.digest('hex') !== header.digest)
       throw new BackupError(
         'damaged',
         'The backup was damaged during the transfer: nothing was written. Try again.',
       );
+    const archive = new ArchiveWriter(handle, Buffer.byteLength(head) + header.sizeBytes);
+    const manifest = (await options.addVolumes?.((request) => orSay(file, archive.files(request)))) ?? null;
+    if (manifest !== null) await orSay(file, archive.finish(manifest));
     await orSay(file, handle.sync());
     await handle.close();
     await orSay(file, rename(partial, file));
     await syncDirectoryOf(file);
+    return manifest;
   } catch (error) {
     await handle.close().catch(() => {});
     await rm(partial, { force: true });
@@ -112,6 +121,8 @@ export async function writeBackup(
 
 export interface OpenBackup {
   readonly header: BackupHeader;
+  /** Null if the file has only the datastore. */
+  readonly archive: Archive | null;
   /** Returns the next bytes of the state from `offset` on; empty at the end. */
   read(offset: number): Promise<Uint8Array>;
   close(): Promise<void>;
@@ -121,11 +132,20 @@ export interface OpenBackup {
 export async function openBackup(file: string): Promise<OpenBackup> {
   const handle = await orSay(file, open(file, 'r'));
   try {
-    const { header, start } = await readHead(file, handle);
-    await checkBytes(file, handle, header, start);
+    const { header, start, hasVolumes } = await readHead(file, handle);
+    const end = hasVolumes ? start + header.sizeBytes : Number.POSITIVE_INFINITY;
+    const read = (offset: number) => readPiece(handle, start + offset, end);
+    await checkBytes(file, header, read);
+    const archive = hasVolumes ? await orSay(file, openArchive(handle, end)) : null;
+    if (hasVolumes && archive === null)
+      throw new BackupError(
+        'damaged',
+        `${file} is damaged or cut off: the checksum of its volumes is wrong. Use another copy.`,
+      );
     return {
       header,
-      read: (offset) => readPiece(handle, start + offset),
+      archive,
+      read,
       close: () => handle.close(),
     };
   } catch (error) {
@@ -134,7 +154,7 @@ export async function openBackup(file: string): Promise<OpenBackup> {
   }
 }
 
-async function readHead(file: string, handle: FileHandle): Promise<{ header: BackupHeader; start: number }> {
+async function readHead(file: string, handle: FileHandle) {
   const { buffer, bytesRead } = await orSay(
     file,
     handle.read(Buffer.alloc(maxHeadBytes), 0, maxHeadBytes, 0),
@@ -145,15 +165,15 @@ async function readHead(file: string, handle: FileHandle): Promise<{ header: Bac
   if (!first.startsWith(magic))
     throw new BackupError('noBackup', `${file} is not a backup from trivet backup.`);
   const version = first.slice(magic.length);
-  if (version !== String(format)) {
-    const text = `${file} has format ${version}, but this program reads format ${format}: use the version of Trivet that made the backup.`;
+  if (!Object.values(formats).includes(version)) {
+    const text = `${file} has format ${version}, but this program reads the formats 1 and 2: use the version of Trivet that made the backup.`;
     throw new BackupError('version', text);
   }
   const secondEnd = head.indexOf('\n', firstEnd + 1);
   const header = parseHeader(head.toString('utf8', firstEnd + 1, Math.max(firstEnd + 1, secondEnd)));
   if (header === null || secondEnd < 0)
     throw new BackupError('damaged', `${file} is damaged: its header is unreadable. Use another copy.`);
-  return { header, start: secondEnd + 1 };
+  return { header, start: secondEnd + 1, hasVolumes: version === formats.withVolumes };
 }
 
 function parseHeader(line: string): BackupHeader | null {
@@ -171,16 +191,11 @@ function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-async function checkBytes(
-  file: string,
-  handle: FileHandle,
-  header: BackupHeader,
-  start: number,
-): Promise<void> {
+async function checkBytes(file: string, header: BackupHeader, read: OpenBackup['read']): Promise<void> {
   const hash = createHash('sha256');
   let offset = 0;
   for (;;) {
-    const piece = await orSay(file, readPiece(handle, start + offset));
+    const piece = await orSay(file, read(offset));
     if (piece.length === 0) break;
     hash.update(piece);
     offset += piece.length;
@@ -194,8 +209,13 @@ async function checkBytes(
     throw new BackupError('damaged', `${file} is damaged: its checksum is wrong. Use another copy.`);
 }
 
-async function readPiece(handle: FileHandle, position: number): Promise<Uint8Array> {
-  const { buffer, bytesRead } = await handle.read(Buffer.alloc(pieceBytes), 0, pieceBytes, position);
+async function readPiece(handle: FileHandle, position: number, end: number): Promise<Uint8Array> {
+  const { buffer, bytesRead } = await handle.read(
+    Buffer.alloc(pieceBytes),
+    0,
+    Math.min(pieceBytes, end - position),
+    position,
+  );
   return buffer.subarray(0, bytesRead);
 }
 

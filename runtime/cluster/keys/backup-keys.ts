@@ -11,12 +11,12 @@ import { type ApiKeys, apiKeysSchema } from './api-keys.ts';
 const purpose = 'trivet keys of the Kubernetes API in a backup v1';
 
 /** Returns the sealed keys in Base64. */
-export function sealForBackup(keys: ApiKeys, secret: SecretKeys): string {
+export function sealForBackup(keys: ApiKeys, secret: SecretKeys | string): string {
   return Buffer.from(sealText(JSON.stringify(keys), keyFor(secret))).toString('base64');
 }
 
 /** The inverse of `sealForBackup`; null if another secret was used or the text was changed. */
-export function openFromBackup(sealed: string, secret: SecretKeys): ApiKeys | null {
+export function openFromBackup(sealed: string, secret: SecretKeys | string): ApiKeys | null {
   try {
     return apiKeysSchema.parse(JSON.parse(openSealedText(Buffer.from(sealed, 'base64'), keyFor(secret))));
   } catch {
@@ -24,6 +24,9 @@ export function openFromBackup(sealed: string, secret: SecretKeys): ApiKeys | nu
   }
 }
 
-function keyFor({ preSharedKey }: SecretKeys): Buffer {
-  return Buffer.from(hkdfSync('sha256', preSharedKey, '', purpose, 32));
+/** @param secret a text is the password of the repository that stores the backup */
+function keyFor(secret: SecretKeys | string): Buffer {
+  return Buffer.from(
+    hkdfSync('sha256', typeof secret === 'string' ? secret : secret.preSharedKey, '', purpose, 32),
+  );
 }

@@ -9,6 +9,7 @@ import type { PageFolder } from '../../kubernetes/node/connections/agent-pages.t
 import type {
   Component,
   ComponentContext,
+  NodeCall,
   NodeServices,
   RunningComponent,
   Server,
@@ -110,6 +111,12 @@ export class ComponentRunner {
       'unavailable',
       supervisor.failure() ?? `"${name}" is starting on this machine: try again.`,
     );
+  }
+
+  nodeCall(name: string): NodeCall | null {
+    const run = this.#runs().find(({ running }) => Object.hasOwn(running.calls ?? {}, name));
+    const call = run?.running.calls?.[name];
+    return run && call ? (params, signal) => run.scope.run(() => call(params, signal)) : null;
   }
 
   pageFolder(name: string): PageFolder | null {

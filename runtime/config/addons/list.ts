@@ -1,6 +1,7 @@
 /** The descriptions of all addons, in the order of the help. Their code is in `runtime/components/`. */
 
 import { alerts } from './alerts.ts';
+import { backup } from './backup.ts';
 import { certificates } from './certificates.ts';
 import { dashboard } from './dashboard.ts';
 import type { AddonDescription, SettingsOf } from './description.ts';
@@ -17,6 +18,7 @@ const all = {
   alerts,
   dashboard,
   storage,
+  backup,
 };
 
 export type AddonName = keyof typeof all;

@@ -16,14 +16,20 @@ import { asStateError, openForReading, openForWriting, type Writer } from './tab
  */
 export const revisionLeap = 1_000_000_000;
 
+export interface KeyChange {
+  readonly key: Uint8Array;
+  /** Null deletes the key. */
+  readonly value: Uint8Array | null;
+}
+
 export interface Renewal {
   /** Keys with this prefix are the old cluster's own records. */
   readonly ownPrefix: Uint8Array;
   /**
-   * Returns the new cluster's own records. They all get the same revision, so there must be fewer than
-   * `maxChangesInARevision`. The function may read the old records.
+   * Returns the new cluster's own records, and changes of other keys. They all get the same revision, so
+   * there must be fewer than `maxChangesInARevision`. The function may read the old records.
    */
-  readonly records: (old: StateView) => readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
+  readonly records: (old: StateView) => readonly KeyChange[];
   readonly configuration: Configuration;
   /**
    * Keys of users whose values start with these bytes are deleted too, because the new cluster could not read
@@ -49,7 +55,12 @@ export function renewState(file: string, renewal: Renewal): number {
         // Detach the keys from their leases. Otherwise the end of an old lease would delete a new key of the
         // same name.
         writer.prepare('DELETE FROM leaseKeys WHERE key >= ? AND key < ?').run(...range);
-        if (worthless !== null) forget(writer, worthless);
+        if (worthless !== null)
+          forget(writer, writer.prepare(keysOfValues).pluck().all(worthless.length, worthless));
+        forget(
+          writer,
+          written.map(({ key }) => key),
+        );
         writer.exec('DELETE FROM sessions; DELETE FROM answered; DELETE FROM alarms;');
         const revision = view.number('revision') + revisionLeap;
         const addRevision = writer.prepare(
@@ -58,7 +69,7 @@ export function renewState(file: string, renewal: Renewal): number {
         const addCurrent = writer.prepare(
           'INSERT INTO current (key, id, createRevision, version, lease) VALUES (?, ?, ?, 1, 0)',
         );
-        for (const [place, { key, value }] of written.entries()) {
+        for (const [place, { key, value }] of written.filter((one) => one.value !== null).entries()) {
           const id = firstId(revision) + place;
           addRevision.run(id, key, value, revision);
           addCurrent.run(key, id, revision);
@@ -93,8 +104,7 @@ export function countValues(file: string, beginning: Uint8Array): number {
 const keysOfValues =
   'SELECT current.key FROM current JOIN revisions ON revisions.id = current.id WHERE substr(revisions.value, 1, ?) = ?';
 
-function forget(writer: Writer, beginning: Uint8Array): void {
-  const keys = writer.prepare(keysOfValues).pluck().all(beginning.length, beginning);
+function forget(writer: Writer, keys: readonly unknown[]): void {
   const statements = ['revisions', 'current', 'leaseKeys'].map((table) =>
     writer.prepare(`DELETE FROM ${table} WHERE key = ?`),
   );

@@ -48,6 +48,7 @@ import { observePod } from './pods/observe-pod.ts';
 import { pacer } from './pods/pace.ts';
 import type { PodDirectories } from './pods/paths.ts';
 import { openPodEngine } from './pods/pod-engine.ts';
+import type { PodFreezer } from './pods/pod-freezer.ts';
 import { StartProblems } from './pods/problems.ts';
 import { PodTokens } from './pods/read-sources.ts';
 import { podsWithFiles, removeLeftovers } from './pods/remove-leftovers.ts';
@@ -98,6 +99,7 @@ export interface RunPodsOptions {
   /** The IDs of the keys whose service account tokens the API accepts. */
   readonly tokenKeyIds?: () => readonly string[];
   readonly volumeDrivers?: VolumeDrivers;
+  readonly freezer?: PodFreezer;
   readonly pulls?: PullSupport;
   readonly policyGate?: PolicyGate;
   readonly grantDevices?: GrantDevices;
@@ -198,7 +200,11 @@ export function runPods(options: RunPodsOptions): RunningPods {
     runs: new RunRecords(directories),
     directories,
     exits,
-    probes: new Probes({ ...duties, onResult: (report) => records.countProbe(report) }),
+    probes: new Probes({
+      ...duties,
+      freezer: options.freezer,
+      onResult: (report) => records.countProbe(report),
+    }),
     startHooks,
     problems,
     sources,

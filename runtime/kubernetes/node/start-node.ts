@@ -36,6 +36,7 @@ import { hasPodNetwork, preparePodNetwork } from './network/pod-network.ts';
 import { policyGate } from './network/policy-gate.ts';
 import { nodeClients } from './node-clients.ts';
 import { isShuttingDown } from './pods/is-shutting-down.ts';
+import { PodFreezer } from './pods/pod-freezer.ts';
 import { EngineGuard } from './repair/engine-guard.ts';
 import { type RunningPods, runPods } from './run-pods.ts';
 import { keepLocalVolumes } from './volumes/keep-local-volumes.ts';
@@ -116,6 +117,7 @@ export interface RunningNode {
   /** Null until the pods run. */
   readonly use: () => RunningPods['use'] | null;
   readonly stats: () => RunningPods['stats'] | null;
+  readonly freezer: PodFreezer;
   readonly localPods: () => LocalPods;
   readonly volumeDrivers: VolumeDrivers;
   /**
@@ -131,6 +133,7 @@ interface NodeState {
   readonly network: PromiseWithResolvers<NodeNetwork>;
   version: string;
   problem: string;
+  readonly freezer: PodFreezer;
   readonly guard: EngineGuard;
   readonly volumeDrivers: VolumeDrivers;
   devices: NodeDevices | null;
@@ -176,6 +179,7 @@ export function startNode(options: NodeOptions): RunningNode {
       signal,
     }),
     volumeDrivers: new VolumeDrivers(),
+    freezer: new PodFreezer(paths.helper, clock.now),
     devices: null,
     connected: null,
   };
@@ -223,6 +227,7 @@ export function startNode(options: NodeOptions): RunningNode {
     devices: () => state.devices?.counts() ?? {},
     use: () => pods?.use ?? null,
     stats: () => pods?.stats ?? null,
+    freezer: state.freezer,
     localPods: () => ({
       engine,
       directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
@@ -277,6 +282,7 @@ async function start(
   let observed = { node: own, atMilliseconds: Number.NEGATIVE_INFINITY };
   const pods = runPods({
     guard: state.guard,
+    freezer: state.freezer,
     nodeName: own.name,
     api,
     ...objects.forPods,

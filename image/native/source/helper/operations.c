@@ -37,6 +37,7 @@ static const struct operation operations[] = {
      {{"path", PATH}, {"group", ID}, {"readOnly", FLAG, true}, {"onRootMismatch", FLAG, true}}},
     {"makeCgroup", make_cgroup, {{"path", PATH}, {"settings", OBJECT, true}}},
     {"removeCgroup", remove_cgroup, {{"path", PATH}}},
+    {"freezeCgroups", freeze_cgroups, {{"input", TEXT}, {"seconds", ID}}},
     {"ip", run_ip, {{"input", TEXT}}},
     {"nft", run_nft, {{"input", TEXT}}},
     {"wg", run_wg, {{"interface", TEXT}, {"input", TEXT}}},

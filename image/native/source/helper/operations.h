@@ -34,6 +34,7 @@ bool set_owner(const struct json *request, struct problem *problem);
 bool share_with_group(const struct json *request, struct problem *problem);
 bool make_cgroup(const struct json *request, struct problem *problem);
 bool remove_cgroup(const struct json *request, struct problem *problem);
+bool freeze_cgroups(const struct json *request, struct problem *problem);
 bool run_ip(const struct json *request, struct problem *problem);
 bool run_nft(const struct json *request, struct problem *problem);
 bool run_wg(const struct json *request, struct problem *problem);

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "floating.h"
+#include "freezer.h"
 #include "operations.h"
 #include "paths.h"
 
@@ -147,6 +148,7 @@ static int accept_all(int listener) {
     if (child == 0) {
       signal(SIGCHLD, SIG_DFL);
       serve(connection);
+      thaw_cgroups();
       shutdown(connection, SHUT_RDWR);
       finish_floating();
       _exit(0);

@@ -9,6 +9,7 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Pod, Service } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
+import type { UserInfo } from '../../api/user.ts';
 import {
   admitted,
   type ConnectionHandler,
@@ -32,7 +33,7 @@ export interface ProxiesOptions extends PodConnectionsOptions {
   /** Whether the node with this name is online. */
   readonly isOnline: (nodeName: string) => boolean;
   /** Answers requests to the node agent of this machine. `path` is the part after `/proxy`. */
-  readonly askAgent: (path: string, request: HttpRequest) => Promise<HttpAnswer>;
+  readonly askAgent: (path: string, request: HttpRequest, user: UserInfo) => Promise<HttpAnswer>;
   /**
    * Additional headers in which a front proxy tells this server who the user is. Headers that begin with one
    * of these names are not forwarded.
@@ -74,7 +75,7 @@ export function proxies(options: ProxiesOptions): ConnectionHandlers {
     if (name !== options.nodeName()) return await options.forward(name, request, asked.request.user);
     const number = port === '' ? kubeletPort : readPort(port, 'nodes have no ports with names');
     const isAgent = [kubeletPort, kubeletPortOf(node), apiPortOf(node)].includes(number);
-    if (isAgent) return await options.askAgent(path.rest, request);
+    if (isAgent) return await options.askAgent(path.rest, request, asked.request.user);
     const server = { scheme, host: ownHost(options), port: number, name: `node ${name}` };
     return await passToServer(request, path, server, options.dial);
   };

@@ -8,6 +8,7 @@ import type { Container, Pod, Probe } from '../../api/schemas/generated/types/ap
 import type { CriClient } from '../engine/cri-client.ts';
 import type { TellEvent } from '../events.ts';
 import type { ObservedContainer, ProbeResults } from '../plan/observed.ts';
+import type { PodFreezer } from '../pods/pod-freezer.ts';
 import { askProbe, type ProbeResult } from './ask-probe.ts';
 import { countResult, type ProbeCount } from './probe-count.ts';
 import type { Probed } from './probed.ts';
@@ -18,6 +19,7 @@ export interface ProbesOptions {
   readonly tell: TellEvent;
   /** Called with the pod's UID when a result changes the state of a container. */
   readonly onChange: (uid: string) => void;
+  readonly freezer?: Pick<PodFreezer, 'wasFrozenSince'> | undefined;
   readonly onResult?: (report: ProbeReport) => void;
   readonly signal: AbortSignal;
 }
@@ -161,7 +163,7 @@ export class Probes {
     onChange,
     signal,
   }: ProbeRun): Promise<void> {
-    const { engine, clock, tell, onResult } = this.#options;
+    const { engine, clock, tell, onResult, freezer } = this.#options;
     let count: ProbeCount = { isPassing, contrary: 0 };
     let atMilliseconds = beganMilliseconds + (probe.initialDelaySeconds ?? 0) * 1000;
     for (;;) {
@@ -170,12 +172,13 @@ export class Probes {
       if (signal.aborted) return;
       const asked = probed();
       const askedMilliseconds = clock.now();
-      const result = await askProbe(engine, probe, asked);
+      const wasFrozen = () => freezer?.wasFrozenSince(pod.metadata?.uid ?? '', askedMilliseconds);
+      const result: ProbeResult = wasFrozen() ? { kind: 'skipped' } : await askProbe(engine, probe, asked);
       if (signal.aborted) return;
       const isEarly = result.kind === 'failed' && atMilliseconds < beganMilliseconds + earlyMilliseconds;
       atMilliseconds +=
         isEarly && kind === 'Readiness' ? earlyMilliseconds : (probe.periodSeconds ?? 10) * 1000;
-      if (isEarly || result.kind === 'skipped') continue;
+      if (isEarly || result.kind === 'skipped' || wasFrozen()) continue;
       const seconds = (clock.now() - askedMilliseconds) / 1000;
       onResult?.({ pod, container: asked.container.name, kind, result: result.kind, seconds });
       if ('why' in result)

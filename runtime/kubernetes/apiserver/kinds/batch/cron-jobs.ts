@@ -1,4 +1,6 @@
 /** Cron jobs. (pkg/apis/batch, pkg/registry/batch/cronjob) Pure. */
+
+import { checkSchedule } from '../../../../base/formats/cron-schedule.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { CronJob, CronJobSpec, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -8,7 +10,6 @@ import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
 import { goSelector } from '../meta/go-syntax.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
-import { checkSchedule } from './cron-schedule.ts';
 import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { warnOfJobSpec } from './job-warnings.ts';
 import { checkTimeZone } from './time-zone.ts';

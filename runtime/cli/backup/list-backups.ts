@@ -1,0 +1,78 @@
+/** `trivet backups` lists, makes, checks and deletes the backups of the addon `backup`. */
+import type { AdminClient, AgentAddress } from '../../admin/client.ts';
+import { faultsOf } from '../../cluster/backup/manifest.ts';
+import type { StoredBackup } from '../../cluster/backup/repository.ts';
+import type { Input } from '../words/command.ts';
+import { CommandError, usageError } from '../words/command-error.ts';
+import { noLimit, withAgent } from './connection.ts';
+import { repositoryOf, withPassword } from './open-repository.ts';
+import { manifestLines, megabytes, print } from './report.ts';
+
+const operations: Readonly<Record<string, (client: AdminClient, input: Input, id: string) => Promise<void>>> =
+  {
+    list: async (client, input) => {
+      const from = repositoryOf(input);
+      const backups = from
+        ? await client.request(
+            'restore.list',
+            { repository: await withPassword(client, from, input) },
+            noLimit,
+          )
+        : await client.request('backups.list', {}, noLimit);
+      print(input, { backups }, backups.length === 0 ? ['There are no backups yet.'] : tableOf(backups));
+    },
+    show: async (client, input, id) => {
+      const { backup, manifest } = await client.request('backups.show', { id }, noLimit);
+      print(input, { backup, ...manifest }, [...tableOf([backup]), '', ...manifestLines(manifest)]);
+    },
+    run: async (client, input) => {
+      const { id, manifest } = await client.request('backups.run', {}, noLimit);
+      const complete = faultsOf(manifest).length === 0;
+      print(input, { id, complete, ...manifest }, [
+        `backup:    ${id}`,
+        'contains:  the datastore',
+        ...manifestLines(manifest),
+      ]);
+      if (!complete) throw new CommandError(`The backup ${id} was stored, but is incomplete.`);
+    },
+    check: async (client, input) => {
+      await client.request('backups.check', {}, noLimit);
+      print(input, { intact: true }, ['All data of the repository was read, and is intact.']);
+    },
+    delete: async (client, input, id) => {
+      await client.request('backups.delete', { id }, noLimit);
+      print(input, { deleted: id }, [`The backup ${id} was deleted.`]);
+    },
+  };
+
+export async function backupsCommand(agent: AgentAddress, input: Input): Promise<void> {
+  const [name = 'list', id = ''] = input.args;
+  if (!Object.hasOwn(operations, name))
+    throw usageError(`backups has no operation "${name}": use ${Object.keys(operations).join(', ')}.`);
+  if (name === 'delete' && id === '') throw usageError('Name the backup: trivet backups delete ID');
+  if (id !== '' && name !== 'delete' && name !== 'show') throw usageError(`"backups ${name}" takes no ID.`);
+  if (repositoryOf(input) !== null && name !== 'list')
+    throw usageError('--from works only with "backups list".');
+  await withAgent(agent, (client) => operations[name]!(client, input, id));
+}
+
+function tableOf(backups: readonly StoredBackup[]): readonly string[] {
+  const rows = [
+    ['ID', 'MADE', 'CLUSTER', 'VOLUMES', 'SIZE', 'STATE'],
+    ...backups.map(({ id, madeAt, clusterId, volumes, bytes, isComplete }) => [
+      id,
+      madeAt,
+      clusterId.slice(0, 8),
+      String(volumes),
+      megabytes(bytes),
+      isComplete ? 'complete' : 'incomplete',
+    ]),
+  ];
+  const widthOf = (column: number) => Math.max(...rows.map((row) => row[column]!.length));
+  return rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(widthOf(column)))
+      .join('  ')
+      .trimEnd(),
+  );
+}

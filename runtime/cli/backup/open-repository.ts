@@ -1,0 +1,62 @@
+/**
+ * Reads the options that name a repository, and gets its password. The operator's key stays on this computer.
+ */
+import { readFileSync } from 'node:fs';
+import type { AdminClient } from '../../admin/client.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { openAsOperator } from '../../cluster/backup/operator-copies.ts';
+import { type Repository, repositorySchema } from '../../cluster/backup/repository.ts';
+import { operatorDirectory, readOperatorKey } from '../../cluster/operator/operator-key.ts';
+import { parseDisk, validateRepository } from '../../config/addons/backup.ts';
+import type { Input } from '../words/command.ts';
+import { CommandError, usageError } from '../words/command-error.ts';
+import { noLimit } from './connection.ts';
+
+/** Returns null without `--from`. */
+export function repositoryOf(input: Input, environment = process.env): Repository | null {
+  const from = input.text('from');
+  const [password, ca] = [readOption(input, 'passwordFile'), readOption(input, 'caFile')];
+  if (from === undefined) {
+    if (password || ca)
+      throw usageError('--password-file and --ca-file are for a repository: add --from ADDRESS.');
+    return null;
+  }
+  const disk = parseDisk(from.startsWith('/') ? `here:${from}` : from);
+  if (disk !== null) return repositorySchema.parse({ address: `:${disk.directory}`, password });
+  const problem = validateRepository(from);
+  if (problem !== null) throw usageError(`--from ${problem}.`);
+  const {
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_DEFAULT_REGION: region,
+  } = environment;
+  if (!accessKeyId || !secretAccessKey)
+    throw usageError('Set the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to the bucket’s key.');
+  return repositorySchema.parse({ address: from, password, ca, accessKeyId, secretAccessKey, region });
+}
+
+export async function withPassword(
+  client: AdminClient,
+  repository: Repository,
+  input: Input,
+): Promise<Repository> {
+  if (repository.password !== '') return repository;
+  const { privateKey, file } = readOperatorKey(input.text('keys') ?? operatorDirectory());
+  const password = openAsOperator(await client.request('restore.keys', { repository }, noLimit), privateKey);
+  if (password !== null) return { ...repository, password };
+  throw new CommandError(
+    `${file} does not open these backups: use the key of one of the site’s operators, or --password-file.`,
+  );
+}
+
+function readOption(input: Input, name: string): string {
+  const file = input.text(name);
+  if (file === undefined) return '';
+  try {
+    const text = readFileSync(file, 'utf8').trim();
+    if (text === '') throw new Error('it is empty');
+    return text;
+  } catch (error) {
+    throw usageError(`${file} cannot be used: ${messageOf(error)}.`);
+  }
+}

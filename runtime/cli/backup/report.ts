@@ -1,0 +1,71 @@
+/** Describes a backup: what it contains, and what it leaves out. */
+import { statSync } from 'node:fs';
+import type { BackupHeader } from '../../cluster/backup/backup-file.ts';
+import { claimKey, faultsOf, type Manifest, type SavedVolume } from '../../cluster/backup/manifest.ts';
+import type { Input } from '../words/command.ts';
+
+export const megabytes = (bytes: number): string => `${(bytes / 1e6).toFixed(1)} MB`;
+
+export function print(input: Input, json: unknown, lines: readonly string[]): void {
+  process.stdout.write(`${input.flag('json') ? JSON.stringify(json, null, 2) : lines.join('\n')}\n`);
+}
+
+/** @param manifest null if the file has only the datastore */
+export function reportFile(
+  input: Input,
+  file: string,
+  header: BackupHeader,
+  manifest: Manifest | null,
+): void {
+  const { clusterName, clusterId, node, version, revision, index, madeAt, quorum, apiKeys } = header;
+  const complete = manifest === null || faultsOf(manifest).length === 0;
+  const verdict = `${manifest === null ? 'datastore ' : ''}${complete ? 'complete and verified' : 'verified, but INCOMPLETE'}`;
+  print(input, { file, ...shownHeader(header), complete, ...manifest }, [
+    `${file}  ${megabytes(statSync(file).size)}, ${verdict}`,
+    `cluster:   ${clusterName} (${clusterId})`,
+    `made:      ${madeAt} by the clock of ${node}, with version ${version}`,
+    `contains:  the datastore up to revision ${revision} (log entry ${index})`,
+    ...manifestLines(manifest),
+    ...(quorum ? [] : ['warning:   made without a quorum: the newest writes may be missing']),
+    ...(apiKeys === null
+      ? [
+          'warning:   made on a node without the keys that encrypt Secrets: the Secrets cannot be restored from this file; make a backup on a voter',
+        ]
+      : []),
+  ]);
+}
+
+/** `secrets` says whether the backup has the sealed keys of the API, which are of no use to a person. */
+export function shownHeader({ apiKeys, ...header }: BackupHeader) {
+  return { ...header, secrets: apiKeys !== null };
+}
+
+export function manifestLines(manifest: Manifest | null): readonly string[] {
+  const never = 'left out:  container images, logs, and volumes of the kinds hostPath, emptyDir and nfs';
+  if (manifest === null) return ['volumes:   none', never];
+  return [
+    ...manifest.volumes.map(
+      (one) => `volume:    ${claimKey(one)}, ${megabytes(one.bytes)}, ${describeCopy(one)}`,
+    ),
+    ...manifest.leftOut.flatMap((one) =>
+      one.kind === 'failed' ? [] : `left out:  ${claimKey(one)}: ${one.reason}`,
+    ),
+    never,
+    ...faultsOf(manifest).map((fault) => `warning:   ${fault}`),
+  ];
+}
+
+function describeCopy({ consistency, frozenSeconds }: SavedVolume): string {
+  if (consistency === 'frozen') return `its pods were frozen for ${frozenSeconds.toFixed(1)} s`;
+  return consistency === 'idle' ? 'no pod used it' : 'copied while its pods ran';
+}
+
+/** Overwrites one line of a terminal. '' clears it. */
+export function showProgress(input: Input, text: string): void {
+  if (!input.flag('json') && process.stderr.isTTY) process.stderr.write(`\r\x1b[K${text}`);
+}
+
+export function percentOf(input: Input, what: string, sizeBytes: number): (doneBytes: number) => void {
+  return (done) =>
+    showProgress(input, done >= sizeBytes ? '' : `${what}: ${Math.floor((100 * done) / sizeBytes)} %`);
+}

@@ -1,0 +1,81 @@
+/** The commands that make and restore backups. */
+import type { Command, Option } from '../words/command.ts';
+import { agentOf, machineOf, nodeOptions } from './reach-node.ts';
+
+const json = ['--json', 'Print JSON'] as const;
+const repositoryOptions: readonly Option[] = [
+  [
+    '--from <address>',
+    'A repository of the addon backup: s3:URL, or a directory of the node. A bucket needs AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY',
+  ],
+  ['--ca-file <file>', 'The CA of a private S3 server, in PEM'],
+  ['--password-file <file>', 'Open the repository with its password, instead of the operator’s key'],
+];
+
+export const backupCommands: readonly Command[] = [
+  {
+    name: 'backup',
+    takes: '<file>',
+    summary: 'Write the datastore and the volumes to FILE',
+    details: 'Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
+    options: [
+      ['--force', 'Replace FILE if it exists'],
+      ['--strict', 'Fail, and write nothing, if a volume cannot be saved'],
+      ['--without-volumes', 'Save only the datastore'],
+      json,
+      ...nodeOptions,
+    ],
+    examples: ['trivet backup monday.backup --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../backup.ts')).backupCommand(agentOf(input), input),
+  },
+  {
+    name: 'backups',
+    takes: '[operation] [id]',
+    summary: 'List, make and check the backups of the addon backup',
+    operations: {
+      list: 'List the backups, the newest first',
+      'show [ID]': 'Show what a backup contains and leaves out',
+      run: 'Make a backup now',
+      check: 'Read and verify all data of the repository',
+      'delete ID': 'Delete a backup',
+    },
+    options: [...repositoryOptions, json, ...nodeOptions],
+    examples: ['trivet backups run --server 192.0.2.11'],
+    place: 'node',
+    run: async (input) => (await import('../backup.ts')).backupsCommand(agentOf(input), input),
+  },
+  {
+    name: 'restore',
+    takes: '[file]',
+    summary: 'Restore a site on a blank machine, or one claim',
+    details: 'With --claim and no FILE, the files come from the repository of the addon backup.',
+    options: [
+      ['--confirm <name>', "The cluster's name (cluster.name), to confirm"],
+      ['--check', 'Only check FILE and show its description; needs no agent'],
+      ['--claim <namespace/name>', 'Restore only this claim, in the running cluster'],
+      ['--as <name>', 'Restore the claim under this NAME or NAMESPACE/NAME'],
+      ['--backup <id>', 'The backup in the repository (default: the newest)'],
+      ...repositoryOptions,
+      ['--replace', 'Also accept a machine that is the only member of a cluster, and give that cluster up'],
+      [
+        '--without-secrets',
+        'Restore without the Secrets, if the backup’s cluster had a different enrolment secret',
+      ],
+      ['--without-volumes', 'Restore only the datastore; claims keep the volumes that they had'],
+      json,
+      ...nodeOptions,
+    ],
+    examples: [
+      'trivet restore monday.backup --check',
+      'trivet restore monday.backup --confirm kitchen',
+      'trivet restore --from s3:https://s3.example.net/backups/kitchen --confirm kitchen --server 192.0.2.11',
+      'trivet restore --claim default/data-db-0 --as yesterday --server 192.0.2.11',
+    ],
+    place: 'node',
+    run: async (input) => {
+      const agent = input.text('claim') === undefined ? machineOf(input) : agentOf(input);
+      return (await import('../backup.ts')).restoreCommand(agent, input);
+    },
+  },
+];

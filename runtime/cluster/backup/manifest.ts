@@ -1,0 +1,80 @@
+/** The manifest of a backup says what it contains besides the datastore, and what it lacks. Pure. */
+import * as z from 'zod';
+
+export const objectName = z.string().regex(/^[a-z0-9][a-z0-9.-]{0,252}$/, 'is not a valid name');
+const claim = { namespace: objectName, name: objectName, uid: z.string() };
+
+export const savedVolumeSchema = z.object({
+  ...claim,
+  /** A backup file has one repository for each group of volumes. '' in a bucket or on a disk. */
+  folder: z.string().regex(/^\d*$/),
+  snapshot: z.string().regex(/^[0-9a-f]{64}$/),
+  /** The snapshot has the files in `/volumes/DIRECTORY`. */
+  directory: objectName,
+  bytes: z.number(),
+  /** `idle`: no pod ran. `live`: its pods asked not to be frozen. `torn`: they could not be kept frozen. */
+  consistency: z.enum(['idle', 'frozen', 'live', 'torn']),
+  frozenSeconds: z.number(),
+  /** These fields create the claim again if it was deleted. */
+  storageClassName: z.string(),
+  accessModes: z.array(z.string()),
+  size: z.string(),
+  labels: z.record(z.string(), z.string()),
+});
+export type SavedVolume = z.infer<typeof savedVolumeSchema>;
+
+const omissionSchema = z.object({
+  ...claim,
+  /** `empty` claims are restored without files. `foreign` volumes are not managed by Trivet. */
+  kind: z.enum(['empty', 'foreign', 'failed']),
+  /** A clause. */
+  reason: z.string(),
+});
+export type Omission = z.infer<typeof omissionSchema>;
+
+/** A further kind of content gets a list of its own here, and a line in `snapshotsOf`. */
+export const manifestSchema = z.object({
+  volumes: z.array(savedVolumeSchema),
+  leftOut: z.array(omissionSchema),
+  /** Other failures, as clauses. */
+  problems: z.array(z.string()),
+});
+export type Manifest = z.infer<typeof manifestSchema>;
+
+export function joinManifests(parts: readonly Partial<Manifest>[]): Manifest {
+  return {
+    volumes: parts.flatMap(({ volumes = [] }) => volumes),
+    leftOut: parts.flatMap(({ leftOut = [] }) => leftOut),
+    problems: parts.flatMap(({ problems = [] }) => problems),
+  };
+}
+
+/** The snapshots that must be kept as long as the backup. */
+export function snapshotsOf({ volumes }: Manifest): readonly string[] {
+  return [...new Set(volumes.map(({ snapshot }) => snapshot))];
+}
+
+export function claimKey({ namespace, name }: { readonly namespace: string; readonly name: string }): string {
+  return `${namespace}/${name}`;
+}
+
+/** Returns the reasons why a backup is incomplete, as clauses. */
+export function faultsOf({ volumes, leftOut, problems }: Manifest): readonly string[] {
+  const torn =
+    'was copied while it changed, so a database may not start with it: raise freezeSeconds of the addon backup';
+  return [
+    ...leftOut.flatMap((one) => (one.kind === 'failed' ? `${claimKey(one)} is missing: ${one.reason}` : [])),
+    ...volumes.flatMap((one) => (one.consistency === 'torn' ? `${claimKey(one)} ${torn}` : [])),
+    ...problems,
+  ].map((text) => text.replace(/\.$/, ''));
+}
+
+/** Throws an error that says why the backup lacks the claim. */
+export function findSavedVolume({ volumes, leftOut }: Manifest, key: string): SavedVolume {
+  const found = volumes.find((one) => claimKey(one) === key);
+  if (found !== undefined) return found;
+  const reason =
+    leftOut.find((one) => claimKey(one) === key)?.reason ??
+    `it has ${volumes.map(claimKey).join(', ') || 'no volumes'}`;
+  throw new Error(`The backup does not have the claim ${key} (${reason}): choose another claim or backup.`);
+}

@@ -1,0 +1,47 @@
+/** The administration methods for backups with volumes. */
+import type { BackupHeader } from './backup-file.ts';
+import type { Manifest, SavedVolume } from './manifest.ts';
+import type { FileAnswer, FileRequest, Repository, StoredBackup } from './repository.ts';
+
+export type RestoreChoices = { confirm: string; replace: boolean; withoutVolumes: boolean };
+export type RestoredClaim = { state: 'restored' | 'awaitsPod' };
+/** `text` is progress for a person. The client answers a `request` with `backup.answer`. */
+export type BackupEvent = { text?: string; id?: string; request?: FileRequest };
+type ClaimChoices = { as: string; confirm: string };
+
+declare module '../../admin/methods.ts' {
+  interface AdminMethods {
+    'backup.open': {
+      /** With a password, that seals the keys of the API instead of the enrolment secret. */
+      params: { password?: string };
+      /**
+       * `claims` is their number in the cluster. It is missing without a quorum, and before version 0.3.0.
+       */
+      result: { id: number; header: BackupHeader; claims?: number };
+    };
+    'backup.volumes': { params: Empty; result: Manifest; event: BackupEvent };
+    'backup.answer': { params: { id: string; answer: FileAnswer }; result: Empty };
+
+    'backups.list': { params: Empty; result: readonly StoredBackup[] };
+    'backups.show': { params: { id: string }; result: { backup: StoredBackup; manifest: Manifest } };
+    'backups.run': { params: Empty; result: { id: string; manifest: Manifest } };
+    'backups.check': { params: Empty; result: Empty };
+    'backups.delete': { params: { id: string }; result: Empty };
+    'backups.restoreClaim': { params: ClaimChoices & { id: string; claim: string }; result: RestoredClaim };
+
+    /** These five also work on a blank machine. */
+    'restore.keys': { params: { repository: Repository }; result: readonly string[] };
+    'restore.list': { params: { repository: Repository }; result: readonly StoredBackup[] };
+    'restore.site': {
+      params: RestoreChoices & { repository: Repository; id: string };
+      result: { backup: StoredBackup; manifest: Manifest };
+    };
+    'restore.openUpload': { params: { sizeBytes: number }; result: { root: string } };
+    'restore.upload': { params: { root: string; request: FileRequest }; result: FileAnswer };
+    /** Without `root`, it only checks whether the claim can be restored. */
+    'restore.claim': {
+      params: ClaimChoices & { volume: SavedVolume; root?: string };
+      result: RestoredClaim | null;
+    };
+  }
+}

@@ -1,0 +1,59 @@
+/** Describes a repository of restic, and the requests for its files if it is not in a bucket. Pure. */
+import * as z from 'zod';
+
+export const repositorySchema = z.object({
+  /**
+   * `s3:URL`, or `NODE:ROOT`. NODE is a member's name or ID. ROOT is the directory of a disk, `relay/ID` for
+   * a backup file that is being written, or `upload/ID` for one that is being restored.
+   */
+  address: z.string(),
+  /** A repository below the address. */
+  folder: z.string().regex(/^\w*$/).default(''),
+  /** '' if the repository has none. */
+  password: z.string().default(''),
+  accessKeyId: z.string().default(''),
+  secretAccessKey: z.string().default(''),
+  region: z.string().default(''),
+  ca: z.string().default(''),
+});
+export type Repository = z.infer<typeof repositorySchema>;
+
+/** Files travel in pieces of at most this size, so that their size does not affect the memory in use. */
+export const maxPieceBytes = 512 * 1024;
+
+const name = z.string().regex(/^\w{1,64}(\/\w{1,64}){0,2}$/);
+const offset = z.int().min(0);
+
+export const fileRequestSchema = z.discriminatedUnion('action', [
+  /** The pieces come in order, in Base64. The file appears with the last one. */
+  z.object({ action: z.literal('write'), name, offset, data: z.string(), isLast: z.boolean() }),
+  z.object({ action: z.literal('read'), name, offset, length: z.int().min(0).max(maxPieceBytes) }),
+  z.object({ action: z.literal('list'), name }),
+  z.object({ action: z.literal('remove'), name }),
+]);
+export type FileRequest = z.infer<typeof fileRequestSchema>;
+
+export interface FileAnswer {
+  /** The size of the whole file that was read. Missing if there is no such file. */
+  readonly size?: number;
+  readonly data?: string;
+  readonly files?: readonly { readonly name: string; readonly size: number }[];
+}
+
+export type RepositoryFiles = (request: FileRequest) => Promise<FileAnswer>;
+
+/** A backup in a repository. */
+export interface StoredBackup {
+  readonly id: string;
+  /** Counts the backups of a repository. It gives their order, because clocks may be wrong. */
+  readonly number: number;
+  readonly madeAt: string;
+  readonly clusterId: string;
+  readonly isComplete: boolean;
+  readonly volumes: number;
+  readonly bytes: number;
+  /** The snapshot with the datastore and the manifest. */
+  readonly snapshot: string;
+  /** The other snapshots that belong to it. */
+  readonly uses: readonly string[];
+}

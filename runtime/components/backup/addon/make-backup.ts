@@ -1,0 +1,119 @@
+/** The jobs that change the addon's repository. They run on one node, one at a time. */
+
+import { writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import path from 'node:path';
+import { connectAdmin } from '../../../admin/client.ts';
+import { timeOf } from '../../../base/clock.ts';
+import { claimKey, type Manifest } from '../../../cluster/backup/manifest.ts';
+import type { StoredBackup } from '../../../cluster/backup/repository.ts';
+import { saveState } from '../../../cluster/backup/transfer-state.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { backupPaths } from '../paths.ts';
+import {
+  backupsIn,
+  datastoreFile,
+  listSnapshots,
+  manifestFile,
+  provideRepository,
+  type Snapshot,
+  shortId,
+  tagsOf,
+} from '../repository/catalog.ts';
+import { writeOperatorCopies } from '../repository/operator-keys.ts';
+import { expiredBackups, unusedSnapshots } from '../repository/plan-retention.ts';
+import { removeStaleLocks } from '../repository/stale-locks.ts';
+import { summaryOf } from '../restic/output.ts';
+import { runRestic } from '../restic/run-restic.ts';
+import { openSession, type Session } from '../restic/session.ts';
+import { type Order, readOrders } from '../restore/orders.ts';
+import type { Site } from '../site.ts';
+import { temporaryIn } from '../temporary.ts';
+import { saveVolumes } from '../volumes/save-volumes.ts';
+import { readRepository } from './own-objects.ts';
+
+export async function makeBackup(
+  site: Site,
+  signal: AbortSignal,
+): Promise<{ id: string; manifest: Manifest }> {
+  const { repository, keyId } = await readRepository(site);
+  await using stack = new AsyncDisposableStack();
+  const session = stack.use(await openSession(site, repository, signal));
+  const snapshots = await provideRepository(session);
+  await unlock(site, session);
+  const operators = site.config().operators.map(({ key }) => key);
+  await writeOperatorCopies(site, repository, { operators, keyId }, signal);
+  const directory = temporaryIn(backupPaths(site.config()).scratch, stack);
+  const madeAt = timeOf(site.clock.wallNow());
+  const agent = stack.adopt(await connectAdmin(site.config().admin.socket), (client) => client.close());
+  const { password } = repository;
+  const { header } = await saveState(agent, path.join(directory, datastoreFile), { password }, () => ({
+    overwrite: true,
+  }));
+  if (header.apiKeys === null)
+    throw new Error('This node does not have the keys of the Secrets yet: try again.');
+  const orders = await readOrders(site.client);
+  const manifest = withRestores(await saveVolumes(site, () => repository, signal), orders, snapshots);
+  await writeFile(path.join(directory, manifestFile), JSON.stringify(manifest));
+  const tags = tagsOf((backupsIn(snapshots)[0]?.number ?? 0) + 1, madeAt, manifest).map(
+    (tag) => `--tag=${tag}`,
+  );
+  const words = [
+    'backup',
+    '--json',
+    `--host=${site.credentials().clusterId}`,
+    ...tags,
+    datastoreFile,
+    manifestFile,
+  ];
+  return { id: shortId(summaryOf(await runRestic(session, words, directory)).snapshot), manifest };
+}
+
+/** A claim that still waits for its files from this repository is saved as those files. */
+function withRestores(
+  manifest: Manifest,
+  orders: readonly Order[],
+  snapshots: readonly Snapshot[],
+): Manifest {
+  const carried = manifest.leftOut.flatMap(({ kind, reason, ...claim }) => {
+    const source = orders.find((order) => claimKey(order) === claimKey(claim))?.source;
+    return source && kind === 'failed' && snapshots.some(({ id }) => id === source.snapshot)
+      ? { ...source, ...claim }
+      : [];
+  });
+  const leftOut = manifest.leftOut.filter(({ uid }) => !carried.some((one) => one.uid === uid));
+  return { ...manifest, volumes: [...manifest.volumes, ...carried], leftOut };
+}
+
+/** @param choose returns the backups to remove. Default: those that the settings do not keep. */
+export async function removeBackups(
+  site: Site,
+  signal: AbortSignal,
+  choose?: (backups: readonly StoredBackup[]) => readonly StoredBackup[],
+): Promise<void> {
+  const { clusterId } = site.credentials();
+  await using session = await openSession(site, (await readRepository(site)).repository, signal);
+  const snapshots = await listSnapshots(session);
+  const backups = backupsIn(snapshots);
+  const removed =
+    choose?.(backups) ?? expiredBackups(backups, clusterId, addonSettings(site.config(), 'backup'));
+  const restoring = (await readOrders(site.client)).map(({ source }) => source.snapshot);
+  const unused = unusedSnapshots(snapshots, removed, clusterId, restoring);
+  if (unused.length === 0) return;
+  await unlock(site, session);
+  await runRestic(session, ['forget', ...(removed.length > 0 ? ['--prune'] : []), ...unused]);
+}
+
+/** Reads and verifies every byte of the repository. */
+export async function checkRepository(site: Site, signal: AbortSignal): Promise<void> {
+  await using session = await openSession(site, (await readRepository(site)).repository, signal);
+  await runRestic(session, ['check', '--read-data', '--no-lock']);
+}
+
+function unlock({ members, clock }: Site, session: Session): Promise<void> {
+  return removeStaleLocks(
+    session,
+    [hostname(), ...(members.known() ?? []).map(({ name }) => name)],
+    clock.wallNow(),
+  );
+}

@@ -1,0 +1,81 @@
+/** The objects of the addon in `kube-system`: the repository's key, the bucket's key, and the last run. */
+import { randomBytes } from 'node:crypto';
+import { type Repository, repositorySchema } from '../../../cluster/backup/repository.ts';
+import { parseDisk } from '../../../config/addons/backup.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { requireQuorum, type Site } from '../site.ts';
+import { type RunRecord, recordSchema } from './plan-schedule.ts';
+
+const namespace = 'kube-system';
+const keyName = { namespace, name: 'trivet-backup-key' };
+const recordName = { namespace, name: 'trivet-backup' };
+export const recordRef = refIn(resources.configMaps, recordName);
+export const needsRepository =
+  'The addon backup has no repository: trivet enable backup --set repository=s3:https://HOST/BUCKET/PATH';
+
+/** Makes the repository's password at the first call. `keyId` changes with the password. */
+export async function readRepository(
+  site: Site,
+): Promise<{ readonly repository: Repository; readonly keyId: string }> {
+  const { client } = site;
+  const { repository: address, credentials, region, ca } = addonSettings(site.config(), 'backup');
+  if (address === '') throw new Error(needsRepository);
+  requireQuorum(site);
+  const access = parseDisk(address) === null ? await readBucketKey(site, credentials) : {};
+  const stringData = { password: randomBytes(32).toString('hex') };
+  const key =
+    (await client.find(refIn(resources.secrets, keyName))) ??
+    (await client.create(resources.secrets, {
+      kind: 'Secret',
+      apiVersion: 'v1',
+      metadata: keyName,
+      immutable: true,
+      stringData,
+    }));
+  const password = fieldOf(key, 'password');
+  if (password === '') throw new Error(`The Secret ${namespace}/${keyName.name} needs the key "password".`);
+  const keyId = `${key.metadata.uid}/${key.metadata.resourceVersion}`;
+  return { repository: repositorySchema.parse({ address, region, ca, password, ...access }), keyId };
+}
+
+async function readBucketKey({ client }: Site, name: string) {
+  const secret = await client.find(refIn(resources.secrets, { namespace, name }));
+  const [accessKeyId, secretAccessKey] = [
+    fieldOf(secret, 'AWS_ACCESS_KEY_ID'),
+    fieldOf(secret, 'AWS_SECRET_ACCESS_KEY'),
+  ];
+  if ([accessKeyId, secretAccessKey].every((text) => /^[ -~]+$/.test(text)))
+    return { accessKeyId, secretAccessKey };
+  throw new Error(
+    `The Secret ${namespace}/${name} lacks the bucket’s key: kubectl -n ${namespace} create secret generic ${name} --from-literal=AWS_ACCESS_KEY_ID=… --from-literal=AWS_SECRET_ACCESS_KEY=…`,
+  );
+}
+
+function fieldOf(secret: ApiObject | null, key: string): string {
+  return Buffer.from(stringAt(secret, 'data', key), 'base64')
+    .toString()
+    .trim();
+}
+
+/** Returns null if the record is missing or damaged. */
+export async function readRecord({ client }: Site): Promise<RunRecord | null> {
+  const text = stringAt(await client.find(recordRef), 'data', 'record');
+  try {
+    return recordSchema.parse(JSON.parse(text));
+  } catch {
+    return null;
+  }
+}
+
+export async function writeRecord({ client }: Site, record: RunRecord): Promise<void> {
+  const body = {
+    kind: 'ConfigMap',
+    apiVersion: 'v1',
+    metadata: recordName,
+    data: { record: JSON.stringify(record) },
+  };
+  await client.patch(recordRef, { kind: 'apply', force: true, body });
+}

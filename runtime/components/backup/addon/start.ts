@@ -1,0 +1,133 @@
+/** Starts the addon `backup`. Every node answers its commands, and one node changes the repository. */
+import * as z from 'zod';
+import { checkParams } from '../../../admin/check-params.ts';
+import type { AdminHandlers } from '../../../admin/server.ts';
+import { pause } from '../../../base/clock.ts';
+import { findSavedVolume } from '../../../cluster/backup/manifest.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { clientAs, masterUser } from '../../../kubernetes/client/open-context.ts';
+import { perform } from '../../../kubernetes/client/writes.ts';
+import { explainMissingPrograms } from '../../addons/missing-programs.ts';
+import type { ComponentContext, NodeServices, RunningComponent } from '../../component.ts';
+import { callNode } from '../../runner/node-calls.ts';
+import { backupsIn, chooseBackup, listSnapshots, readManifest } from '../repository/catalog.ts';
+import { findRestic, openSession } from '../restic/session.ts';
+import { claimChoices, findTarget, restoreClaim } from '../restore/restore-claim.ts';
+import { requireQuorum, type Site, siteOf } from '../site.ts';
+import { BackupLeader, scheduleOf } from './backup-leader.ts';
+import { checkRepository, removeBackups } from './make-backup.ts';
+import { needsRepository, readRecord, readRepository, recordRef } from './own-objects.ts';
+import { warningsOf } from './plan-schedule.ts';
+
+const withId = z.object({ id: z.string() });
+/** A command waits this long for the election of the addon's leader. */
+const electionSeconds = 45;
+
+export function start(context: ComponentContext): RunningComponent {
+  const site = siteOf(context);
+  const { config } = site;
+  const { images } = config().containers;
+  if (findRestic(images) === null) return waitingFor(explainMissingPrograms('backup', images), site);
+  let latest: BackupLeader | null = null;
+  const leader = () => (latest?.signal.aborted === false ? latest : null);
+  const asLeader = async (job: (own: BackupLeader) => Promise<unknown>) => {
+    const own = leader();
+    if (own === null) throw new Error('Another node has just taken over the backups: try again.');
+    return (await own.inTurn(() => job(own))) ?? {};
+  };
+  const waitsFor = () => (addonSettings(config(), 'backup').repository === '' ? needsRepository : null);
+  return {
+    lead: ({ signal }) => {
+      latest = new BackupLeader(site, signal);
+      void latest.followSchedule();
+    },
+    calls: {
+      'backups.leads': async () => leader() !== null,
+      'backups.run': () => asLeader((own) => own.backUp('request')),
+      'backups.check': () => asLeader(({ signal }) => checkRepository(site, signal)),
+      'backups.delete': (params) =>
+        asLeader(({ signal }) =>
+          removeBackups(site, signal, (all) => [chooseBackup(all, withId.parse(params).id)]),
+        ),
+    },
+    methods: methodsOf(site),
+    waitsFor,
+    warnings: () => [waitsFor() ?? []].flat(),
+    details: () => {
+      const hasOperator = config().operators.length > 0;
+      const advice =
+        'no operator’s key opens the backups: keep a copy of the Secret kube-system/trivet-backup-key';
+      return (
+        leader()
+          ?.details()
+          .concat(hasOperator ? [] : advice) ?? []
+      );
+    },
+    clusterWarnings: async () => {
+      const record = await readRecord(site);
+      const isCurrent =
+        record?.clusterId === site.credentials().clusterId &&
+        record.address === addonSettings(config(), 'backup').repository;
+      return isCurrent ? warningsOf(record, scheduleOf(site), site.clock.wallNow()) : [];
+    },
+  };
+}
+
+export async function cleanUp({ server }: NodeServices, { deleteData }: { readonly deleteData: boolean }) {
+  if (deleteData) await perform(clientAs({ server }, masterUser), { kind: 'remove', ref: recordRef });
+}
+
+function waitingFor(sentence: string, site: Site): RunningComponent {
+  return { waitsFor: () => sentence, warnings: () => [sentence], methods: methodsOf(site) };
+}
+
+function methodsOf(site: Site): AdminHandlers {
+  const open = async (signal: AbortSignal) =>
+    openSession(site, (await readRepository(site)).repository, signal);
+  const show = async (id: string, signal: AbortSignal) => {
+    await using session = await open(signal);
+    const backup = chooseBackup(backupsIn(await listSnapshots(session)), id);
+    return { backup, manifest: await readManifest(session, backup) };
+  };
+  return {
+    'backups.list': async (_params, { signal }) => {
+      await using session = await open(signal);
+      return backupsIn(await listSnapshots(session));
+    },
+    'backups.show': (params, { signal }) => show(checkParams(withId, params).id, signal),
+    'backups.run': (_params, { signal }) => askLeader(site, 'backups.run', {}, signal),
+    'backups.check': (_params, { signal }) => askLeader(site, 'backups.check', {}, signal),
+    'backups.delete': (params, { signal }) =>
+      askLeader(site, 'backups.delete', checkParams(z.object({ id: z.string().min(1) }), params), signal),
+    'backups.restoreClaim': async (params, { signal }) => {
+      const { id, claim, ...choices } = checkParams(
+        claimChoices.extend({ id: z.string(), claim: z.string() }),
+        params,
+      );
+      const { backup, manifest } = await show(id, signal);
+      const source = findSavedVolume(manifest, claim);
+      if (id === '' && source.consistency === 'torn')
+        throw new Error(
+          `In the newest backup, ${claim} was copied while it changed. Choose that with --backup ${backup.id}, or another one from "trivet backups".`,
+        );
+      const { repository } = await readRepository(site);
+      return await restoreClaim(site, await findTarget(site, choices), source, repository, signal);
+    },
+  };
+}
+
+async function askLeader<Result>(
+  site: Site,
+  call: string,
+  params: object,
+  signal: AbortSignal,
+): Promise<Result> {
+  for (let second = 0; second < electionSeconds && !signal.aborted; second += 1) {
+    requireQuorum(site);
+    for (const { name } of site.members.known() ?? [])
+      if (await callNode(site, name, 'backups.leads', {}, signal).catch(() => false))
+        return await callNode(site, name, call, params, signal);
+    await pause(site.clock, 1_000, signal);
+  }
+  throw new Error('No node makes backups at the moment: see "trivet addons".');
+}

@@ -1,0 +1,60 @@
+/** Reads what restic prints, and turns its failures into advice. Pure. */
+
+/** Exit codes of restic. */
+export const exitCodes = { unreadFiles: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+
+const advice: readonly (readonly [RegExp, string])[] = [
+  [/difference between the request time/i, 'The bucket refuses this machine’s time: correct its clock'],
+  [
+    /signature|access key|access denied|forbidden/i,
+    'The bucket refuses the key: check AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and the key’s rights',
+  ],
+  [/x509:/, 'The bucket’s certificate is not trusted: give its CA, or correct the address'],
+  [/dial tcp|HTTP response to HTTPS/, 'The bucket cannot be reached: check its address and the network'],
+  [/no space left|quota/i, 'There is no space left: free some, or enlarge the claim or bucket'],
+];
+
+const adviceByCode: Readonly<Record<number, string>> = {
+  [exitCodes.noRepository]: 'There are no backups at this address: check it.',
+  [exitCodes.locked]: 'Another program has locked the repository: try again later.',
+  [exitCodes.wrongPassword]:
+    'The repository has another key, so it belongs to another cluster: restore that cluster with "trivet restore --from", or choose another address.',
+  137: 'restic was killed, probably for lack of memory: leave more memory free on the machine.',
+};
+
+export class ResticError extends Error {
+  override readonly name = 'ResticError';
+  readonly exitCode: number;
+
+  constructor(exitCode: number, stderr: string) {
+    super(adviceByCode[exitCode] ?? explain(stderr));
+    this.exitCode = exitCode;
+  }
+}
+
+function explain(stderr: string): string {
+  const lines = stderr
+    .split('\n')
+    .filter((line) => line.trim() !== '')
+    .map(textOf);
+  for (const [pattern, text] of advice) {
+    const line = lines.find((one) => pattern.test(one));
+    if (line !== undefined) return `${text} (${line}).`;
+  }
+  return `restic has failed (${[...new Set([lines[0], lines.at(-1)])].join('; ')}).`;
+}
+
+/** File names come from pods, so control characters are replaced. */
+function textOf(line: string): string {
+  const text = /"message":"((?:[^"\\]|\\.)*)"/.exec(line)?.[1] ?? line;
+  return text
+    .replace(/^.* retrying after \S+ |^Fatal: |\.$/g, '')
+    .replace(/\p{Cc}/gu, '?')
+    .slice(0, 300);
+}
+
+/** Reads the last line of `backup --json`. */
+export function summaryOf(stdout: string): { readonly snapshot: string; readonly bytes: number } {
+  const summary = JSON.parse(stdout.trim().split('\n').at(-1) ?? '');
+  return { snapshot: summary.snapshot_id, bytes: summary.total_bytes_processed };
+}

@@ -1,0 +1,113 @@
+/** Prepares what restic needs to reach one repository: its environment, its files, and a REST server. */
+
+import { existsSync, globSync, mkdirSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { getCACertificates } from 'node:tls';
+import { addonImageName } from '../../../base/addon-images.ts';
+import type { Repository, RepositoryFiles } from '../../../cluster/backup/repository.ts';
+import type { Config } from '../../../config/schema.ts';
+import { explainMissingPrograms } from '../../addons/missing-programs.ts';
+import { backupPaths } from '../paths.ts';
+import { temporaryIn } from '../temporary.ts';
+import { serveRest } from './rest-server.ts';
+
+export type MachineConfig = Pick<Config, 'dataDirectory' | 'admin' | 'containers'>;
+
+export interface Machine {
+  readonly config: () => MachineConfig;
+  /** Reaches the repositories that are not in a bucket. */
+  readonly filesAt: (node: string, root: string, signal: AbortSignal) => RepositoryFiles;
+}
+
+export interface Session extends AsyncDisposable {
+  /** The command that starts restic outside of a container. */
+  readonly program: readonly string[];
+  readonly options: readonly string[];
+  readonly environment: Readonly<Record<string, string>>;
+  /** The directories that `environment` names. */
+  readonly directories: readonly string[];
+  /** Also aborts when the REST server fails, because restic would try again for 15 minutes. */
+  readonly signal: AbortSignal;
+}
+
+export async function openSession(
+  machine: Machine,
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<Session> {
+  const { address, folder, password } = repository;
+  const { images } = machine.config().containers;
+  const program = findRestic(images);
+  if (program === null) throw new Error(explainMissingPrograms('backup', images));
+  const paths = backupPaths(machine.config());
+  await using stack = new AsyncDisposableStack();
+  const work = temporaryIn(paths.run, stack);
+  // Repositories without a password are used only once.
+  const cache = password === '' ? temporaryIn(paths.scratch, stack) : paths.cache;
+  mkdirSync(cache, { recursive: true });
+  const failure = new AbortController();
+  const ended = AbortSignal.any([signal, failure.signal]);
+  const socket = path.join(work, 'rest');
+  const isBucket = /^s3:https?:/.test(address);
+  if (!isBucket) {
+    const [node = '', root = ''] = address.split(':');
+    const files = machine.filesAt(node, root, ended);
+    stack.use(await serveRest(socket, files, (error) => failure.abort(error)));
+  }
+  const environment = {
+    ...(isBucket
+      ? bucketEnvironment(repository, work)
+      : { RESTIC_REPOSITORY: `rest:http+unix://${socket}:/${folder}` }),
+    ...(password !== '' && { RESTIC_PASSWORD_FILE: written(work, 'password', password) }),
+    RESTIC_CACHE_DIR: cache,
+    // Packs wait in memory for their upload, so they are small and few.
+    TMPDIR: work,
+    RESTIC_PACK_SIZE: '8',
+    GOMAXPROCS: '2',
+    GOGC: '50',
+  };
+  const options = ['--quiet', '--cleanup-cache', `--option=${isBucket ? 's3' : 'rest'}.connections=2`];
+  if (password === '') options.push('--insecure-no-password');
+  const kept = stack.move();
+  const directories = [work, cache];
+  return {
+    program,
+    options,
+    environment,
+    directories,
+    signal: ended,
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
+}
+
+/** Returns the command for the restic of the addon's container image; null if the machine lacks it. */
+export function findRestic(images: string): readonly string[] | null {
+  const root = [images, path.join(images, '../engine/images')]
+    .map((directory) => path.join(directory, addonImageName('backup'), 'rootfs'))
+    .find((directory) => existsSync(directory));
+  if (root === undefined) return null;
+  const loader = path.join(root, globSync('usr/lib/*/ld-linux*', { cwd: root })[0] ?? '');
+  return [loader, '--library-path', path.dirname(loader), path.join(root, 'usr/bin/restic')];
+}
+
+function bucketEnvironment(repository: Repository, work: string): Record<string, string> {
+  const { address, folder, accessKeyId, secretAccessKey, region, ca } = repository;
+  // Without a key, restic would ask the cloud's metadata service for the machine's own rights.
+  if (accessKeyId === '' || secretAccessKey === '')
+    throw new Error('A bucket needs both AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.');
+  const proxies = Object.entries(process.env).filter(([name]) => /^(https?|no)_proxy$/i.test(name));
+  return {
+    ...(Object.fromEntries(proxies) as Record<string, string>),
+    RESTIC_REPOSITORY: `${address.replace(/\/+$/, '')}/${folder}`,
+    AWS_ACCESS_KEY_ID: accessKeyId,
+    AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    AWS_DEFAULT_REGION: region,
+    SSL_CERT_FILE: written(work, 'ca.pem', [...getCACertificates(), ca].join('\n')),
+  };
+}
+
+function written(directory: string, name: string, text: string): string {
+  const file = path.join(directory, name);
+  writeFileSync(file, text, { mode: 0o600 });
+  return file;
+}

@@ -1,0 +1,95 @@
+/**
+ * Runs restic in a container that sees only the volumes of one job, and has only the rights that it needs.
+ */
+import os from 'node:os';
+import { addonImageReference } from '../../../base/addon-images.ts';
+import type { CriClient } from '../../../kubernetes/node/engine/cri-client.ts';
+import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
+import { ResticError } from './output.ts';
+import type { Session } from './session.ts';
+
+const name = 'trivet-backup';
+/** Without the labels of a pod, the node agent ignores the sandbox. */
+const labels = { 'trivet/backup': 'true' };
+const capabilities = {
+  read: ['DAC_OVERRIDE'],
+  write: ['DAC_OVERRIDE', 'CHOWN', 'FOWNER', 'FSETID', 'SETFCAP', 'MKNOD'],
+} as const;
+
+export interface VolumeContainer extends AsyncDisposable {
+  /** Returns the output. Throws `ResticError` for an exit code other than 0 and `tolerated`. */
+  readonly restic: (words: readonly string[], tolerated?: number) => Promise<string>;
+  /** Writes the volumes' file systems to their disks. */
+  readonly sync: () => Promise<unknown>;
+}
+
+/**
+ * A node runs one such container at a time.
+ * @param volumes the directories of the node, by their names in the container's `/volumes`
+ */
+export async function startVolumeContainer(
+  engine: CriClient,
+  { environment, directories, options, signal }: Session,
+  volumes: ReadonlyMap<string, string>,
+  access: 'read' | 'write',
+): Promise<VolumeContainer> {
+  const shared = {
+    namespaceOptions: { network: cri.namespace.node },
+    seccomp: { profileType: cri.securityProfile.runtimeDefault },
+  };
+  const sandboxConfig = {
+    metadata: { name, uid: name, namespace: 'kube-system' },
+    labels,
+    linux: { cgroupParent: '/kubepods', securityContext: shared },
+  };
+  const mounts = [...volumes].map(([inside, hostPath]) => ({
+    containerPath: `/volumes/${inside}`,
+    hostPath,
+    readonly: access === 'read',
+  }));
+  const config = {
+    metadata: { name },
+    image: { image: addonImageReference('backup') },
+    command: ['sleep', 'infinity'],
+    envs: Object.entries(environment).map(([key, value]) => ({ key, value })),
+    mounts: [...mounts, ...directories.map((hostPath) => ({ containerPath: hostPath, hostPath }))],
+    linux: {
+      resources: { memoryLimitInBytes: Math.floor(os.totalmem() / 2), oomScoreAdj: 1000 },
+      securityContext: {
+        ...shared,
+        noNewPrivs: true,
+        readonlyRootfs: true,
+        readonlyPaths: ['/proc/sys', '/proc/sysrq-trigger'],
+        capabilities: { dropCapabilities: ['ALL'], addCapabilities: capabilities[access] },
+      },
+    },
+  };
+  await removeVolumeContainer(engine);
+  await using stack = new AsyncDisposableStack();
+  stack.defer(() => removeVolumeContainer(engine));
+  const { podSandboxId } = await engine.runPodSandbox({ config: sandboxConfig });
+  const { containerId } = await engine.createContainer({ podSandboxId, sandboxConfig, config });
+  await engine.startContainer({ containerId });
+  const run = async (cmd: readonly string[], tolerated = 0): Promise<string> => {
+    signal.throwIfAborted();
+    const { exitCode, stdout, stderr } = await engine
+      .execSync({ containerId, cmd }, { signal })
+      .finally(() => signal.throwIfAborted());
+    if (exitCode === 0 || exitCode === tolerated) return Buffer.from(stdout).toString();
+    throw new ResticError(exitCode, Buffer.from(stderr.subarray(0, 64 * 1024)).toString());
+  };
+  const kept = stack.move();
+  return {
+    restic: (words, tolerated) => run(['restic', ...options, ...words], tolerated),
+    sync: () => run(['sync', '--file-system', ...mounts.map(({ containerPath }) => containerPath)]),
+    [Symbol.asyncDispose]: () => kept.disposeAsync(),
+  };
+}
+
+export async function removeVolumeContainer(engine: CriClient): Promise<void> {
+  const { items } = await engine.listPodSandbox({ filter: { labelSelector: labels } });
+  for (const { id: podSandboxId } of items) {
+    await engine.stopPodSandbox({ podSandboxId });
+    await engine.removePodSandbox({ podSandboxId });
+  }
+}

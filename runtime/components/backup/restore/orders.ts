@@ -1,0 +1,65 @@
+/**
+ * An order says from where a claim is filled. It is a ConfigMap in `kube-system`, because the claim's owner
+ * must not be able to choose the files of another namespace.
+ */
+import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
+import type { Repository } from '../../../cluster/backup/repository.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ApiClient } from '../../../kubernetes/client/api-client.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+
+export interface Order {
+  /** The claim has it in its annotation. */
+  readonly id: string;
+  readonly namespace: string;
+  readonly name: string;
+  readonly source: SavedVolume;
+  readonly address: string;
+  /** Whether pods may still run that have started before the claim got its annotation. */
+  readonly mustStopPods: boolean;
+  /** The last failure; otherwise ''. */
+  readonly problem: string;
+}
+
+const namespace = 'kube-system';
+const label = 'trivet/restore';
+export const orderPrefix = 'trivet-restore-';
+
+export const orderRef = (id: string) =>
+  refIn(resources.configMaps, { namespace, name: `${orderPrefix}${id}` });
+/** The Secret with the repository's password and key. An uploaded file needs none. */
+export const accessRef = (id: string) => refIn(resources.secrets, { namespace, name: `${orderPrefix}${id}` });
+
+export function orderObject(order: Order): ApiObject {
+  return objectOf('ConfigMap', order.id, { data: { order: JSON.stringify(order) } });
+}
+
+export function accessObject(id: string, repository: Repository): ApiObject {
+  const data = { repository: Buffer.from(JSON.stringify(repository)).toString('base64') };
+  return objectOf('Secret', id, { type: 'Opaque', data });
+}
+
+function objectOf(kind: string, id: string, content: object): ApiObject {
+  const metadata = { name: `${orderPrefix}${id}`, namespace, labels: { [label]: 'true' } };
+  return { kind, apiVersion: 'v1', metadata, ...content };
+}
+
+export async function readOrders(client: ApiClient): Promise<readonly Order[]> {
+  const { items } = await client.list({ ...resources.configMaps, namespace, labelSelector: label });
+  return items.flatMap((item) => {
+    try {
+      const order: Order = JSON.parse(stringAt(item, 'data', 'order'));
+      return order.source.snapshot ? order : [];
+    } catch {
+      // The claim of a damaged order is reported as a claim without an order.
+      return [];
+    }
+  });
+}
+
+export function describeOrder({ namespace, name, problem }: Order): string {
+  return problem === ''
+    ? `The claim ${namespace}/${name} is being restored. If it has no volume yet, this happens when a pod needs it.`
+    : `The claim ${namespace}/${name} could not be restored yet, so its pods wait. ${problem}`;
+}

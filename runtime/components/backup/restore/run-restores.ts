@@ -1,0 +1,150 @@
+/** Carries out the orders to restore claims. Runs on one node. While there are none, it sends no requests. */
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { ControllerContext } from '../../../kubernetes/client/controller-context.ts';
+import { keyOf, refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { perform, removalOf } from '../../../kubernetes/client/writes.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import {
+  awaitedNodesAnnotation,
+  awaitedNodesOf,
+  restoreAnnotation,
+  restoreIdOf,
+} from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { callNode } from '../../runner/node-calls.ts';
+import type { Site } from '../site.ts';
+import { nodeOf, uses } from '../volumes/plan-volumes.ts';
+import { accessRef, type Order, orderObject, orderRef, readOrders } from './orders.ts';
+
+const roundMilliseconds = 2_000;
+const maxRetryMilliseconds = 300_000;
+/** A restored site waits this long for its other machines. */
+const joiningMilliseconds = 600_000;
+
+export class Restores {
+  readonly #site: Site;
+  readonly #term: ControllerContext;
+  readonly #began: number;
+  /** By the ID of their order. */
+  readonly #running = new Map<string, AbortController>();
+  #withoutOrder: readonly string[] = [];
+
+  constructor(site: Site, term: ControllerContext) {
+    this.#site = site;
+    this.#term = term;
+    this.#began = site.clock.now();
+  }
+
+  warnings(): readonly string[] {
+    return (this.#term.signal.aborted ? [] : this.#withoutOrder).map(
+      (key) =>
+        `The restore of the claim ${key} was interrupted, so its pods wait. Run "trivet restore --claim ${key}", or remove the claim’s annotation ${restoreAnnotation} to use it as it is.`,
+    );
+  }
+
+  async run(): Promise<void> {
+    const { informers, clock, log, signal } = this.#term;
+    const claims = informers.of(resources.persistentVolumeClaims);
+    await claims.synced;
+    for (let hasWork = true; !signal.aborted; await pause(clock, roundMilliseconds, signal)) {
+      const marked = claims.lister.all().filter((claim) => restoreIdOf(claim) || awaitedNodesOf(claim));
+      if (!hasWork && marked.length === 0) continue;
+      try {
+        hasWork = (await this.#round(marked)) || marked.length > 0;
+      } catch (error) {
+        log.debug({ error: messageOf(error) }, 'the restores of claims could not continue yet');
+      }
+    }
+  }
+
+  /** Returns whether there are orders. */
+  async #round(marked: readonly ApiObject[]): Promise<boolean> {
+    const { client } = this.#site;
+    for (const claim of marked) await this.#releaseForScheduling(claim);
+    const orders = await readOrders(client);
+    this.#withoutOrder = marked
+      .filter((claim) => restoreIdOf(claim) && !orders.some(({ id }) => id === restoreIdOf(claim)))
+      .map(keyOf);
+    for (const order of orders) {
+      const { id, namespace, name } = order;
+      // The informer may be late, so only the API can say that an order is over.
+      const claim = await client.find(refIn(resources.persistentVolumeClaims, { namespace, name }));
+      if (claim === null || restoreIdOf(claim) !== id) {
+        this.#running.get(id)?.abort();
+        this.#running.delete(id);
+        for (const ref of [accessRef(id), orderRef(id)]) await perform(client, { kind: 'remove', ref });
+      } else if (!this.#running.has(id) && stringAt(claim, 'status', 'phase') === 'Bound') {
+        const ending = new AbortController();
+        this.#running.set(id, ending);
+        void this.#restore(order, claim, AbortSignal.any([ending.signal, this.#term.signal]));
+      }
+    }
+    return orders.length > 0;
+  }
+
+  async #releaseForScheduling(claim: ApiObject): Promise<void> {
+    const { client, clock } = this.#site;
+    if (awaitedNodesOf(claim) === 0) return;
+    const ready = this.#term.informers.of(resources.nodes).lister.all().filter(isReady).length;
+    if (ready < awaitedNodesOf(claim) && clock.now() - this.#began < joiningMilliseconds) return;
+    const body = { metadata: { annotations: { [awaitedNodesAnnotation]: null } } };
+    await client.patch(refIn(resources.persistentVolumeClaims, claim.metadata), { kind: 'merge', body });
+  }
+
+  async #restore(first: Order, claim: ApiObject, signal: AbortSignal): Promise<void> {
+    const { client, clock } = this.#site;
+    let order = first;
+    const note = async (change: Partial<Order>): Promise<void> => {
+      order = { ...order, ...change };
+      await client.patch(orderRef(order.id), { kind: 'merge', body: orderObject(order) });
+    };
+    for (let attempt = 1; !signal.aborted; attempt += 1) {
+      try {
+        if (order.mustStopPods) await this.#stopPods(claim, signal).then(() => note({ mustStopPods: false }));
+        return await callNode(this.#site, await this.#nodeFor(claim), 'backup.fill', order, signal);
+      } catch (error) {
+        if (!signal.aborted) await note({ problem: messageOf(error) }).catch(() => {});
+        await pause(clock, Math.min(attempt * 5_000, maxRetryMilliseconds), signal);
+      }
+    }
+  }
+
+  /** Their replacements wait for the files. */
+  async #stopPods(claim: ApiObject, signal: AbortSignal): Promise<void> {
+    const { client, clock } = this.#site;
+    const pods = await this.#placedUsersOf(claim);
+    for (const pod of pods) await perform(client, removalOf(resources.pods, pod));
+    for (const { metadata } of pods)
+      while ((await client.find(refIn(resources.pods, metadata)))?.metadata.uid === metadata.uid) {
+        await pause(clock, 500, signal);
+        signal.throwIfAborted();
+      }
+  }
+
+  /** A replicated volume is filled where its pod waits, so that it need not change its writer. */
+  async #nodeFor(claim: ApiObject): Promise<string> {
+    const { client, members } = this.#site;
+    const name = stringAt(claim, 'spec', 'volumeName');
+    const volume = await client.get(refIn(resources.persistentVolumes, { name }));
+    const [pod] = recordOf(volume) === null ? [] : await this.#placedUsersOf(claim);
+    const node = stringAt(pod, 'spec', 'nodeName') || nodeOf(volume, members.isOnline);
+    if (node === undefined) throw new Error('No node has its volume: see "trivet volumes".');
+    return node;
+  }
+
+  async #placedUsersOf(claim: ApiObject): Promise<readonly ApiObject[]> {
+    const { items } = await this.#site.client.list({
+      ...resources.pods,
+      namespace: claim.metadata.namespace ?? '',
+    });
+    return items.filter((pod) => uses(pod, claim) && pod.spec?.nodeName);
+  }
+}
+
+function isReady(node: ApiObject): boolean {
+  return listAt(node, 'status', 'conditions').some(
+    (one) => stringAt(one, 'type') === 'Ready' && stringAt(one, 'status') === 'True',
+  );
+}

@@ -1,0 +1,40 @@
+/** Gives the code for backups the API, and the other nodes. */
+import type { FileAnswer } from '../../cluster/backup/repository.ts';
+import type { ApiClient } from '../../kubernetes/client/api-client.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import type { ComponentContext } from '../component.ts';
+import { callNode } from '../runner/node-calls.ts';
+import type { Machine } from './restic/session.ts';
+
+export interface Site extends ComponentContext, Pick<Machine, 'filesAt'> {
+  readonly client: ApiClient;
+}
+
+export function siteOf(context: ComponentContext): Site {
+  return {
+    ...context,
+    client: clientAs({ server: context.server, userAgent: 'trivet-backup/1' }, masterUser),
+    filesAt: (node, root, signal) => (request) =>
+      callNode<FileAnswer>(
+        context,
+        context.members.member(node)?.name ?? node,
+        'backup.files',
+        { root, request },
+        signal,
+      ),
+  };
+}
+
+export function requireQuorum({ serving }: Site): void {
+  if (serving.obstacle !== null) throw new Error('This node reaches no quorum: see "trivet status".');
+}
+
+/** Returns a function that runs its jobs one after the other. */
+export function oneAtATime() {
+  let last: Promise<unknown> = Promise.resolve();
+  return <Result>(job: () => Promise<Result>): Promise<Result> => {
+    const result = last.then(job);
+    last = result.catch(() => {});
+    return result;
+  };
+}

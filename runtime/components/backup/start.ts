@@ -1,0 +1,128 @@
+/** Saves and restores the volumes of this node. It is always on, because `trivet backup` needs no addon. */
+
+import { existsSync } from 'node:fs';
+import * as z from 'zod';
+import { checkParams } from '../../admin/check-params.ts';
+import type { AdminHandlers } from '../../admin/server.ts';
+import { pause } from '../../base/clock.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
+import { fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
+import type { ComponentContext, RunningComponent } from '../component.ts';
+import { backupPaths } from './paths.ts';
+import { removeVolumeContainer } from './restic/volume-container.ts';
+import { fillClaim } from './restore/fill-claim.ts';
+import { describeOrder, type Order, readOrders } from './restore/orders.ts';
+import { claimChoices, findTarget, restoreClaim } from './restore/restore-claim.ts';
+import { Restores } from './restore/run-restores.ts';
+import { oneAtATime, type Site, siteOf } from './site.ts';
+import { answerLocally, removeUploads } from './stores/local-stores.ts';
+import { Relays } from './stores/relays.ts';
+import { removeAbandoned } from './temporary.ts';
+import { runAfterHooks } from './volumes/run-hooks.ts';
+import { type SaveJob, saveGroup } from './volumes/save-group.ts';
+import { saveVolumes } from './volumes/save-volumes.ts';
+
+const sweepMilliseconds = 60_000;
+/** A job outlasts an election. */
+const maxSecondsWithoutQuorum = 10;
+const filesParams = z.object({ root: z.string(), request: fileRequestSchema });
+
+export function start(context: ComponentContext): RunningComponent {
+  const site = siteOf(context);
+  const relays = new Relays();
+  const inTurn = oneAtATime();
+  let restores: Restores | null = null;
+  inTurn(() => finishEarlierJob(site)).catch((error: unknown) =>
+    site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
+  );
+  void sweepUploads(site);
+  return {
+    lead: (term) => {
+      restores = new Restores(site, term);
+      void restores.run();
+    },
+    calls: {
+      'backup.ping': async () => null,
+      'backup.files': (params) => {
+        const { root, request } = checkParams(filesParams, params);
+        return root.startsWith('relay/')
+          ? relays.ask(root, request)
+          : answerLocally(site.config(), root, request);
+      },
+      'backup.save': (job, caller) =>
+        inTurn(() => withQuorum(site, caller, (signal) => saveGroup(site, job as SaveJob, signal))),
+      'backup.fill': (order, caller) =>
+        inTurn(() => withQuorum(site, caller, (signal) => fillClaim(site, order as Order, signal))),
+    },
+    methods: methodsOf(site, relays),
+    warnings: () => restores?.warnings() ?? [],
+    clusterWarnings: async () => (await readOrders(site.client)).map(describeOrder),
+  };
+}
+
+function methodsOf(site: Site, relays: Relays): AdminHandlers {
+  const here = (root: string) => repositorySchema.parse({ address: `${site.credentials().nodeId}:${root}` });
+  return {
+    'backup.volumes': (_params, call) => {
+      const repository = here(relays.open(call));
+      return saveVolumes(
+        site,
+        (group) => ({ ...repository, folder: String(group) }),
+        call.signal,
+        (text) => call.emit({ text }),
+      );
+    },
+    'backup.answer': (params) => {
+      relays.answer(checkParams(z.uuid(), params.id), params.answer);
+      return {};
+    },
+    'restore.claim': async (params, { signal }) => {
+      const schema = claimChoices.extend({ volume: savedVolumeSchema, root: z.string().optional() });
+      const { volume, root, ...choices } = checkParams(schema, params);
+      const target = await findTarget(site, choices);
+      return root === undefined ? null : await restoreClaim(site, target, volume, here(root), signal);
+    },
+  };
+}
+
+/** A node that is cut off gives up its job, because a replicated volume must be free to move. */
+async function withQuorum<Result>(
+  site: Site,
+  caller: AbortSignal,
+  job: (signal: AbortSignal) => Promise<Result>,
+): Promise<Result> {
+  const lost = new AbortController();
+  let seconds = 0;
+  using _looking = setInterval(() => {
+    seconds = site.serving.obstacle === null ? 0 : seconds + 1;
+    if (seconds >= maxSecondsWithoutQuorum) lost.abort(new Error(`${site.nodeName()} has lost the quorum.`));
+  }, 1_000);
+  const signal = AbortSignal.any([caller, site.signal, lost.signal]);
+  signal.throwIfAborted();
+  return await job(signal);
+}
+
+/** Cleans up after an agent that has ended during a job. */
+async function finishEarlierJob({ config, use, clock, log, signal }: Site): Promise<void> {
+  const { run, scratch, cache } = backupPaths(config());
+  if (![scratch, cache].some((directory) => existsSync(directory))) return;
+  await removeAbandoned(run, scratch);
+  const { node } = await use('containers');
+  if (node === null) return;
+  for (let second = 0; second < 300 && node.problem() !== ''; second += 1) await pause(clock, 1_000, signal);
+  if (signal.aborted) return;
+  const { engine } = node.localPods();
+  await removeVolumeContainer(engine);
+  for (const failure of await runAfterHooks(engine, run)) log.warn(failure);
+}
+
+async function sweepUploads({ config, client, clock, log, signal }: Site): Promise<void> {
+  const readUsed = async () => (await readOrders(client)).map(({ address }) => address.split(':')[1] ?? '');
+  while (!signal.aborted) {
+    await removeUploads(config(), readUsed).catch((error: unknown) =>
+      log.debug({ error: messageOf(error) }, 'uploaded backups could not be removed yet'),
+    );
+    await pause(clock, sweepMilliseconds, signal);
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * Copies volumes as they are at one instant, without snapshots of the file system. A first pass runs beside
+ * the pods. A second pass copies what has changed since, while the pods are frozen.
+ */
+import type { SavedVolume } from '../../../cluster/backup/manifest.ts';
+import type { Pod } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import type { PodFreezer } from '../../../kubernetes/node/pods/pod-freezer.ts';
+import { exitCodes, summaryOf } from '../restic/output.ts';
+import { rulesOf } from './pod-rules.ts';
+
+export interface Copier {
+  /** Runs `restic backup` with these further options. */
+  readonly backUp: (options: readonly string[], tolerated?: number) => Promise<string>;
+  /** Returns the running pods that have the volumes, and a text that changes when another one has run. */
+  readonly observe: () => Promise<{ readonly pods: readonly Pod[]; readonly runs: string }>;
+  readonly freezer: Pick<PodFreezer, 'whileFrozen'>;
+  readonly freezeSeconds: number;
+  readonly now: () => number;
+}
+
+export type Copy = Pick<SavedVolume, 'snapshot' | 'consistency' | 'frozenSeconds'>;
+
+/** A pass that took too long has still uploaded its data, so the next one is shorter. */
+const maxFreezes = 2;
+/**
+ * restic finds changes by the times of files, which writes to mapped memory may leave unchanged. Volumes up
+ * to this size are read again completely.
+ */
+const maxRereadBytes = 64 * 1024 * 1024;
+
+export async function copyConsistently({
+  backUp,
+  observe,
+  freezer,
+  freezeSeconds,
+  now,
+}: Copier): Promise<Copy> {
+  let previous: ReturnType<typeof summaryOf> | null = null;
+  let frozenSeconds = 0;
+  for (let attempt = 1; ; attempt += 1) {
+    let seen = await observe();
+    if (previous === null && seen.pods.some(mustFreeze)) {
+      previous = summaryOf(await backUp([], exitCodes.unreadFiles));
+      seen = await observe();
+    }
+    const frozen = seen.pods.filter(mustFreeze);
+    const rereads: boolean =
+      frozen.some((pod) => rulesOf(pod).mode === 'reread') || (previous?.bytes ?? 0) <= maxRereadBytes;
+    const options: string[] =
+      previous === null ? [] : [rereads ? '--force' : `--parent=${previous.snapshot}`];
+    const pass = (): Promise<string> => backUp(options);
+    const began = now();
+    const { result, hasHeld } =
+      frozen.length === 0
+        ? { result: await pass(), hasHeld: true }
+        : await freezer.whileFrozen(frozen, freezeSeconds, pass);
+    if (frozen.length > 0) frozenSeconds += Math.min(freezeSeconds, (now() - began) / 1000);
+    previous = summaryOf(result);
+    const copy = { snapshot: previous.snapshot, frozenSeconds };
+    if (hasHeld && (await observe()).runs === seen.runs)
+      return {
+        ...copy,
+        consistency: frozen.length < seen.pods.length ? 'live' : frozen.length > 0 ? 'frozen' : 'idle',
+      };
+    if (attempt === maxFreezes) return { ...copy, consistency: 'torn' };
+  }
+}
+
+function mustFreeze(pod: Pod): boolean {
+  return rulesOf(pod).mode !== 'live';
+}

@@ -1,0 +1,56 @@
+/** Finds the directory of a claim on this node, whatever its class. */
+import { askHelper } from '../../../base/helper.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { resources } from '../../../kubernetes/client/object-ref.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
+import { findVolumeData, placeVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
+import { backupPaths } from '../paths.ts';
+import type { Site } from '../site.ts';
+
+const holder = 'backup';
+const maxAttempts = 4;
+
+export function requireNode({ runningNode, nodeName }: Site): RunningNode {
+  const node = runningNode();
+  if (node?.problem() === '') return node;
+  throw new Error(`${nodeName()} runs no containers now: see "trivet status".`);
+}
+
+/** The volume stays open until `stack` is disposed. */
+export async function openVolume(
+  site: Site,
+  claim: ApiObject,
+  access: 'read' | 'write',
+  stack: AsyncDisposableStack,
+): Promise<string> {
+  const name = stringAt(claim, 'spec', 'volumeName');
+  const volume = await site.client.get({ ...resources.persistentVolumes, namespace: '', name });
+  if (recordOf(volume) === null) return await openLocal(site, volume, access);
+  const { volumeDrivers } = requireNode(site);
+  stack.defer(() => volumeDrivers.close(name, holder));
+  for (let attempt = 1; ; attempt += 1) {
+    try {
+      return await volumeDrivers.open(volume, holder);
+    } catch (error) {
+      if (!(error instanceof VolumeNotReady) || attempt === maxAttempts) throw error;
+    }
+  }
+}
+
+async function openLocal(
+  { config, nodeName }: Site,
+  { metadata }: ApiObject,
+  access: 'read' | 'write',
+): Promise<string> {
+  const { pods } = backupPaths(config());
+  const entry = `claims/${metadata.name}`;
+  const isUnused = stringAt(metadata, 'annotations', 'trivet.local/data') === 'pending';
+  if (access === 'read' && !isUnused && findVolumeData(pods, entry).kind === 'none')
+    throw new Error(`${nodeName()} does not have its files.`);
+  const path = placeVolumeData(pods, entry);
+  await askHelper({ operation: 'makeDirectory', path, mode: 0o777 }, config().containers.helper);
+  return path;
+}

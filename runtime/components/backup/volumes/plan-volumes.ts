@@ -1,0 +1,102 @@
+/** Decides which claims are backed up, on which node, and which ones together. Pure. */
+import type { Omission } from '../../../cluster/backup/manifest.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { PersistentVolume } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
+import {
+  localProvisioner,
+  provisionerAnnotation,
+} from '../../../kubernetes/controllers/volumes/local-class.ts';
+import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
+import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
+import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+
+const skipAnnotation = 'trivet/backup';
+
+/** Claims that a pod uses together, such as a database and its log. They are copied at the same instant. */
+export interface VolumeGroup {
+  readonly node: string;
+  readonly claims: readonly ApiObject[];
+}
+
+export interface ObservedVolumes {
+  readonly claims: readonly ApiObject[];
+  readonly volumes: readonly ApiObject[];
+  readonly pods: readonly ApiObject[];
+  readonly isOnline: (node: string) => boolean;
+}
+
+export function planVolumes({ claims, volumes, pods, isOnline }: ObservedVolumes) {
+  const leftOut: Omission[] = [];
+  let groups: VolumeGroup[] = [];
+  for (const claim of claims) {
+    const volume = volumes.find(({ metadata }) => metadata.name === stringAt(claim, 'spec', 'volumeName'));
+    const omission = whyLeftOut(claim, volume);
+    const node = volume && nodeOf(volume, isOnline);
+    if (omission === null && node) groups.push({ node, claims: [claim] });
+    else leftOut.push(omit(claim, ...(omission ?? ['failed', 'no node has a current copy'])));
+  }
+  for (const pod of pods) {
+    const node = stringAt(pod, 'spec', 'nodeName');
+    const used = groups.filter(
+      (group) => group.node === node && group.claims.some((claim) => uses(pod, claim)),
+    );
+    if (used.length > 1)
+      groups = [
+        ...groups.filter((group) => !used.includes(group)),
+        { node, claims: used.flatMap((group) => group.claims) },
+      ];
+  }
+  return { groups, leftOut };
+}
+
+function whyLeftOut(claim: ApiObject, volume: ApiObject | undefined): [Omission['kind'], string] | null {
+  const choice = stringAt(claim.metadata, 'annotations', skipAnnotation);
+  if (volume !== undefined && !isManaged(volume)) return ['foreign', 'Trivet has not created its volume'];
+  if (choice === 'false') return ['empty', `it has the annotation ${skipAnnotation}: "false"`];
+  if (!['', 'true'].includes(choice))
+    return ['failed', `its annotation ${skipAnnotation} must be "true" or "false"`];
+  if (listAt(claim.metadata, 'ownerReferences').some((owner) => stringAt(owner, 'kind') === 'Pod'))
+    return ['empty', 'it ends with its pod'];
+  if (restoreIdOf(claim) !== '') return ['failed', 'it is being restored'];
+  if (stringAt(claim, 'status', 'phase') === 'Lost')
+    return ['failed', 'its data is lost: restore the claim, or delete it'];
+  return volume === undefined ? ['empty', 'it has no volume yet'] : null;
+}
+
+export function omit({ metadata }: ApiObject, kind: Omission['kind'], reason: string): Omission {
+  const { namespace = '', name = '', uid = '' } = metadata;
+  return { namespace, name, uid, kind, reason };
+}
+
+/** Whether the volume is of the class `local` or `replicated`. */
+export function isManaged(volume: ApiObject): boolean {
+  return (
+    recordOf(volume) !== null ||
+    stringAt(volume.metadata, 'annotations', provisionerAnnotation) === localProvisioner
+  );
+}
+
+/** Returns the node that can open the volume. */
+export function nodeOf(volume: ApiObject, isOnline: (node: string) => boolean): string | undefined {
+  const terms = (volume as PersistentVolume).spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];
+  const nodes = terms.flatMap(({ matchExpressions = [], matchFields = [] }) =>
+    [...matchExpressions, ...matchFields].flatMap(({ values = [] }) => values),
+  );
+  return recordOf(volume)?.writer ?? nodes.find(isOnline) ?? nodes[0];
+}
+
+/** Whether a pod has the claim, and has not ended. */
+export function uses(pod: ApiObject, { metadata: { namespace, name = '' } }: ApiObject): boolean {
+  return pod.metadata.namespace === namespace && !hasEnded(pod) && claimsOf(pod).includes(name);
+}
+
+export function hasEnded(pod: ApiObject): boolean {
+  return ['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'));
+}
+
+export function hasController(pod: ApiObject): boolean {
+  return listAt(pod.metadata, 'ownerReferences').some(
+    (owner) => (owner as { controller?: boolean }).controller,
+  );
+}

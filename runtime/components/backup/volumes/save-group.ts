@@ -1,0 +1,133 @@
+/** Backs up a group of volumes of this node into one snapshot. */
+import { askHelper } from '../../../base/helper.ts';
+import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
+import type { Repository } from '../../../cluster/backup/repository.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import { claimsOf } from '../../../kubernetes/controllers/volumes/plan-protection.ts';
+import { restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import type { CriClient } from '../../../kubernetes/node/engine/cri-client.ts';
+import { cri } from '../../../kubernetes/node/engine/cri-messages.ts';
+import { podUidLabel } from '../../../kubernetes/node/pods/labels.ts';
+import { backupPaths } from '../paths.ts';
+import { openSession } from '../restic/session.ts';
+import { startVolumeContainer } from '../restic/volume-container.ts';
+import type { Site } from '../site.ts';
+import { copyConsistently } from './copy-consistently.ts';
+import { openVolume, requireNode } from './open-volume.ts';
+import { runAfterHooks, runBeforeHooks } from './run-hooks.ts';
+
+export interface SaveJob {
+  /** A repository with a folder is new. */
+  readonly repository: Repository;
+  /** All in one namespace. */
+  readonly claims: readonly ApiObject[];
+}
+
+export async function saveGroup(
+  site: Site,
+  { repository, claims }: SaveJob,
+  signal: AbortSignal,
+): Promise<Manifest> {
+  const { config, client, clock } = site;
+  const { freezer, localPods } = requireNode(site);
+  const { engine } = localPods();
+  await using stack = new AsyncDisposableStack();
+  const session = stack.use(await openSession(site, repository, signal));
+  const directories = new Map<string, string>();
+  for (const claim of claims) {
+    // A restore may have begun while this job waited.
+    if (restoreIdOf(await client.get(refIn(resources.persistentVolumeClaims, claim.metadata))) !== '')
+      throw new Error(`${claim.metadata.name} is being restored.`);
+    directories.set(directoryOf(claim), await openVolume(site, claim, 'read', stack));
+  }
+  const { restic, sync } = stack.use(await startVolumeContainer(engine, session, directories, 'read'));
+  if (repository.folder !== '') await restic(['init']);
+  const paths = [...directories.keys()].map((name) => `/volumes/${name}`);
+  const words = [
+    'backup',
+    '--json',
+    '--no-scan',
+    '--one-file-system',
+    `--host=${site.credentials().clusterId}`,
+    '--tag=volumes',
+    ...paths,
+  ];
+  const observe = () => observeUsers(site, engine, claims);
+  const { run } = backupPaths(config());
+  const problems: string[] = [];
+  const copy = await runBeforeHooks(engine, (await observe()).pods, run, signal)
+    // After a sync, the next write to a mapped page changes the time of its file.
+    .then(sync)
+    .then(() =>
+      copyConsistently({
+        backUp: (options, tolerated) => restic([...words, ...options], tolerated),
+        observe,
+        freezer,
+        freezeSeconds: addonSettings(config(), 'backup').freezeSeconds,
+        now: clock.now,
+      }),
+    )
+    .finally(async () => problems.push(...(await runAfterHooks(engine, run))));
+  const volumes: SavedVolume[] = [];
+  for (const claim of claims) {
+    const directory = directoryOf(claim);
+    const measured = await askHelper(
+      { operation: 'measure', path: directories.get(directory)! },
+      config().containers.helper,
+    ).catch(() => null);
+    volumes.push({
+      ...describe(claim),
+      ...copy,
+      folder: repository.folder,
+      directory,
+      bytes: measured?.bytes ?? 0,
+    });
+  }
+  return { volumes, leftOut: [], problems };
+}
+
+/** The name is unique in the cluster, because restic finds the previous snapshot by its paths. */
+function directoryOf({ metadata: { namespace, name, uid = '' } }: ApiObject): string {
+  const readable = `${namespace}.${name}`;
+  return readable.length > 253 ? uid : readable;
+}
+
+function describe(claim: ApiObject) {
+  const { namespace = '', name = '', uid = '', labels = {} } = claim.metadata;
+  return {
+    namespace,
+    name,
+    uid,
+    labels,
+    storageClassName: stringAt(claim, 'spec', 'storageClassName'),
+    accessModes: listAt(claim, 'spec', 'accessModes').map(String),
+    size: stringAt(claim, 'spec', 'resources', 'requests', 'storage'),
+  };
+}
+
+/** Asks the container engine, because the status of a pod may be late. */
+async function observeUsers({ client, nodeName }: Site, engine: CriClient, claims: readonly ApiObject[]) {
+  const { items: sandboxes } = await engine.listPodSandbox({});
+  const namespace = claims[0]?.metadata.namespace ?? '';
+  const { items } = await client.list({
+    ...resources.pods,
+    namespace,
+    fieldSelector: `spec.nodeName=${nodeName()}`,
+  });
+  const users = items.filter((pod) =>
+    claims.some(({ metadata }) => claimsOf(pod).includes(metadata.name ?? '')),
+  );
+  const sandboxesOf = (pod: ApiObject) =>
+    sandboxes.filter(({ labels }) => labels[podUidLabel] === pod.metadata.uid);
+  return {
+    pods: users.filter((pod) => sandboxesOf(pod).some(({ state }) => state === cri.sandboxState.ready)),
+    runs: users
+      .flatMap(sandboxesOf)
+      .map(({ id }) => id)
+      .sort()
+      .join(),
+  };
+}
