@@ -25,7 +25,7 @@ export async function fillClaim(site: Site, order: Order, signal: AbortSignal): 
   await using stack = new AsyncDisposableStack();
   const { engine } = requireNode(site).localPods();
   const session = stack.use(await openSession(site, repository, signal));
-  const directories = new Map([[source.directory, await openVolume(site, claim, 'write', stack)]]);
+  const directories = new Map([[source.directory, await openVolume(site, claim, stack)]]);
   const { restic, sync } = stack.use(await startVolumeContainer(engine, session, directories, 'write'));
   // Without a lock, a key that can only read is enough, and a stale lock is no obstacle.
   await restic([

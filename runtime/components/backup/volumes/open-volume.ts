@@ -1,4 +1,5 @@
 /** Finds the directory of a claim on this node, whatever its class. */
+import { provideLocalDirectory } from '../../../kubernetes/node/volumes/local-directory.ts';
 import { askHelper } from '../../../base/helper.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
@@ -23,12 +24,11 @@ export function requireNode({ runningNode, nodeName }: Site): RunningNode {
 export async function openVolume(
   site: Site,
   claim: ApiObject,
-  access: 'read' | 'write',
   stack: AsyncDisposableStack,
 ): Promise<string> {
   const name = stringAt(claim, 'spec', 'volumeName');
   const volume = await site.client.get({ ...resources.persistentVolumes, namespace: '', name });
-  if (recordOf(volume) === null) return await openLocal(site, volume, access);
+  if (recordOf(volume) === null) return await openLocal(site, volume);
   const { volumeDrivers } = requireNode(site);
   stack.defer(() => volumeDrivers.close(name, holder));
   for (let attempt = 1; ; attempt += 1) {
@@ -40,17 +40,14 @@ export async function openVolume(
   }
 }
 
-async function openLocal(
-  { config, nodeName }: Site,
-  { metadata }: ApiObject,
-  access: 'read' | 'write',
-): Promise<string> {
-  const { pods } = backupPaths(config());
-  const entry = `claims/${metadata.name}`;
-  const isUnused = stringAt(metadata, 'annotations', 'trivet.local/data') === 'pending';
-  if (access === 'read' && !isUnused && findVolumeData(pods, entry).kind === 'none')
-    throw new Error(`${nodeName()} does not have its files.`);
-  const path = placeVolumeData(pods, entry);
-  await askHelper({ operation: 'makeDirectory', path, mode: 0o777 }, config().containers.helper);
-  return path;
+function openLocal({ config, client, log }: Site, volume: ApiObject): Promise<string> {
+  return provideLocalDirectory(
+    {
+      podsDirectory: backupPaths(config()).pods,
+      api: client,
+      ask: (request) => askHelper(request, config().containers.helper),
+      warn: (text) => log.warn({ volume: volume.metadata.name }, text),
+    },
+    volume,
+  );
 }

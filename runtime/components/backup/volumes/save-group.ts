@@ -41,7 +41,7 @@ export async function saveGroup(
     // A restore may have begun while this job waited.
     if (restoreIdOf(await client.get(refIn(resources.persistentVolumeClaims, claim.metadata))) !== '')
       throw new Error(`${claim.metadata.name} is being restored.`);
-    directories.set(directoryOf(claim), await openVolume(site, claim, 'read', stack));
+    directories.set(directoryOf(claim), await openVolume(site, claim, stack));
   }
   const { restic, sync } = stack.use(await startVolumeContainer(engine, session, directories, 'read'));
   if (repository.folder !== '') await restic(['init']);
