@@ -2,10 +2,13 @@
  * Debian's PostgreSQL runs on a replicated volume, while machines lose their power or their network. No
  * command helps it to recover.
  */
+
 import t, { type Test } from 'tap';
+import { startSeaweed, withSeaweed } from '../../image/up/testing/seaweed.ts';
 import { recordOf } from '../../runtime/kubernetes/controllers/volumes/replicated-class.ts';
 import { inspectSite, operateSite, patiently, type SiteNode } from './testing/operated-site.ts';
 import { createTable, PostgresClients, query } from './testing/postgres-clients.ts';
+import { backUpSite, restoreSite } from './testing/restore-site.ts';
 import { stageImage, stageLab } from './testing/stage.ts';
 
 const timeout = 9_000_000;
@@ -13,7 +16,8 @@ t.setTimeout(timeout);
 
 const image = await stageImage('qemu-tests/scenarios/testing/postgres.yaml');
 const lab = stageLab(t, image, { direct: true, memoryMebibytes: 1024 });
-const site = await operateSite(lab);
+const bucketPort = withSeaweed.skip ? null : await startSeaweed(t);
+const site = await operateSite(lab, bucketPort);
 const { nodes } = site;
 const [first] = nodes;
 for (const { name, machine, forward } of nodes)
@@ -147,3 +151,14 @@ await step('its machine shuts down cleanly, and returns', async (t) => {
 });
 
 await clients.stop();
+
+const lastStep = 'the site is destroyed, and restored from the bucket on blank machines';
+if (bucketPort === null) await t.test(lastStep, withSeaweed, async () => {});
+else
+  await step(lastStep, async (t) => {
+    await backUpSite(t, site);
+    const blank = stageLab(t, image, { direct: true, memoryMebibytes: 1024 });
+    const { pagePort } = await restoreSite(t, site, blank, bucketPort);
+    const missing = await patiently('the rows are read', () => clients.missingAt(pagePort));
+    t.same(missing, [], `all ${clients.committed.length} committed rows are back`);
+  });

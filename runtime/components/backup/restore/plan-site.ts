@@ -3,12 +3,11 @@
  * controller acts on the old nodes, and no pod starts without its files. Pure.
  */
 
-import { bytesOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import type { Manifest, SavedVolume } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { isSet, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
-import { roundUpToWhole } from '../../../kubernetes/api/quantities.ts';
+import { bytesOf } from '../../../kubernetes/controllers/volumes/find-volume.ts';
 import {
   awaitedNodesAnnotation,
   restoreAnnotation,
@@ -88,9 +87,7 @@ export function unboundClaim(
 
 /** A volume without a quota may have outgrown its claim. The new volume has a quota, so it needs more. */
 export function sizeFor(requested: string, usedBytes: number): string {
-  return usedBytes <= bytesOf(requested)
-    ? requested
-    : `${Math.ceil((1.5 * usedBytes) / 2 ** 20)}Mi`;
+  return usedBytes <= bytesOf(requested) ? requested : `${Math.ceil((1.5 * usedBytes) / 2 ** 20)}Mi`;
 }
 
 function unscheduledPod(pod: ApiObject, uid: string): ApiObject {

@@ -1,12 +1,12 @@
 /** Finds the directory of a claim on this node, whatever its class. */
-import { provideLocalDirectory } from '../../../kubernetes/node/volumes/local-directory.ts';
+
 import { askHelper } from '../../../base/helper.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
-import { findVolumeData, placeVolumeData } from '../../../kubernetes/node/volumes/volume-data.ts';
+import { provideLocalDirectory } from '../../../kubernetes/node/volumes/local-directory.ts';
 import { VolumeNotReady } from '../../../kubernetes/node/volumes/volume-driver.ts';
 import { backupPaths } from '../paths.ts';
 import type { Site } from '../site.ts';
@@ -21,11 +21,7 @@ export function requireNode({ runningNode, nodeName }: Site): RunningNode {
 }
 
 /** The volume stays open until `stack` is disposed. */
-export async function openVolume(
-  site: Site,
-  claim: ApiObject,
-  stack: AsyncDisposableStack,
-): Promise<string> {
+export async function openVolume(site: Site, claim: ApiObject, stack: AsyncDisposableStack): Promise<string> {
   const name = stringAt(claim, 'spec', 'volumeName');
   const volume = await site.client.get({ ...resources.persistentVolumes, namespace: '', name });
   if (recordOf(volume) === null) return await openLocal(site, volume);
