@@ -93,6 +93,7 @@ t.test('planRollout says why no update begins', async (t) => {
     [{ index: { ...indexOf('2'), paused: true } }, /publisher has paused/],
     [{ state: { ...firstState, paused: true } }, /trivet update resume/],
     [{ isHighlyAvailable: false }, /not highly available/],
+    [{ incompleteVolume: 'A volume has one copy.' }, /has one copy/],
     [{ closedWindow: 'It waits for the night.' }, /waits for the night/],
     [{ machines: two }, /updates\.windows/],
     [

@@ -87,8 +87,9 @@ export class Kernel {
   answer(isPermitted: boolean): void {
     const { question, peer } = this;
     this.question = null;
-    if (question?.kind === 'before-resync-source' && peer !== null) {
-      if (!isPermitted) return this.disconnect();
+    const isSource = question?.kind === 'before-resync-source';
+    if (isSource && !isPermitted) this.disconnect();
+    else if (isSource && peer !== null) {
       [this.#connection, peer.#connection] = ['SyncSource', 'SyncTarget'];
       this.#peerDisk = 'Inconsistent';
       Object.assign(peer.disk, { state: 'Inconsistent', writes: -1 });

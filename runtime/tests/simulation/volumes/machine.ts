@@ -70,7 +70,10 @@ export class Machine {
     const question = kernel?.question;
     if (!question || question === this.#asked || !this.isOnline) return;
     const next = answerKernel(question.kind, { node, record, origin, device: kernel.state() });
-    if (next === null) return kernel.answer(false);
+    if (next === null) {
+      kernel.answer(false);
+      return;
+    }
     this.#asked = question;
     this.#store.send(record, next, (isStored) => {
       if (this.#asked !== question) return;
@@ -82,7 +85,10 @@ export class Machine {
 
   step(now: number): void {
     if (this.#known === null || this.isHung || this.kernel?.question?.promotes) return;
-    if (this.#rest !== null) return this.#rest.run?.();
+    if (this.#rest !== null) {
+      this.#rest.run?.();
+      return;
+    }
     const seen = this.#observe(this.#known, now);
     const step = planCopy(seen).find(
       (one) => (this.isOnline || !('record' in one)) && !this.#isFutile(one, now),

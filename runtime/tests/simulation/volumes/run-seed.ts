@@ -100,9 +100,8 @@ class World {
     if (this.now % 1_000 === 0) this.#lead();
     const before = this.#store.record;
     this.#store.deliver(random);
-    const { isRecalled, generation } = this.#store.record;
-    const deposed =
-      before.isRecalled && !isRecalled && generation === before.generation + 1 ? before.writer : null;
+    const { writer, copies } = this.#store.record;
+    const deposed = before.isRecalled && writer === null && copies !== before.copies ? before.writer : null;
     if (this.#machines.some(({ name, isMounted, isHung }) => name === deposed && isMounted && !isHung))
       return 'a writer was deposed while its pod ran';
     return this.#write();

@@ -1,0 +1,150 @@
+/** The life of one replicated volume in the lab, with the failures that the random run does not cause. */
+import { setTimeout as pause } from 'node:timers/promises';
+import t, { type Test } from 'tap';
+import { countAcknowledged } from './history.ts';
+import { startLab } from './lab/lab.ts';
+import { clearLabDirectory, labDirectory } from './lab/lab-directory.ts';
+import type { LabMachine } from './lab/lab-machine.ts';
+import { Writers } from './writers.ts';
+
+const timeout = 3_600_000;
+t.setTimeout(timeout);
+
+await clearLabDirectory();
+const lab = await startLab(labDirectory);
+t.teardown(() => lab[Symbol.asyncDispose]());
+await lab.untilReady();
+await lab.trivet(['enable', 'storage', '--timeout', '120']);
+const writers = new Writers(lab, 1);
+await writers.start(15);
+
+const pod = 'writer-0';
+const claim = `data-${pod}`;
+const copies = '/var/lib/trivet/pods/replicas';
+const mounted = '$(echo /var/lib/trivet/pods/replicated/*/data)';
+const drbdsetup = '/usr/lib/drbd/drbdsetup-84';
+const starts = () => writers.historyOf(pod).length;
+const volumes = () => lab.trivet(['volumes']);
+
+type Roles = Readonly<Record<'writer' | 'copy' | 'third', LabMachine>> & { readonly minor: number };
+
+/** Each step begins with a healthy volume, whose writer has lost no record. */
+async function step(name: string, body: (t: Test, roles: Roles) => Promise<void>): Promise<void> {
+  if (!t.passing()) return;
+  await t.test(name, { timeout }, async (t) => {
+    await writers.untilWriting();
+    await lab.untilAnswering();
+    const record = (await writers.untilComplete())[0]!;
+    const hasCopy = ({ name }: LabMachine) => record.copies.some(({ node }) => node === name);
+    const writer = lab.machines.find(({ name }) => name === record.writer)!;
+    const copy = lab.machines.find((one) => one !== writer && hasCopy(one))!;
+    await body(t, { writer, copy, third: lab.machines.find((one) => !hasCopy(one))!, minor: record.minor });
+  });
+}
+
+async function untilText(read: () => Promise<string>, wanted: RegExp): Promise<string> {
+  let text = '';
+  for (const end = performance.now() + 180_000; performance.now() < end; await pause(2_000)) {
+    text = await read().catch(String);
+    if (wanted.test(text)) return text;
+  }
+  throw new Error(`${wanted} did not appear in: ${text}`);
+}
+
+await step('the volume grows, and agents restart, while the pod runs', async (t, { writer, copy }) => {
+  const before = starts();
+  await lab.kubectl(['patch', 'pvc', claim, '-p', '{"spec":{"resources":{"requests":{"storage":"200Mi"}}}}']);
+  await untilText(() => lab.kubectl(['get', 'pvc']), /200Mi/);
+  t.ok(Number(await writer.run(`df -m ${mounted} | awk 'END { print $2 }'`)) > 160);
+  for (const machine of [writer, copy]) await machine.run('kill -KILL $(cat /run/agent.pid /run/helper.pid)');
+  await untilText(volumes, /Healthy/);
+  await writers.untilWriting();
+  t.equal(starts(), before);
+});
+
+await step('a full disk does not affect its copy', async (t, { writer, copy }) => {
+  await copy.run('fallocate -l 8G /var/ballast; dd if=/dev/zero of=/var/rest bs=4k; true');
+  t.match(await copy.run('df /var'), '100%');
+  await writer.run(`dd if=/dev/urandom of=${mounted}/large bs=1M count=40 conv=fsync`, 180);
+  t.match(await writer.run('cat /proc/drbd'), 'cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate');
+  await copy.run('rm -f /var/ballast /var/rest');
+});
+
+await step(
+  'a card that stalls is left behind, and then gets only the changes',
+  async (t, { writer, copy }) => {
+    const before = starts();
+    await copy.run('fsfreeze --freeze /var');
+    await pause(2_000);
+    await writers.untilWriting();
+    await copy.run('fsfreeze --unfreeze /var');
+    const line = await untilText(() => writer.run('dmesg | grep "will sync"'), /will sync \d+ KB/);
+    t.ok(Number(/(\d+) KB/.exec(line)?.[1]) < 8_000, line);
+    t.equal(starts(), before);
+  },
+);
+
+await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {
+  const before = starts();
+  await writer.run(`${drbdsetup} detach ${minor} --force`);
+  await untilText(async () => String(starts() > before), /true/);
+  await t.resolves(writers.untilWriting());
+});
+
+await step(
+  'a lost copy is made again, and its old files go when it returns',
+  async (t, { writer, copy, third }) => {
+    await lab.trivet(['enable', 'storage', '--set', 'replaceAfterSeconds=30', '--timeout', '120']);
+    await copy.cutPower();
+    await untilText(() => lab.trivet(['status']), /data-writer-0 has only one usable copy/);
+    t.match(await untilText(volumes, /Healthy/), third.name);
+    const sum = await writer.run(`md5sum <${mounted}/large`);
+    copy.powerOn();
+    await untilText(() => copy.run(`ls ${copies} | wc -l`), /^0$/);
+    await lab.trivet(['enable', 'storage', '--set', 'replaceAfterSeconds=600', '--timeout', '120']);
+    await lab.kubectl(['drain', writer.name]);
+    await writers.untilMoved(pod, writer.name);
+    await lab.kubectl(['uncordon', writer.name]);
+    t.equal(await third.run(`md5sum <${mounted}/large`), sum, 'a drain moves the pod to the new copy');
+  },
+);
+
+await step(
+  'after recover, the volume waits until both copies were compared',
+  async (t, { writer, copy, third }) => {
+    await copy.cutPower();
+    await writers.untilWriting();
+    await Promise.all([writer.cutPower(), third.cutPower()]);
+    const acknowledged = countAcknowledged(writers.historyOf(pod));
+    // The datastore of this machine still calls its copy current.
+    copy.powerOn();
+    await untilText(() => lab.trivet(['recover', '--confirm', 'lab']).then(() => 'done'), /^done$/);
+    t.match(await untilText(volumes, /trivet volumes accept/), 'must be compared');
+    await pause(40_000);
+    t.equal(countAcknowledged(writers.historyOf(pod)), acknowledged);
+    writer.powerOn();
+    await writers.untilWriting();
+    third.powerOn();
+    await lab.untilReady();
+  },
+);
+
+await step('an outdated copy is used only after the guarded command', async (t, { writer, copy, third }) => {
+  const accept = ['volumes', 'accept', `default/${claim}`, '--node', copy.name];
+  await t.rejects(lab.trivet([...accept, '--confirm', 'lab']), /nothing to accept/);
+  await lab.breakLinks([{ network: 'tunnel', between: [writer.name, copy.name] }]);
+  await writer.run(`touch ${mounted}/newer && sync`);
+  await writer.cutPower();
+  await lab.breakLinks([]);
+  await untilText(volumes, new RegExp(`trivet ${accept.join(' ')}`));
+  await t.rejects(lab.trivet(accept), /--confirm lab/);
+  await lab.trivet([...accept, '--confirm', 'lab']);
+  t.notMatch(await untilText(() => copy.run(`ls ${mounted}`), /records/), 'newer');
+  t.match(await untilText(volumes, /Healthy/), third.name);
+
+  await lab.trivet(['disable', 'storage']);
+  t.match(await copy.run('cat /proc/drbd'), 'cs:Connected ro:Primary', 'the volume outlasts the addon');
+  await lab.kubectl(['delete', 'statefulset/writer', `pvc/${claim}`]);
+  writer.powerOn();
+  for (const machine of lab.machines) await untilText(() => machine.run(`ls ${copies} | wc -l`), /^0$/);
+});

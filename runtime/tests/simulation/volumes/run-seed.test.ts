@@ -1,0 +1,13 @@
+import { readFileSync } from 'node:fs';
+import t from 'tap';
+import { mutations } from './mutations.ts';
+import { runSeed } from './run-seed.ts';
+
+t.test('the arbiter loses no write, and the volume comes back', async (t) => {
+  t.same(Array.from({ length: 200 }, (_, seed) => runSeed(seed + 1) ?? []).flat(), []);
+});
+
+t.test('each mutation changes text that occurs once', async (t) => {
+  for (const [name, { file, find }] of Object.entries(mutations))
+    t.equal(readFileSync(file, 'utf8').split(find).length, 2, name);
+});
