@@ -397,3 +397,22 @@ t.test(
     rmSync(base, { recursive: true });
   },
 );
+
+t.test(
+  'operations for replicated volumes refuse other programs and devices',
+  { skip: cannotCreate },
+  async (t) => {
+    const { ask, pods } = await startHelper(t);
+    await ask({ operation: 'makeDirectory', path: `${pods}/plain`, mode: 0o755 });
+    await t.rejects(ask({ operation: 'drbd', input: 'true' }), /must begin with drbdsetup/);
+    await t.rejects(
+      ask({ operation: 'drbd', input: `drbdmeta - v08 ${pods}/disk` }),
+      /only the loop devices/,
+    );
+    await t.rejects(ask({ operation: 'detachFile', loop: 2000 }), /from 1000 to 1999/);
+    await t.rejects(
+      ask({ operation: 'growFileSystem', path: `${pods}/plain`, sizeBytes: 1 }),
+      /not a replicated volume/,
+    );
+  },
+);

@@ -1,9 +1,11 @@
 /** Measures file systems, volumes and logs, in the form of a kubelet's summary. */
+
 import { readdir, statfs } from 'node:fs/promises';
 import { type Clock, timeOf } from '../../../base/clock.ts';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { podPathsOf } from '../pods/paths.ts';
 import { diskUse } from '../pressure/disk-use.ts';
+import type { ProvidedVolume } from '../volumes/volume-context.ts';
 import type { StatsSources } from './pod-records.ts';
 import { SlowReadings } from './slow-readings.ts';
 
@@ -62,7 +64,7 @@ export class StorageUse {
           (which === 'claims' && !claim)
         )
           return [];
-        const stats = await this.#ofVolume(sources, provided.path);
+        const stats = await this.#ofVolume(sources, provided);
         return stats ? [{ ...stats, name, ...(claim && { pvcRef: { name: claim, namespace } }) }] : [];
       },
     );
@@ -78,8 +80,11 @@ export class StorageUse {
     }));
   }
 
-  #ofVolume({ directories, ask }: StatsSources, path: string): Promise<FsStats | null> {
-    if (!path.startsWith(`${directories.pods}/`))
+  #ofVolume(
+    { directories, ask }: StatsSources,
+    { path, isRevocable }: ProvidedVolume,
+  ): Promise<FsStats | null> {
+    if (isRevocable || !path.startsWith(`${directories.pods}/`))
       return this.#foreign.get(path, () => this.ofFileSystem(path));
     return this.#readings.get(path, async () => {
       const { bytes = 0, files = 0 } = await ask({ operation: 'measure', path });

@@ -1,5 +1,6 @@
 import t from 'tap';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { replicationAnnotation } from '../../api/objects/replication-annotation.ts';
 import { noProvisioner } from '../../controllers/volumes/find-volume.ts';
 import { localClass } from '../../controllers/volumes/local-class.ts';
 import { choose, pod } from '../testing/choose.ts';
@@ -118,4 +119,11 @@ t.test('a node gets no more volumes of a CSI driver than its CSINode allows', as
   t.equal(place('two', undefined), 'a', 'the driver has no limit');
   t.equal(place('same', { count: 0 }), 'a', 'the node has this volume already');
   t.equal(place('other', { count: 1 }), 'a', 'the volume belongs to another driver');
+});
+
+t.test('the pods of a replicated volume share one node', async (t) => {
+  const metadata = { name: 'v', annotations: { [replicationAnnotation]: '{"copies":[]}' } };
+  const stored = [claim('data', { volumeName: 'v' }), { ...volume('v', 'a'), metadata, spec: {} }];
+  t.equal(choose(using('p', 'data'), { nodes, stored }), 'a');
+  t.equal(choose(using('p', 'data'), { nodes, stored, running: { b: [using('old', 'data')] } }), 'b');
 });

@@ -11,12 +11,14 @@ import { keyOf, splitKey } from '../../client/object-ref.ts';
 import { noProvisioner, reaches, volumesFor, waitsForPod } from '../../controllers/volumes/find-volume.ts';
 import { localProvisioner } from '../../controllers/volumes/local-class.ts';
 import { isLost } from '../../controllers/volumes/local-state.ts';
+import { recordOf } from '../../controllers/volumes/replicated-class.ts';
 import { awaitedNodesOf } from '../../controllers/volumes/restore-marks.ts';
 import type { Snapshot } from '../cluster/snapshot.ts';
 import { labelAt } from '../rules/label-rules.ts';
 import { type Filter, fits, type NodeTest } from './filter.ts';
 
 const isElsewhere = ['node(s) had volume node affinity conflict'];
+const isTaken = ['node(s) cannot mount a replicated volume that a pod on another node has'];
 const isUnbound = ['pod has unbound immediate PersistentVolumeClaims'];
 const hasNoVolume = ["node(s) didn't find available persistent volumes to bind"];
 
@@ -42,7 +44,12 @@ function testClaim(cluster: Snapshot, namespace: string, name: string): NodeTest
   const volume = cluster.volume(volumeName);
   if (volume === null) return () => [`persistentvolume "${volumeName}" not found`];
   if (isLost(volume)) return () => [`the data of persistentvolumeclaim "${name}" is lost`];
-  return ({ facts }) => (reaches(facts, volume) ? fits : isElsewhere);
+  // A replicated volume has one writer. Elsewhere, the new pod of a rolling update would wait for ever.
+  const users = recordOf(volume) === null ? new Set() : cluster.nodesOfClaim(namespace, name);
+  return ({ facts }) => {
+    if (!reaches(facts, volume)) return isElsewhere;
+    return users.size === 0 || users.has(facts.name) ? fits : isTaken;
+  };
 }
 
 /** @param nodes the nodes of other pods that use the claim. The claim gets its volume there. */

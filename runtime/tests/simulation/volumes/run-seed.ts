@@ -39,6 +39,8 @@ class World {
   readonly #durations = new Durations(() => this.now);
   /** Some runs have many short faults, and others a few long ones. */
   readonly #faultsPerTick: number;
+  /** A machine that has lost the volume, but still has it mounted. */
+  #deposed: Machine | undefined;
   #acknowledged = 0;
   #mayRestore: boolean;
 
@@ -100,10 +102,12 @@ class World {
     if (this.now % 1_000 === 0) this.#lead();
     const before = this.#store.record;
     this.#store.deliver(random);
-    const { writer, copies } = this.#store.record;
-    const deposed = before.isRecalled && writer === null && copies !== before.copies ? before.writer : null;
-    if (this.#machines.some(({ name, isMounted, isHung }) => name === deposed && isMounted && !isHung))
-      return 'a writer was deposed while its pod ran';
+    const { writer, copies, origin } = this.#store.record;
+    if (before.isRecalled && writer === null && copies !== before.copies && origin === before.origin)
+      this.#deposed = this.#machines.find(({ name }) => name === before.writer);
+    if (!this.#deposed?.isMounted) this.#deposed = undefined;
+    else if (!this.#deposed.isHung) return 'a writer was deposed while its pod ran';
+    else if (this.#deposed.kernel?.targets().length) return 'a deposed writer wrote again';
     return this.#write();
   }
 
