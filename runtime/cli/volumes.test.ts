@@ -5,6 +5,8 @@ import { replicationAnnotation } from '../kubernetes/api/objects/replication-ann
 import { openServer } from '../kubernetes/apiserver/http/testing/open-server.ts';
 import { resources } from '../kubernetes/client/object-ref.ts';
 import { clientAs, masterUser } from '../kubernetes/client/open-context.ts';
+import { localProvisioner, provisionerAnnotation } from '../kubernetes/controllers/volumes/local-class.ts';
+import { dataAnnotation } from '../kubernetes/controllers/volumes/local-state.ts';
 import { healthAnnotation } from '../kubernetes/controllers/volumes/replicated-class.ts';
 import { formatVolumes, volumesCommand } from './volumes.ts';
 import { Input } from './words/command.ts';
@@ -70,7 +72,10 @@ t.test('volumes shows size, use, copies and state', async (t) => {
   });
   await addVolume('cache', 'b', 'Bound');
   await addVolume('logs', 'c', 'Bound');
-  await addVolume('old', 'd', 'Lost');
+  await addVolume('old', 'd', 'Lost', {
+    [provisionerAnnotation]: localProvisioner,
+    [dataAnnotation]: 'lost',
+  });
   await addVolume('spare', 'b', null);
   await addClaim('other', 'Pending', 'orders');
   const answer = await list('a');
@@ -84,7 +89,7 @@ t.test('volumes shows size, use, copies and state', async (t) => {
     '(volume spare)  some   1 GiB  -              Pending          b',
     '',
     'default/logs: Its only copy is on c',
-    'default/old: Its data is gone',
+    'default/old: The data of the claim "old" is lost: the node d',
     /^The volume default.orders waits/,
   ]);
   t.equal(answer.volumes[4]?.node, '', 'a claim learns nothing about the volume of another');

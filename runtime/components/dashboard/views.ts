@@ -107,7 +107,7 @@ export interface VolumeView {
   readonly namespace: string;
   readonly name: string;
   readonly state: State;
-  /** What is wrong and what to do, in full sentences; or ''. */
+  /** The problem and its remedy, in full sentences; or ''. */
   readonly advice: string;
   /** The name of the PersistentVolume; '' while there is none. */
   readonly volume: string;

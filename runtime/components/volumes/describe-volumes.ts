@@ -5,6 +5,7 @@ import { listAt, numberAt, objectAt, stringAt } from '../../kubernetes/api/objec
 import { nanosOf } from '../../kubernetes/api/quantities.ts';
 import type { PersistentVolume, Pod } from '../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import { explainLoss, isLost } from '../../kubernetes/controllers/volumes/local-state.ts';
 import {
   type Copy,
   type ReplicationState,
@@ -44,7 +45,9 @@ export function describeVolumes(rights: Rights, members: Members): readonly Volu
       sizeBytes: bytesOf(status?.capacity?.storage ?? spec?.resources?.requests?.storage),
       storageClass: spec?.storageClassName ?? '',
       users: [...new Set(pods.map((pod) => ownerOf(pod).name))],
-      ...(status?.phase === 'Bound' ? health : unboundHealth(status?.phase, pods.length > 0)),
+      ...(status?.phase === 'Bound' || (volume && isLost(volume))
+        ? health
+        : unboundHealth(status?.phase, pods.length > 0)),
     };
   });
   const shown = new Set(claimed.map(({ volume }) => volume));
@@ -88,6 +91,8 @@ function describeUnclaimed(volume: ApiObject, members: Members): VolumeView {
 }
 
 function healthOf(volume: ApiObject | null, members: Members): Health {
+  if (volume !== null && isLost(volume))
+    return { state: { tone: 'critical', text: 'Lost' }, advice: explainLoss(volume), copies: [] };
   const absenceOf = (node: string): string | null => {
     const member = members?.find(({ name }) => name === node);
     if (members === null || member?.online) return null;
@@ -137,7 +142,7 @@ function unboundHealth(phase: string | undefined, isUsed: boolean): Health {
     return health(
       'critical',
       'Lost',
-      'Its data is gone. Restore it from a backup, or delete the claim to begin with an empty one.',
+      'Its PersistentVolume was deleted. Restore it from a backup, or delete the claim to begin with an empty one.',
     );
   return isUsed
     ? health('warning', 'Pending', 'It has no volume yet. The events of the claim and of its pod say why.')

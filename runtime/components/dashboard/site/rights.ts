@@ -91,7 +91,7 @@ export class Rights {
     );
   }
 
-  /** Who sees a claim also sees the state of its volume. Naming the volume of another claim is not enough. */
+  /** The right to a claim covers its volume. Naming the volume of another claim is not enough. */
   volumeOf(claim: ApiObject): ApiObject | null {
     const key = `/registry/persistentvolumes/${stringAt(claim, 'spec', 'volumeName')}`;
     const volume = this.#copy?.objects.get('persistentvolumes')?.get(key) ?? null;

@@ -9,6 +9,7 @@ import type { Store } from '../../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { listAt, objectAt, stringAt } from '../../../kubernetes/api/objects/read-path.ts';
 import { type Binding, readBinding } from '../../../kubernetes/apiserver/authorization/rbac-index.ts';
+import { provisionerAnnotation } from '../../../kubernetes/controllers/volumes/local-class.ts';
 
 type Reader = Pick<Store, 'range'>;
 
@@ -71,7 +72,7 @@ function trim(object: ApiObject): ApiObject {
   const { managedFields: _, annotations, ...metadata } = object.metadata;
   const { template: _template, jobTemplate: _job, ...spec } = objectAt(object, 'spec');
   const kept = Object.entries(objectAt(annotations)).filter(
-    ([name]) => name === selectedNode || /^trivet(\.local)?\//.test(name),
+    ([name]) => name === selectedNode || name === provisionerAnnotation || /^trivet(\.local)?\//.test(name),
   );
   const only = (field: string, ...names: string[]) =>
     listAt(spec, field).map((item) => Object.fromEntries(names.map((name) => [name, objectAt(item)[name]])));
