@@ -15,8 +15,8 @@ export const deviceCommands: readonly Command[] = [
   ...addonCommands,
   ...machineCommands,
   ...volumeCommands,
-  ...dataCommands,
   ...backupCommands,
+  ...dataCommands,
   ...installCommands,
   ...localCommands,
 ];

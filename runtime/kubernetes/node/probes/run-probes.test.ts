@@ -8,7 +8,7 @@ import { Probes } from './run-probes.ts';
 /**
  * Probes a program that needs `startSeconds` to start, for 35 seconds. Returns each command with its second.
  */
-async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: number) {
+async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: number, frozenSeconds = 0) {
   const clock = fakeClock();
   const beganMilliseconds = clock.now();
   const asked: string[] = [];
@@ -20,7 +20,17 @@ async function probe(t: Test, container: Omit<Container, 'name'>, startSeconds: 
   const ending = new AbortController();
   t.teardown(() => ending.abort());
   const engine = { execSync } as unknown as CriClient;
-  const probes = new Probes({ engine, clock, tell: () => {}, onChange: () => {}, signal: ending.signal });
+  const freezer = {
+    wasFrozenSince: (_uid: string, at: number) => at < beganMilliseconds + frozenSeconds * 1000,
+  };
+  const probes = new Probes({
+    engine,
+    freezer,
+    clock,
+    tell: () => {},
+    onChange: () => {},
+    signal: ending.signal,
+  });
   const run = {
     id: 'c',
     name: 'c',
@@ -52,4 +62,9 @@ t.test('a failed liveness probe is final, and one that cannot run changes nothin
   t.equal((await probe(t, { livenessProbe: failing }, 15)).results?.alive, false);
   const misnamed = { tcpSocket: { port: 'missing' }, failureThreshold: 1 };
   t.equal((await probe(t, { livenessProbe: misnamed }, 0)).results?.alive, true);
+});
+
+t.test('a pod that is frozen for a backup is not probed', async (t) => {
+  const livenessProbe = { exec: { command: ['live'] }, failureThreshold: 1 };
+  t.match(await probe(t, { livenessProbe }, 15, 15), { asked: ['live 20'], results: { alive: true } });
 });
