@@ -8,7 +8,7 @@ import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command
 import { greedyPod } from '../testing/greedy-pods.ts';
 import { startNfsServer } from '../testing/nfs-server.ts';
 import {
-  returnLimitSeconds as limitSeconds,
+  formingLimitSeconds as limitSeconds,
   stageDirectory,
   stageImage,
   stageLab,
@@ -118,7 +118,7 @@ await t.test(
     const share = { server: 'nas.default.svc', path: '/share' };
     // The gateway offers the server at port 80.
     const [ip, port] = ['10.77.0.2', 80];
-    const mountOptions = ['hard', `port=${port}`, 'noexec,noatime'];
+    const mountOptions = ['hard', `port=${port}`, 'rsize=65536,noatime'];
     await create(
       objectOf('Service', 'nas', { spec: { ports: [{ port: 2049 }] } }),
       objectOf('Endpoints', 'nas', { subsets: [{ addresses: [{ ip }], ports: [{ port }] }] }),
@@ -136,7 +136,7 @@ await t.test(
       podOf('typo', { nfs: { ...share, path: '/shore' } }),
     );
     const mounts = await untilMatch(() => inPod('claimed', 'echo shared >/v/file; cat /proc/mounts'), /./);
-    t.match(mounts, / \/v nfs4 .*noexec.*vers=4\.1/);
+    t.match(mounts, / \/v nfs4 .*vers=4\.1,rsize=65536/);
     t.equal(readFileSync(path.join(nfs.share, 'file'), 'utf8'), 'shared\n');
     await untilMatch(() => inPod('inline', 'cat /v/file; rm -f /v/file 2>&1; true'), /shared\n.*Read-only/);
     await untilMatch(readEvents, /shore" cannot be mounted: the server does not export this path/);

@@ -56,6 +56,8 @@ int hand_over_nfs(int parent, const char *name) {
 /* Returns the attribute for an option of the mount, or 0 for an option of the file system. */
 static unsigned attribute_of(const char *option) {
   if (strcmp(option, "ro") == 0) return MOUNT_ATTR_RDONLY;
+  if (strcmp(option, "nosuid") == 0) return MOUNT_ATTR_NOSUID;
+  if (strcmp(option, "nodev") == 0) return MOUNT_ATTR_NODEV;
   return strcmp(option, "noexec") == 0 ? MOUNT_ATTR_NOEXEC : 0;
 }
 
@@ -83,7 +85,7 @@ bool mount_nfs(const struct json *request, struct problem *problem) {
   if (context < 0) return fail(problem, errno, "%s", strerror(errno));
   if (fsconfig(context, FSCONFIG_SET_STRING, "source", json_member(request, "source")->string, 0) != 0)
     return fail(problem, ENAMETOOLONG, "server and path may have at most 255 bytes together");
-  unsigned attributes = MOUNT_ATTR_NOSUID | MOUNT_ATTR_NODEV;
+  unsigned attributes = 0;
   if (!set_options(context, json_member(request, "options")->string, &attributes, problem)) return false;
   const bool is_connected = fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0;
   int mount = is_connected ? fsmount(context, FSMOUNT_CLOEXEC, attributes) : -1;

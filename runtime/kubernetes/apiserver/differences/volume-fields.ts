@@ -93,11 +93,12 @@ export const volumeFields: SupportTable = {
       },
       {
         fields: 'mountOptions',
-        text: `Trivet applies options only to nfs and local volumes, and to local ones only these: ${mountOptions.join(', ')}`,
+        text: `Trivet applies options only to nfs and local volumes, and to local ones only these: ${mountOptions.join(', ')}; with crun, as in Trivet's images, noexec, nosuid and nodev do not reach containers`,
         when: (_, spec) =>
-          spec.nfs === undefined &&
-          (spec.local === undefined ||
-            stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one))),
+          /\bno(exec|suid|dev)\b/.test(stringsAt(spec, 'mountOptions').join()) ||
+          (spec.nfs === undefined &&
+            (spec.local === undefined ||
+              stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one)))),
       },
       featureOff('volumeAttributesClassName', 'VolumeAttributesClass'),
     ],

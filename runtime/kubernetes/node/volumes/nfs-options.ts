@@ -15,7 +15,7 @@ export interface NfsOptions {
 const versions4 = ['4.2', '4.1', '4.0'];
 /** Options of fstab, those that are in force anyway, and those for access times, which the server keeps. */
 const needless =
-  /^(defaults|_netdev|nofail|(no)?auto|[bf]g|retry=.*|x-.*|rw|exec|nosuid|nodev|(no)?(dir|rel|strict)?atime|)$/;
+  /^(defaults|_netdev|nofail|(no)?auto|[bf]g|retry=.*|x-.*|rw|exec|suid|dev|(no)?(dir|rel|strict)?atime|)$/;
 const versionOption = /^(?:(?:nfs)?vers=|v(?=\d))(.*)$/;
 
 /** @throws ConfigError */
@@ -23,7 +23,7 @@ export function readNfsOptions(mountOptions: readonly string[]): NfsOptions {
   const all = mountOptions.flatMap((text) => text.split(',')).map((one) => one.trim());
   const last = (pattern: RegExp) =>
     all.map((one) => pattern.exec(one)?.[1]).findLast((one) => one !== undefined);
-  const lacking = last(/^(sec=krb5.*|xprtsec=m?tls|(?:proto=)?(?:udp|rdma)6?|suid|dev)$/);
+  const lacking = last(/^(sec=krb5.*|xprtsec=m?tls|(?:proto=)?(?:udp|rdma)6?)$/);
   if (lacking !== undefined)
     throw new ConfigError(`Trivet does not support the mount option ${JSON.stringify(lacking)}: remove it`);
   const port = last(/^port=(.*)$/) ?? '0';
