@@ -1,4 +1,5 @@
 /** Runs the helper in namespaces of its own, and sends requests with the agent's client. */
+
 import { once } from 'node:events';
 import {
   accessSync,
@@ -16,6 +17,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import t, { type Test } from 'tap';
 import { type AskHelper, askHelper, type HelperRequest } from '../../runtime/base/helper.ts';
+import { PodFreezer } from '../../runtime/kubernetes/node/pods/pod-freezer.ts';
 import { until } from '../../runtime/testing/until.ts';
 import { cannotChangeOwners, cannotCreate, Namespaces } from './testing/namespaces.ts';
 import { linkJobs } from './testing/programs.ts';
@@ -282,6 +284,34 @@ t.test(
     }
     for (const _ of ['first', 'repeated']) await ask({ operation: 'removeCgroup', path: '/kubepods' });
     t.notMatch(await shell(`ls ${cgroups}`), /kubepods/);
+  },
+);
+
+t.test(
+  'a frozen pod is thawed after the work, after a failure, and at the limit',
+  { skip: cannotCreate || cannotCreateCgroups },
+  async (t) => {
+    const cgroups = mkdtempSync(path.join(cgroupMount ?? '', 'trivet-test-'));
+    t.teardown(() => rmdirSync(cgroups));
+    const { ask, socket } = await startHelper(t, ['--cgroups', cgroups]);
+    const [pod, missing] = [{ metadata: { uid: 'a' } }, { metadata: { uid: 'b' } }];
+    const group = '/kubepods/besteffort/poda';
+    await ask({ operation: 'makeCgroup', path: group });
+    const isFrozen = async () =>
+      readFileSync(`${cgroups}${group}/cgroup.events`, 'utf8').includes('frozen 1');
+    const freezer = new PodFreezer(socket, () => performance.now());
+    t.same(await freezer.whileFrozen([pod], 60, isFrozen), { result: true, hasHeld: true });
+    t.notOk(await isFrozen());
+    t.same(
+      [0, performance.now() + 1].map((since) => freezer.wasFrozenSince('a', since)),
+      [true, false],
+    );
+    await t.rejects(freezer.whileFrozen([pod, missing], 60, isFrozen), { code: 'ENOENT' });
+    t.notOk(await isFrozen());
+    const outlast = () => until('the helper thaws the pod', async () => !(await isFrozen()));
+    t.match(await freezer.whileFrozen([pod], 1, outlast), { hasHeld: false });
+    await ask({ operation: 'removeCgroup', path: '/kubepods' });
+    await t.rejects(new PodFreezer(`${socket}x`, () => 0).whileFrozen([pod], 60, isFrozen), /ENOENT/);
   },
 );
 

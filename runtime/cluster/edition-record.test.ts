@@ -1,6 +1,6 @@
 import t from 'tap';
 import type { StateView } from '../datastore/state-machine/reading.ts';
-import { editionToKeep, foundingEdition, readEdition } from './edition-record.ts';
+import { editionToKeep, foundingEdition, readEdition, settingsToRestore } from './edition-record.ts';
 import { predecessorsKey } from './members/roster.ts';
 import { readSettings, settingsKeyOf } from './settings.ts';
 
@@ -23,4 +23,10 @@ t.test('a recovered cluster keeps the settings that override its edition', async
   const value = Buffer.from('{"cluster.localCopy":"off","roles.voters":5}');
   const recovered = recover(viewOf({ key: settingsKeyOf('settings'), value }));
   t.equal(readSettings(recovered).text, '{"cluster.localCopy":"off"}');
+});
+
+t.test('a restored cluster keeps all settings but those about the old machines', async (t) => {
+  const value = Buffer.from('{"cluster.enrolment.serials":["a"],"node.disks":[],"roles.voters":5}');
+  const restored = viewOf(...settingsToRestore(viewOf({ key: settingsKeyOf('settings'), value })));
+  t.equal(readSettings(restored).text, '{"roles.voters":5}');
 });

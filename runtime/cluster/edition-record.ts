@@ -49,11 +49,12 @@ export function editionToKeep(view: StateView): readonly StoredRecord[] {
 
 /**
  * Like `editionToKeep`, but with all settings, for a restore. The rules of enrolment stay behind, because
- * they may admit only the lost machines.
+ * they may admit only the lost machines. So does the choice of disks, which may erase a disk of a new
+ * machine.
  */
 export function settingsToRestore(view: StateView): readonly StoredRecord[] {
   const kept = Object.entries(parseSettings(readSettings(view).text) ?? {}).filter(
-    ([name]) => !name.startsWith('cluster.enrolment.'),
+    ([name]) => !name.startsWith('cluster.enrolment.') && name !== 'node.disks',
   );
   return [
     ...[editionKey, settingsKeyOf('addons'), settingsKeyOf('registries')].flatMap(

@@ -27,7 +27,9 @@ export async function backUpSite(t: Test, { nodes: [node] }: OperatedSite): Prom
     const record = await inSystem('get', 'configmap/trivet-backup', '-o', 'jsonpath={.data.record}');
     if (record !== shown) t.comment(record);
     shown = record;
-    return JSON.parse(record).completeAt;
+    const { completeAt, failures, problem } = JSON.parse(record);
+    // The addon's next attempt may be an hour away.
+    return completeAt ?? (failures > 1 || problem ? await node.trivet('backups', 'run') : null);
   });
   const report = await patiently('the backup is shown', () => node.trivet('backups', 'show'));
   t.comment(report);

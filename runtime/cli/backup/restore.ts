@@ -115,6 +115,7 @@ function reportSite(input: Input, source: string, facts: object, manifest: Manif
   else
     print(input, null, [
       ...manifestLines(manifest),
+      'left out:  the cluster’s settings for enrolment and node.disks, which describe the old machines',
       `The agent starts again and begins a new cluster with the data of ${source}. Blank machines join it as usual; see trivet status.`,
       ...(manifest?.volumes.length ? ['Each pod starts when its volumes are restored.'] : []),
     ]);

@@ -121,8 +121,10 @@ static bool check_fields(const struct operation *operation, const struct json *r
 static bool run_in_time(const struct operation *operation, const struct json *request,
                         struct problem *problem) {
   enum { max_server_seconds = 30 };
-  if (operation->run == mount_nfs || operation->run == bind_sub_path || operation->run == bind_host_path)
-    alarm(max_server_seconds);
+  /* Leave the alarm of other operations alone: freezeCgroups sets one that outlasts the request. */
+  if (operation->run != mount_nfs && operation->run != bind_sub_path && operation->run != bind_host_path)
+    return operation->run(request, problem);
+  alarm(max_server_seconds);
   const bool is_done = operation->run(request, problem);
   alarm(0);
   return is_done;

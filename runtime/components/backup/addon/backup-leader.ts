@@ -5,7 +5,7 @@ import { faultsOf } from '../../../cluster/backup/manifest.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
 import { readSchedule, type Schedule } from '../../../kubernetes/controllers/cron-jobs/schedule.ts';
 import { oneAtATime, type Site } from '../site.ts';
-import { makeBackup, removeBackups } from './make-backup.ts';
+import { makeBackup, reclaimSpace, removeBackups } from './make-backup.ts';
 import { readRecord, writeRecord } from './own-objects.ts';
 import { currentRecord, type RunRecord, whyDue } from './plan-schedule.ts';
 
@@ -66,8 +66,12 @@ export class BackupLeader {
     await this.#write(begun);
     this.#isRunning = true;
     try {
-      // The repository may be full, and the operator may have shortened the retention since.
-      if (before.problem !== '') await this.#tidy();
+      // After other failures, the uploaded data stays, because this run can use it.
+      if (/is full|no space/i.test(before.problem)) {
+        await this.#tidy();
+        // If this fails, the backup reports the same cause.
+        await reclaimSpace(site, this.signal).catch(() => {});
+      }
       const made = await makeBackup(site, this.signal);
       const faults = faultsOf(made.manifest);
       const problem = await this.#tidy();

@@ -104,6 +104,13 @@ export async function removeBackups(
   await runRestic(session, ['forget', ...(removed.length > 0 ? ['--prune'] : []), ...unused]);
 }
 
+/** Deletes the data that failed runs have left. Nothing is repacked, because that would need space. */
+export async function reclaimSpace(site: Site, signal: AbortSignal): Promise<void> {
+  await using session = await openSession(site, (await readRepository(site)).repository, signal);
+  await unlock(site, session);
+  await runRestic(session, ['prune', '--max-repack-size=0']);
+}
+
 /** Reads and verifies every byte of the repository. */
 export async function checkRepository(site: Site, signal: AbortSignal): Promise<void> {
   await using session = await openSession(site, (await readRepository(site)).repository, signal);
