@@ -150,8 +150,8 @@ t.test('planImage adds packages and operators for encrypted data only if the rec
     'the field is absent without encryption, because every field of the plan changes the UUID of the root',
   );
   const added = encrypted.basePackages.filter((name) => !plain.basePackages.includes(name));
-  t.same(added[0], 'systemd-cryptsetup');
-  t.ok(added.slice(1).every((name) => name.startsWith('libtss2-')));
+  t.same(added.slice(0, 2), ['systemd-cryptsetup', 'cryptsetup-bin']);
+  t.ok(added.slice(2).every((name) => name.startsWith('libtss2-')));
   const list = encrypted.settings.find(({ path }) => path === '/usr/lib/trivet/recovery-operators.json');
   t.same(JSON.parse(list!.content), [{ name: 'ada', key: operatorKey }]);
   t.equal(encrypted.settings.length, plain.settings.length + 1);

@@ -29,6 +29,8 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
     'cluster.enrolment.nodes',
     'cluster.enrolment.hours',
     'cluster.enrolment.serials',
+    'node.addQuotas',
+    'node.disks',
     'node.maxPods',
     'node.allowedSysctls',
   ];

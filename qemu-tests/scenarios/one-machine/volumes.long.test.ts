@@ -1,10 +1,11 @@
 /** One machine with encrypted data: a full claim, a second disk that goes and returns, and NFS. */
-import { closeSync, openSync, readFileSync, readSync, truncateSync, writeFileSync } from 'node:fs';
+import { closeSync, mkdirSync, openSync, readFileSync, readSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { readStatus, waitForCluster } from '../../../image/qemu/lab/observe.ts';
 import { waitUntil } from '../../../image/qemu/lab/wait.ts';
 import { copyOperatorKey, kubectl, writeKubeconfig } from '../../kubectl-command.ts';
+import { trivet } from '../../trivet-command.ts';
 import { greedyPod } from '../testing/greedy-pods.ts';
 import { startNfsServer } from '../testing/nfs-server.ts';
 import {
@@ -13,12 +14,17 @@ import {
   stageImage,
   stageLab,
   waitForConsole,
+  withBootFiles,
 } from '../testing/stage.ts';
 
 t.setTimeout(3_600_000);
 const directory = stageDirectory(t);
 const nfs = await startNfsServer(t, directory);
-const lab = stageLab(t, await stageImage('qemu-tests/scenarios/testing/disks.yaml'), {
+const image = await stageImage('qemu-tests/scenarios/testing/disks.yaml');
+// This file stands for a released version in the other slot.
+const oldSystem = { 'EFI/Linux/trivet-b+0-3.efi': 'MZ' };
+mkdirSync(path.join(directory, 'EFI/Linux'), { recursive: true });
+const lab = stageLab(t, withBootFiles(image, directory, oldSystem), {
   memoryMebibytes: 768,
 });
 const forward = (await lab.addGateway(1, nfs.port)).forwards[0]!;
@@ -100,9 +106,15 @@ await t.test(
     t.match(await inPod('writer', 'df -m /'), /overlay +19\d\d /);
     t.same([startOf(big), startOf(used)], ['LUKS', 'mine']);
     t.match(await readWarnings(), /"used" cannot be used: no matching disk is empty.*serial "extra1"/);
-    t.match(await untilMatch(() => inPod('host', 'ls /v'), /./), 'trivet-has-quotas');
   },
 );
+
+await t.test('the data partition gets no quotas beside a version that cannot mount them', async (t) => {
+  const server = ['--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys];
+  await trivet(['config', 'set', 'node.addQuotas', 'true', ...server]);
+  await untilMatch(readWarnings, /has no quotas yet/);
+  t.equal((await readStatus(machine)).system?.other?.state, 'failed');
+});
 
 await t.test('a full claim refuses writes until it grows', async (t) => {
   const fill = () => inPod('writer', 'dd if=/dev/zero of=/v/big bs=1M count=12 2>&1; true');
@@ -174,6 +186,11 @@ await t.test('the disk returns with the data and its limit', async (t) => {
   await untilMatch(() => inPod('again', 'cat /v/file'), /kept/);
   t.match(await inPod('again', 'dd if=/dev/zero of=/v/more bs=1M count=8 2>&1; true'), 'quota exceeded');
   t.notMatch(await readWarnings(), '"big"');
+});
+
+await t.test('the setting has removed the old version, and added the quotas', async (t) => {
+  t.equal((await readStatus(machine)).system?.other?.state, 'empty');
+  t.notMatch(await readWarnings(), /quotas/);
 });
 
 await t.test("a factory reset erases only the machine's own disk", async (t) => {
