@@ -19,12 +19,23 @@ export function Volumes({ site: { volumes } }: ScreenProps) {
               key={`${namespace}/${name}`}
               name={name}
               state={state}
-              text={facts(namespace || 'no claim', bytes(sizeBytes), storageClass, copies.length > 0 && `on ${copiesText(copies)}`)}
+              text={facts(
+                namespace || 'no claim',
+                bytes(sizeBytes),
+                storageClass,
+                copies.length > 0 && `on ${copiesText(copies)}`,
+              )}
             >
               {used !== undefined && <Meter name={`${bytes(used)} used`} share={used / sizeBytes} />}
               {users.length > 0 && <small>Used by {users.join(', ')}</small>}
-{advice && <small>{advice}</small>}
-{isTroubled(volume) && <Command text={namespace ? `kubectl -n ${namespace} describe pvc ${name}` : `kubectl describe pv ${name}`} />}
+              {advice && <small>{advice}</small>}
+              {isTroubled(volume) && (
+                <Command
+                  text={
+                    namespace ? `kubectl -n ${namespace} describe pvc ${name}` : `kubectl describe pv ${name}`
+                  }
+                />
+              )}
             </Row>
           );
         })}
