@@ -16,7 +16,7 @@ t.teardown(() => lab[Symbol.asyncDispose]());
 await lab.untilReady();
 await lab.trivet(['enable', 'storage', '--timeout', '120']);
 const writers = new Writers(lab, 1);
-await writers.start(15);
+await writers.start('128Mi', 15);
 
 const pod = 'writer-0';
 const claim = `data-${pod}`;

@@ -15,7 +15,7 @@ import { needsForce } from './plan-copy.ts';
 import type { Records } from './records.ts';
 import { type Directories, VolumeMount } from './volume-mount.ts';
 
-/** What all copies of a node share. */
+/** The parts that all copies of a node share. */
 export interface StorageNode {
   readonly name: string;
   readonly clusterId: string;

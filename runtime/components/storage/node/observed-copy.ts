@@ -1,4 +1,4 @@
-/** What a node knows about its copy of one volume, and the steps that it can take. */
+/** A node's view of its copy of one volume, and the steps that it can take. */
 
 import type { VolumeRecord } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { Asking } from '../arbiter.ts';

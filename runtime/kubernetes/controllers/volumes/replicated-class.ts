@@ -69,7 +69,7 @@ export const healthAnnotation = 'trivet.local/health';
 
 export interface VolumeHealth {
   readonly state: ReplicationState;
-  /** What is wrong and what to do, in full sentences; '' for a healthy volume. */
+  /** The problem and its remedy, in full sentences; '' for a healthy volume. */
   readonly sentence: string;
 }
 

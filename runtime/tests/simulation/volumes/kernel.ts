@@ -4,7 +4,7 @@
 import type { KernelQuestion } from '../../../components/storage/arbiter.ts';
 import { type Device, isComplete } from '../../../components/storage/device.ts';
 
-/** What survives a power cut. */
+/** The state that survives a power cut. */
 export interface Disk {
   /** It has the acknowledged writes up to this number. */
   writes: number;

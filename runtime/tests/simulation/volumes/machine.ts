@@ -24,7 +24,7 @@ export class Machine {
   kernel: Kernel | null = null;
   readonly #store: Datastore;
   #known: VolumeRecord | null = null;
-  /** What the agent does next, when the answer to its write has arrived. */
+  /** The next action of the agent, when the answer to its write has arrived. */
   #rest: { run?: () => void } | null = null;
   #asked: Kernel['question'] = null;
   #sawWriterAt = 0;
