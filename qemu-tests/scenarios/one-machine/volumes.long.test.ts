@@ -96,11 +96,7 @@ await untilMatch(() => writeKubeconfig(forward, kubeconfig, keys), /./);
 await t.test(
   'the empty disk is encrypted and holds volumes and images, and the other one stays',
   async (t) => {
-    await create(
-      claimOf('data'),
-      podOf('writer', using('data')),
-      podOf('host', { hostPath: { path: '/run' } }),
-    );
+    await create(claimOf('data'), podOf('writer', using('data')));
     const mounts = await untilMatch(() => inPod('writer', 'echo kept >/v/file; cat /proc/mounts'), /./);
     t.match(mounts, /^\/dev\/mapper\/disk-\d+ \/v ext4/m);
     t.match(await inPod('writer', 'df -m /'), /overlay +19\d\d /);
