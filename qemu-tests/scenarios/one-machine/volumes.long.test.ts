@@ -181,7 +181,7 @@ await t.test('the disk returns with the data and its limit', async (t) => {
   await create(podOf('again', using('data')));
   await untilMatch(() => inPod('again', 'cat /v/file'), /kept/);
   t.match(await inPod('again', 'dd if=/dev/zero of=/v/more bs=1M count=8 2>&1; true'), 'quota exceeded');
-  t.notMatch(await readWarnings(), '"big"');
+  t.notMatch(await readWarnings(), /"big"|engine was repaired/);
 });
 
 await t.test('the setting has removed the old version, and added the quotas', async (t) => {

@@ -21,7 +21,7 @@ import {
   readOwnEngine,
   requestDiscard,
 } from './engine-files.ts';
-import { ImageCatalog } from './image-catalog.ts';
+import { catalogDirectory, ImageCatalog } from './image-catalog.ts';
 import type { ImageRecord } from './image-record.ts';
 import { type EngineFailure, planRepair } from './plan-repair.ts';
 import { RepairReports } from './repair-reports.ts';
@@ -51,7 +51,8 @@ const maxReasonLength = 200;
 export class EngineGuard {
   readonly reports: RepairReports;
   readonly #options: EngineGuardOptions;
-  readonly #catalog: ImageCatalog;
+  /** Opened when containerd has started, because only then its disk is known. */
+  #catalog: ImageCatalog | null = null;
   readonly #rootImages: readonly RootImage[];
   readonly #catalogLock = new Semaphore(1);
   readonly #readingLock = new Semaphore(1);
@@ -69,7 +70,6 @@ export class EngineGuard {
     const { dataDirectory, clock, log } = options;
     this.#options = options;
     this.reports = new RepairReports(path.join(dataDirectory, 'engine-repairs.json'), clock, log);
-    this.#catalog = new ImageCatalog(path.join(dataDirectory, 'image-catalog'));
     const { images, problems } = readRootImages(options.images);
     for (const problem of problems) log.error(`a container image of the system cannot be used: ${problem}`);
     this.#rootImages = images;
@@ -103,7 +103,7 @@ export class EngineGuard {
     const context = this.#context();
     if (context === null || this.#options.signal.aborted) return;
     const follow = async (): Promise<void> => {
-      await withClient(context.socket, (api) => this.#catalog.follow(api, context.engine));
+      await withClient(context.socket, (api) => context.catalog.follow(api, context.engine));
       // A full disk may have interrupted an import.
       await importAwaited(context);
     };
@@ -157,7 +157,7 @@ export class EngineGuard {
     }
     // The engine has recovered before its next start could discard the data.
     rmSync(engine.discardRequest, { force: true });
-    if (isAfterBoot) this.#suspects = this.#catalog.all().filter(({ checksums }) => checksums?.length);
+    if (isAfterBoot) this.#suspects = context.catalog.all().filter(({ checksums }) => checksums?.length);
     return true;
   }
 
@@ -203,10 +203,12 @@ export class EngineGuard {
 
   /** Null if the engine is not Trivet's own. */
   #context(): CheckContext | null {
-    const { socket, cri, state } = this.#options;
+    const { socket, cri, state, dataDirectory } = this.#options;
     const engine = readOwnEngine(state);
+    if (engine === null) return null;
+    this.#catalog ??= new ImageCatalog(catalogDirectory(dataDirectory, engine.root));
     const report = (message: string): void => this.reports.add(message);
-    return engine && { socket, cri, engine, catalog: this.#catalog, rootImages: this.#rootImages, report };
+    return { socket, cri, engine, catalog: this.#catalog, rootImages: this.#rootImages, report };
   }
 
   /** Logs each message only once until the next successful check, because failed steps are repeated. */

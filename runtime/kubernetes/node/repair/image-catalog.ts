@@ -1,6 +1,8 @@
 /** Keeps a record of each pulled image outside of containerd's data, one file for each. */
-import { existsSync, rmSync } from 'node:fs';
+
+import { existsSync, rmSync, statSync } from 'node:fs';
 import path from 'node:path';
+import { diskDirectory, isDiskMounted, readDiskRecords } from '../../../base/files/disk-records.ts';
 import { makeDirectoryDurably } from '../../../base/files/durable.ts';
 import { RecordFile } from '../../../base/files/record-file.ts';
 import type { ContainerdApi } from '../engine/containerd-api.ts';
@@ -11,6 +13,19 @@ import { type ImageRecord, imageRecordSchema, readImageParts } from './image-rec
 
 /** This lease protects nothing. If it is missing, containerd has replaced an empty database by a new one. */
 export const catalogLease = 'trivet-catalog';
+
+/**
+ * containerd's data can be on a further disk at one boot, and on the data partition at the next. Each place
+ * has its own catalog, or the change would look like damage.
+ */
+export function catalogDirectory(dataDirectory: string, engineRoot: string): string {
+  const pods = path.join(dataDirectory, 'pods');
+  const disk = readDiskRecords(pods)
+    .filter(({ name }) => isDiskMounted(pods, name))
+    .map(({ name }) => diskDirectory(pods, name))
+    .find((directory) => statSync(directory).dev === statSync(engineRoot).dev);
+  return path.join(disk ?? dataDirectory, 'image-catalog');
+}
 
 export class ImageCatalog {
   readonly #directory: string;
