@@ -22,8 +22,8 @@ function stage(t: Test, state: string) {
   };
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['one'] }];
   const volume = {
-    kind: 'PersistentVolume',
-    apiVersion: 'v1',
+    kind: 'PersistentVolume' as const,
+    apiVersion: 'v1' as const,
     metadata: {
       name: 'v',
       creationTimestamp: '2026-02-01T00:00:00Z',
