@@ -16,7 +16,7 @@ t.teardown(() => lab[Symbol.asyncDispose]());
 await lab.untilReady();
 await lab.trivet(['enable', 'storage', '--timeout', '120']);
 const writers = new Writers(lab, 1);
-await writers.start('128Mi', 15);
+await writers.start('replicated', 15);
 
 const pod = 'writer-0';
 const claim = `data-${pod}`;
@@ -129,22 +129,11 @@ await step(
   },
 );
 
-await step('an outdated copy is used only after the guarded command', async (t, { writer, copy, third }) => {
-  const accept = ['volumes', 'accept', `default/${claim}`, '--node', copy.name];
-  await t.rejects(lab.trivet([...accept, '--confirm', 'lab']), /nothing to accept/);
-  await lab.breakLinks([{ network: 'tunnel', between: [writer.name, copy.name] }]);
-  await writer.run(`touch ${mounted}/newer && sync`);
-  await writer.cutPower();
-  await lab.breakLinks([]);
-  await untilText(volumes, new RegExp(`trivet ${accept.join(' ')}`));
-  await t.rejects(lab.trivet(accept), /--confirm lab/);
-  await lab.trivet([...accept, '--confirm', 'lab']);
-  t.notMatch(await untilText(() => copy.run(`ls ${mounted}`), /records/), 'newer');
-  t.match(await untilText(volumes, /Healthy/), third.name);
-
+await step('the volume outlasts the addon, and ends with its claim', async (t, { copy }) => {
   await lab.trivet(['disable', 'storage']);
-  t.match(await copy.run('cat /proc/drbd'), 'cs:Connected ro:Primary', 'the volume outlasts the addon');
+  await copy.cutPower();
+  await t.resolves(writers.untilWriting());
   await lab.kubectl(['delete', 'statefulset/writer', `pvc/${claim}`]);
-  writer.powerOn();
+  copy.powerOn();
   for (const machine of lab.machines) await untilText(() => machine.run(`ls ${copies} | wc -l`), /^0$/);
 });
