@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { Readable } from 'node:stream';
 import t from 'tap';
 import { type BackupHeader, openBackup, writeBackup } from './backup-file.ts';
 
@@ -138,7 +139,7 @@ t.test(
     const { archive, close } = await openBackup(file);
     t.same(archive?.manifest, manifest);
     t.same(
-      (await Array.fromAsync(archive!.piecesOf(['0']))).map(({ data }) => atob(data)),
+      (await Readable.from(archive!.piecesOf(['0'])).toArray()).map(({ data }) => atob(data)),
       ['abcdef'],
     );
     await close();

@@ -4,7 +4,7 @@ import type { NodeCall, Server } from '../component.ts';
 import type { FollowedMembers } from './members.ts';
 import { answerCall, callNode } from './node-calls.ts';
 
-const members = { isOnline: (name: string) => name === 'n1' } as FollowedMembers;
+const members = { isOnline: (name: string) => name === 'n1' } as unknown as FollowedMembers;
 const call = (handleAs: Server['handleAs'], node = 'n1') =>
   callNode({ server: { handleAs }, members }, node, 'echo', { a: 1 }, new AbortController().signal);
 const serving =

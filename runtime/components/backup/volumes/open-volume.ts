@@ -3,6 +3,7 @@
 import { askHelper } from '../../../base/helper.ts';
 import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
 import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import type { PersistentVolume } from '../../../kubernetes/api/schemas/generated/types/api-core-v1.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import type { RunningNode } from '../../../kubernetes/node/start-node.ts';
@@ -36,13 +37,13 @@ export async function openVolume(site: Site, claim: ApiObject, stack: AsyncDispo
   }
 }
 
-function openLocal({ config, client, log }: Site, volume: ApiObject): Promise<string> {
+function openLocal({ config, client, log }: Site, volume: PersistentVolume): Promise<string> {
   return provideLocalDirectory(
     {
       podsDirectory: backupPaths(config()).pods,
       api: client,
       ask: (request) => askHelper(request, config().containers.helper),
-      warn: (text) => log.warn({ volume: volume.metadata.name }, text),
+      warn: (text) => log.warn({ volume: volume.metadata?.name }, text),
     },
     volume,
   );
