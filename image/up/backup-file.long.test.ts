@@ -53,6 +53,18 @@ t.test('a backup file with volumes', { ...withNodes, timeout: 1_200_000 }, async
     await checkRestored(t, 'a');
   });
 
+  await step('a restore continues by itself after a power cut', async (t) => {
+    await inPod('echo wrong >/a/large');
+    const cut = trivet('restore good --claim default/a-db-0 --confirm test');
+    const hasFailed = t.rejects(cut);
+    await runScript(node.host, 'until pidof restic; do usleep 50000; done; kill -STOP $(pidof restic)');
+    await node.killProgram('agent');
+    await hasFailed;
+    await node.stop();
+    await node.start();
+    await checkRestored(t, 'a');
+  });
+
   await step('restore replaces the cluster that a new machine has founded', async (t) => {
     await destroyNode(node);
     await node.start();
