@@ -8,6 +8,7 @@ import type { AdminHandlers } from '../../../admin/server.ts';
 import { openBackup } from '../../../cluster/backup/backup-file.ts';
 import { fileRequestSchema, repositorySchema } from '../../../cluster/backup/repository.ts';
 import { sendState } from '../../../cluster/backup/transfer-state.ts';
+import type { Config } from '../../../config/schema.ts';
 import { backupPaths } from '../paths.ts';
 import {
   backupsIn,
@@ -18,9 +19,10 @@ import {
 } from '../repository/catalog.ts';
 import { readOperatorCopies } from '../repository/operator-keys.ts';
 import { runRestic } from '../restic/run-restic.ts';
-import { type Machine, type MachineConfig, openSession } from '../restic/session.ts';
+import { type Machine, openSession } from '../restic/session.ts';
 import { answerLocally, openUpload, removeUploads } from '../stores/local-stores.ts';
 import { temporaryIn } from '../temporary.ts';
+import { awaitDisk } from './await-disk.ts';
 
 const ofRepository = z.object({ repository: repositorySchema });
 const siteParams = ofRepository.extend({
@@ -31,11 +33,13 @@ const siteParams = ofRepository.extend({
 });
 const uploadParams = z.object({ root: z.string().regex(/^upload\/[\w-]+$/), request: fileRequestSchema });
 
-export function machineMethods(config: MachineConfig): AdminHandlers {
+export function machineMethods(config: Config): AdminHandlers {
   const machine: Machine = {
     config: () => config,
-    filesAt: (_node, root) => async (request) =>
-      answerLocally(config, root, fileRequestSchema.parse(request)),
+    filesAt: (_node, root, signal) => async (request) => {
+      await awaitDisk(config, root, signal);
+      return await answerLocally(config, root, fileRequestSchema.parse(request));
+    },
   };
   return {
     'restore.keys': (params, { signal }) =>
