@@ -4,7 +4,7 @@ import { closeSync, constants, fsyncSync, openSync, readSync, writeSync } from '
 export type DiskContent =
   | { readonly kind: 'empty' | 'other' | 'unreadable' }
   /** Made by Trivet, on this machine or on another. */
-  | { readonly kind: 'plain' | 'encrypted'; readonly uuid: string };
+  | { readonly kind: 'plain' | 'encrypted'; readonly uuid: string; readonly hasBackups?: boolean };
 
 export interface BlockDevice {
   /** Such as `/dev/sdb`. */
@@ -14,6 +14,8 @@ export interface BlockDevice {
 
 /** The label of the file system, and of the LUKS header. */
 export const diskLabel = 'trivet-disk';
+/** A new machine has no list of disks, and knows a disk with backups only by this label. */
+export const backupsLabel = 'trivet-backups';
 
 /** Partition tables, file systems, RAID and LVM all have a header this near to one end of the disk. */
 const endBytes = 4 * 2 ** 20;
@@ -70,9 +72,10 @@ function decodeHeader(start: Buffer): DiskContent {
     start.toString('latin1', offset, offset + text.length) === text;
   if (has(0, 'LUKS\xba\xbe') && has(luks.label, `${diskLabel}\0`))
     return { kind: 'encrypted', uuid: start.toString('latin1', luks.uuid, luks.uuid + 36) };
+  const hasBackups = has(ext4.label, `${backupsLabel}\0`);
+  const hasLabel = hasBackups || has(ext4.label, `${diskLabel}\0`);
   // A later partition table can leave the super block in place.
-  if (has(510, '\x55\xaa') || !has(ext4.magic, '\x53\xef') || !has(ext4.label, `${diskLabel}\0`))
-    return { kind: 'other' };
+  if (has(510, '\x55\xaa') || !has(ext4.magic, '\x53\xef') || !hasLabel) return { kind: 'other' };
   const digits = start.toString('hex', ext4.uuid, ext4.uuid + 16);
-  return { kind: 'plain', uuid: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') };
+  return { kind: 'plain', hasBackups, uuid: digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') };
 }

@@ -28,18 +28,18 @@ function stage(t: Test) {
     Object.keys(diskPaths).map((name) => [name, `${root}/${name}`]),
   ) as DiskPaths;
   const paths = { ...own, imageFacts: root, hasQuotas: `${root}/quotas` };
-  const state = { steps: [] as string[], failing: '', disks: listDisks(root) };
+  const state = { steps: [] as string[], failing: '', onPause: () => {}, disks: listDisks(root) };
   const host: DiskHost = {
     paths,
     listDisks: () => state.disks,
-    pauseOneSecond: async () => {},
+    pauseOneSecond: async () => state.onPause(),
     tell: () => {},
     run: (program, ...words) => {
       const device = words.find((word) => word.startsWith(`${root}/dev/`));
       if (device && /^m/.test(program)) state.steps.push(`${program} ${path.basename(device)}`);
       if (program === 'umount' && statSync(words[1]!, { throwIfNoEntry: false })?.isDirectory())
         rmSync(`${words[1]}/${diskMark}`, { force: true });
-      const result = /^(mkfs|e2fsck)/.test(program)
+      const result = /^(mkfs|e2fsck|tune2fs)/.test(program)
         ? thisHost.run(`/usr/sbin/${program}`, ...words)
         : { code: 0, output: '' };
       return program === state.failing ? { code: 8, output: 'I/O error' } : result;
@@ -160,6 +160,21 @@ t.test('a disk for backups needs no key of the machine, and survives its reset',
   t.match(await boot({ name: 'a' }), /^The disk.*it is not encrypted/);
   await eraseDisks(host);
   t.equal(listDisks(root)[0]?.content.kind, 'plain');
+});
+
+t.test('a new machine neither erases nor misuses a disk with backups, and waits for it', async (t) => {
+  const { root, paths, state, connect, boot } = stage(t);
+  const vault = { name: 'vault', use: ['backups'], ifNotEmpty: 'keep' };
+  connect('sda');
+  await boot(vault);
+  rmSync(paths.pods, { recursive: true });
+  for (const ifNotEmpty of ['erase', 'keep'])
+    t.match(await boot({ name: 'a', kind: 'ssd', ifNotEmpty }), /^The disk.*has backups/);
+  connect('sdb');
+  const disks = listDisks(root);
+  rmSync(`${root}/sys/block/sda`);
+  state.onPause = () => void Object.assign(state, { disks });
+  t.equal(await boot(vault), 'mount sda');
 });
 
 t.test('settings that are wrong or have no effect are reported', async (t) => {

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, rmdirSync, rmSync, statSync, writeFileSync } fro
 import path from 'node:path';
 import { type DiskRecord, diskDirectory, diskMark } from '../../base/files/disk-records.ts';
 import { writeFileDurably } from '../../base/files/durable.ts';
-import { diskLabel, eraseEnds } from './disk-content.ts';
+import { backupsLabel, diskLabel, eraseEnds } from './disk-content.ts';
 import type { DiskHost } from './disk-host.ts';
 import type { Disk } from './list-disks.ts';
 import { holdsBackups } from './plan-disks.ts';
@@ -44,6 +44,8 @@ export function mountDisk(host: DiskHost, disk: Disk, record: DiskRecord): void 
     if (host.run('e2fsck', '-f', '-y', device).code > repairedCode)
       throw new Error('its file system cannot be repaired');
   }
+  if (disk.content.kind === 'plain' && (disk.content.hasBackups ?? false) !== holdsBackups(record))
+    must(host, 'tune2fs', '-L', holdsBackups(record) ? backupsLabel : diskLabel, device);
   const directory = diskDirectory(pods, name);
   if (!isDirectory(directory)) rmSync(directory, { force: true });
   mkdirSync(directory, { recursive: true });

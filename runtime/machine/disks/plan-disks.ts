@@ -74,6 +74,7 @@ function choose(setting: DiskSetting, free: readonly Disk[], encrypts: boolean):
   const record = { name, use, uuid: null, isFormatted: false, problem: '' };
   const fitting = free
     .filter((disk) => matches(setting, disk) && !disk.isBusy && disk.content.kind !== 'unreadable')
+    .filter((disk) => setting.serial !== undefined || suitsUse(setting, disk))
     .toSorted((a, b) => b.sizeBytes - a.sizeBytes);
   for (const disk of ifNotEmpty === 'keep' && !encrypts ? fitting : [])
     if (disk.content.kind === 'plain')
@@ -96,6 +97,12 @@ function choose(setting: DiskSetting, free: readonly Disk[], encrypts: boolean):
   );
 }
 
+/** Unless its serial is named, a disk with backups is never erased, and a kept disk never changes its use. */
+function suitsUse(setting: DiskSetting, { content }: Disk): boolean {
+  if (content.kind !== 'plain') return true;
+  return setting.ifNotEmpty === 'erase' ? !content.hasBackups : content.hasBackups === holdsBackups(setting);
+}
+
 function matches({ kind, serial, minSize, maxSize }: DiskSetting, disk: Disk): boolean {
   return (
     (kind === undefined || disk.kinds.includes(kind)) &&
@@ -114,6 +121,7 @@ function describe(disks: readonly Disk[]): string {
     `${Math.floor(sizeBytes / 1e7) / 100}G`,
     ...kinds,
     serial && `serial ${JSON.stringify(serial)}`,
+    content.kind === 'plain' && (content.hasBackups ? 'has backups' : 'has volumes or images'),
     content.kind === 'unreadable' ? 'unreadable' : isBusy && 'in use',
   ];
   return disks.map((disk) => `${disk.file} (${factsOf(disk).filter(Boolean).join(', ')})`).join(', ');

@@ -24,7 +24,8 @@ export async function setUpDisks(host: DiskHost): Promise<void> {
   };
   const earlier = readTextIfPresent(paths.mounted);
   const mounted = new Map<string, string>(JSON.parse(earlier ?? '[]'));
-  const isSettled = (disks: readonly Disk[]) => !planDisks({ ...observed, disks }).some(isWorthWaiting);
+  const isSettled = (disks: readonly Disk[]) =>
+    !planDisks({ ...observed, disks }).some((step) => isWorthWaiting(step, settings));
   const disks = earlier === null ? await waitForDisks(host, isSettled) : host.listDisks();
   // Never erase a disk that somebody plugs into a running machine.
   if (earlier !== null)
@@ -54,10 +55,11 @@ export async function setUpDisks(host: DiskHost): Promise<void> {
   }
 }
 
-/** A disk with data is erased only after the wait, because the one that was meant may be slower. */
-function isWorthWaiting(step: DiskStep): boolean {
+/** Before erasing a disk, or giving up on one to keep, wait: the disk that was meant may be slower. */
+function isWorthWaiting(step: DiskStep, settings: readonly DiskSetting[]): boolean {
   if (step.kind === 'missing') return step.record.use.length > 0;
-  return step.kind === 'format' && step.disk.content.kind !== 'empty';
+  const keeps = settings.some(({ name, ifNotEmpty }) => name === step.record.name && ifNotEmpty === 'keep');
+  return step.kind === 'format' && (keeps || step.disk.content.kind !== 'empty');
 }
 
 function act(host: DiskHost, step: DiskStep, save: (record: DiskRecord) => void): void {
