@@ -1,4 +1,5 @@
 /** The life of one replicated volume in the lab, with the failures that the random run does not cause. */
+import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { countAcknowledged } from './history.ts';
@@ -119,6 +120,8 @@ await step(
     // The datastore of this machine still calls its copy current.
     copy.powerOn();
     await untilText(() => lab.trivet(['recover', '--confirm', 'lab']).then(() => 'done'), /^done$/);
+    // The recovered cluster has a new CA.
+    rmSync(`${lab.paths.keys}/known-clusters/lab.json`);
     t.match(await untilText(volumes, /trivet volumes accept/), 'must be compared');
     await pause(40_000);
     t.equal(countAcknowledged(writers.historyOf(pod)), acknowledged);

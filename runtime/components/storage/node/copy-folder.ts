@@ -48,6 +48,12 @@ export class CopyFolder {
     return this.#found;
   }
 
+  /** Whether the copy was ever complete. Throws if the disk cannot tell. */
+  wasMade(): boolean {
+    const data = findVolumeData(this.#pods, this.#entry);
+    return data.kind === 'found' && readTextIfPresent(path.join(data.path, 'copy.json')) !== null;
+  }
+
   exists(): boolean {
     return findVolumeData(this.#pods, this.#entry).kind !== 'none';
   }

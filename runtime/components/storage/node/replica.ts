@@ -149,10 +149,10 @@ export class Replica {
     const { log } = this.#node;
     const fields = { volume: this.name, step: step.kind, ...('why' in step && { why: step.why }) };
     this.#step = step.kind;
+    if (!this.#failures.has(step.kind)) log.info(fields, 'a replicated volume tries a step');
     try {
       await this.actor.act(step, seen, volume);
       this.#failures.forget(step.kind);
-      log.info(fields, 'a replicated volume has taken a step');
     } catch (error) {
       const message = messageOf(error).replaceAll(/\s+/g, ' ');
       if (this.#failures.add(step.kind, message, error instanceof ApiError))

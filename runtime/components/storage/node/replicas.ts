@@ -101,6 +101,7 @@ export class Replicas implements VolumeDriver {
     if ((await records.read(name)) !== null) return;
     const folder = this.#folderOf(name);
     const saved = folder.read();
+    if (saved === null && folder.wasMade()) throw new Error('its description cannot be read');
     if (saved !== null && !saved.origin.startsWith(`${clusterId}/`)) return await this.#revive(name, saved);
     await (replica?.actor ?? folder).remove();
     this.#byName.delete(name);

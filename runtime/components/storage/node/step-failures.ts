@@ -37,6 +37,10 @@ export class StepFailures {
     return last?.message !== message;
   }
 
+  has(kind: Kind): boolean {
+    return this.#byKind.has(kind);
+  }
+
   forget(kind: Kind): void {
     this.#byKind.delete(kind);
   }

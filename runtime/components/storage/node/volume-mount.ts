@@ -40,7 +40,14 @@ export class VolumeMount {
   async mount(minor: number, formatIfBlank: boolean): Promise<void> {
     await this.remove();
     await this.#ask({ operation: 'makeDirectory', path: this.point, mode: 0o700 });
-    await this.#ask({ operation: 'mountReplica', path: this.point, minor, formatIfBlank });
+    await this.#ask({ operation: 'mountReplica', path: this.point, minor, formatIfBlank }).catch(
+      (cause: Error) => {
+        if (!cause.message.startsWith('e2fsck failed with exit code 4:')) throw cause;
+        throw new Error('its file system is damaged: delete the claim, and restore it from a backup', {
+          cause,
+        });
+      },
+    );
   }
 
   /** Pods get a folder of the file system, because databases refuse a directory that has `lost+found`. */
