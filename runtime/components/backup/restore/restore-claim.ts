@@ -1,4 +1,5 @@
 /** Answers `trivet restore --claim`: marks the claim, writes its order, and waits for the result. */
+
 import { randomUUID } from 'node:crypto';
 import * as z from 'zod';
 import { AdminRefusal } from '../../../admin/server.ts';
@@ -12,6 +13,7 @@ import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
 import { recordOf } from '../../../kubernetes/controllers/volumes/replicated-class.ts';
 import { restoreAnnotation, restoreIdOf } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
 import { callNode } from '../../runner/node-calls.ts';
+import { usableCopies } from '../../storage/arbiter.ts';
 import { requireQuorum, type Site } from '../site.ts';
 import { hasController, isManaged, nodeOf, uses } from '../volumes/plan-volumes.ts';
 import { accessObject, describeOrder, type Order, orderObject, readOrders } from './orders.ts';
@@ -59,9 +61,10 @@ export async function findTarget(
   if (volume !== null && !isManaged(volume))
     throw refusal(`Trivet has not created the volume of ${key}: restore into a new claim with --as NAME.`);
   const isGone = (node: string) => members.known()?.every((member) => member.name !== node);
+  const record = recordOf(volume);
   const isLost =
     claim.status?.phase === 'Lost' ||
-    recordOf(volume)?.copies.every(({ node, state }) => state === 'partial' || isGone(node)) === true;
+    (record !== null && usableCopies(record).every(({ node }) => isGone(node)));
   const node = isLost || volume === null ? undefined : nodeOf(volume, members.isOnline);
   if (node !== undefined && !members.isOnline(node))
     throw refusal(

@@ -1,0 +1,28 @@
+import t from 'tap';
+import { replicationAnnotation } from '../../../kubernetes/api/objects/replication-annotation.ts';
+import type { Site } from '../site.ts';
+import { findTarget } from './restore-claim.ts';
+
+/** One copy was on a removed node. `other` describes the second. */
+function targetWith(other: object, confirm = 'shop') {
+  const copy = { node: 'removed', state: 'current', problem: '' };
+  const record = { phase: 'formatted', writer: null, copies: [copy, { ...copy, node: 'member', ...other }] };
+  const object = {
+    metadata: { annotations: { [replicationAnnotation]: JSON.stringify(record) } },
+    spec: { volumeName: 'v' },
+  };
+  const site = {
+    serving: { obstacle: null },
+    config: () => ({ cluster: { name: 'shop' } }),
+    members: { known: () => [{ name: 'member' }], isOnline: () => true },
+    client: { find: async () => object, list: async () => ({ items: [] }) },
+  };
+  return findTarget(site as unknown as Site, { as: ['default', 'data'], confirm });
+}
+
+t.test('a replicated claim without a usable copy gets a new volume, after a confirmation', async (t) => {
+  t.equal((await targetWith({})).isLost, false);
+  for (const other of [{ state: 'new' }, { state: 'partial' }, { state: 'outdated' }, { problem: 'gone' }])
+    t.equal((await targetWith(other)).isLost, true);
+  await t.rejects(targetWith({ state: 'outdated' }, ''), /--confirm shop/);
+});
