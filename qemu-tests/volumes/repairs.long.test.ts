@@ -101,7 +101,7 @@ await step(
     t.match(await untilText(volumes, /Healthy/), third.name);
     const sum = await writer.run(`md5sum <${mounted}/large`);
     copy.powerOn();
-    await untilText(() => copy.run(`ls ${copies} | wc -l`), /^0$/);
+    await untilText(() => copy.run(`ls ${copies} 2>/dev/null | wc -l`), /^0$/);
     await lab.trivet(['enable', 'storage', '--set', 'replaceAfterSeconds=600', '--timeout', '120']);
     await lab.kubectl(['drain', writer.name]);
     await writers.untilMoved(pod, writer.name);
@@ -138,5 +138,6 @@ await step('the volume outlasts the addon, and ends with its claim', async (t, {
   await t.resolves(writers.untilWriting());
   await lab.kubectl(['delete', 'statefulset/writer', `pvc/${claim}`]);
   copy.powerOn();
-  for (const machine of lab.machines) await untilText(() => machine.run(`ls ${copies} | wc -l`), /^0$/);
+  for (const machine of lab.machines)
+    await untilText(() => machine.run(`ls ${copies} 2>/dev/null | wc -l`), /^0$/);
 });
