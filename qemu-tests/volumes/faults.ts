@@ -126,6 +126,17 @@ async function splitConsensus(scene: Scene): Promise<void> {
     scene,
     around(scene, scene.writer).filter(({ network }) => network === 'lan'),
   );
+  // The machine still answers in the tunnel, so the cluster itself would evict the pod only after five
+  // minutes.
+  await wait(scene, 20, 25);
+  await scene.lab.kubectl([
+    '--context',
+    `lab.trivet-${scene.copy.name}`,
+    'delete',
+    'pod',
+    scene.pod,
+    '--wait=false',
+  ]);
   await untilMoved(scene);
 }
 
