@@ -17,7 +17,9 @@ export async function repeat(
       await task();
       last = '';
     } catch (error) {
-      const isUsual = error instanceof ApiError && ['Conflict', 'ServiceUnavailable'].includes(error.reason);
+      const isUsual =
+        error instanceof ApiError &&
+        ['AlreadyExists', 'Conflict', 'ServiceUnavailable'].includes(error.reason);
       if (!isUsual && messageOf(error) !== last)
         log.warn({ error: messageOf(error) }, 'a task of replicated volumes has failed, and is repeated');
       last = messageOf(error);

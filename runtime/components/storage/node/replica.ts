@@ -18,7 +18,7 @@ import { StepFailures } from './step-failures.ts';
 const openMilliseconds = 15_000;
 const pollMilliseconds = 200;
 /** A volume stays wanted for this long after a failed `open`, because its pod will try again. */
-const lingerMilliseconds = 5_000;
+const lingerMilliseconds = 15_000;
 /** At shutdown, a file system gets this long to write its cache. */
 const unmountMilliseconds = 5_000;
 
