@@ -94,3 +94,12 @@ t.test('on an emulated processor, Node.js runs with its usual options and with -
 t.test('the cache of the pod network does not survive a reboot', async (t) => {
   t.match(read('tmpfiles.d/trivet.conf'), /^R! \/var\/lib\/cni$/m);
 });
+
+t.test('the units that release pods and volumes stop after the agent', async (t) => {
+  for (const name of ['containerd', 'trivet-helper', 'trivet-storage', 'trivet-nfs'])
+    t.match(
+      readFileSync(`${import.meta.dirname}/system/${name}.service`, 'utf8'),
+      /^Before=trivet.service$/m,
+      name,
+    );
+});

@@ -144,7 +144,10 @@ await step('its machine shuts down cleanly, and returns', async (t) => {
   const { writer, third } = await untilComplete();
   await patiently('the machine agrees to shut down', () => writer.trivet('shutdown'));
   await patiently('the machine is off', async () => !writer.machine.isRunning || null);
-  t.notMatch(writer.machine.report(), /Failed unmounting|Unable to finalize|blocked for more than/);
+  t.notMatch(
+    writer.machine.report(),
+    /could not be stopped|mount\/stop running|Failed unmounting|Unable to finalize|blocked for more than/,
+  );
   await writer.machine.powerOn();
   await checkRows(t, third);
   await untilComplete();

@@ -1,5 +1,5 @@
 /** The life of one replicated volume in the lab, with the failures that the random run does not cause. */
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { countAcknowledged } from './history.ts';
@@ -84,6 +84,15 @@ await step(
     t.equal(starts(), before);
   },
 );
+
+await step('a shutdown without an agent releases the device', async (t, { writer }) => {
+  await writer.run('kill -STOP $(cat /run/agent.pid)');
+  await writer.run(readFileSync('image/root/files/usr/lib/trivet/stop-replicas', 'utf8'));
+  await writer.run("umount $(awk '/^.dev.drbd/ { print $2 }' /proc/mounts)");
+  t.match(await writer.run('cat /proc/drbd'), /StandAlone .*Diskless\S+ +r/);
+  await writer.cutPower();
+  writer.powerOn();
+});
 
 await step('the pod starts again when the disk of the writer fails', async (t, { writer, minor }) => {
   const before = starts();
