@@ -8,6 +8,7 @@ export type BuildErrorCode =
   | 'unexpected-node'
   | 'command-failed'
   | 'packages'
+  | 'registry'
   | 'offline'
   | 'damaged-input'
   | 'does-not-fit'

@@ -4,7 +4,8 @@
  */
 import path from 'node:path';
 import { type ExtraFormat, extraFormats } from '../runtime/base/formats/names.ts';
-import type { ArchitectureName } from './architecture.ts';
+import { resolveApplication } from './application/resolve-application.ts';
+import { type ArchitectureName, architectureOf } from './architecture.ts';
 import { openCache } from './cache/cache.ts';
 import { sweepCache } from './cache/sweep.ts';
 import { temporaryDirectory } from './cache/temporary.ts';
@@ -12,11 +13,11 @@ import { version as builderVersion } from './checkout.ts';
 import { makeParts } from './make-parts.ts';
 import { requireHostPackages } from './packages/host-packages.ts';
 import { devicePackages, provideInputs } from './packages/inputs.ts';
+import { readLock } from './packages/lock.ts';
 import { planImage } from './plan/plan.ts';
 import type { Progress } from './progress.ts';
 import { publishImage } from './publish.ts';
 import { readRecipe } from './recipe/parse.ts';
-import { resolveRecipe } from './recipe/resolve.ts';
 import type { Recipe } from './recipe/schema.ts';
 import { requireOperators, warnAbout } from './recipe/warnings.ts';
 import type { BuildReport } from './report.ts';
@@ -57,11 +58,25 @@ const openMachineWarning =
 export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   const { progress, recipeFile, lockFile, offline } = options;
   const cache = openCache();
-  const resolved = await resolveRecipe(await readRecipe(recipeFile), recipeFile);
+  const say = (text: string): void => progress.warn(text);
+  const located = await readRecipe(recipeFile);
+  const lock = lockFile === null ? null : await readLock(lockFile);
+  const architecture = architectureOf(options.architecture ?? located.recipe.architecture[0]!);
+  const resolve = () =>
+    resolveApplication(located, recipeFile, {
+      cache,
+      architecture,
+      lock,
+      offline,
+      environment: process.env,
+      warn: say,
+    });
+  const { pins, ...resolved } = await (fetchesApplication(located.recipe)
+    ? progress.stage('application', resolve)
+    : resolve());
   for (const warning of warnAbout(resolved.recipe)) progress.warn(warning);
   const { keys, formats } = resolved.recipe;
   const choice = { option: options.keysDirectory, recipe: keys, recipeFile };
-  const say = (text: string): void => progress.warn(text);
   const signer = options.signer ?? (await makeSigner(resolved.recipe, choice, say));
   // Add no operator key in a rebuild for verification: the recipe beside the image already names the
   // operators.
@@ -96,7 +111,7 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     recipeFile,
     plan,
     signer,
-    inputs,
+    inputs: { ...inputs, lock: { ...inputs.lock, ...pins } },
     parts,
     cache,
     progress,
@@ -104,6 +119,10 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
     outputDirectory: options.outputDirectory,
     formats: options.formats ?? extraFormats.filter((name) => formats.includes(name)),
   });
+}
+
+function fetchesApplication({ images }: Recipe): boolean {
+  return images.some(({ pull }) => pull !== undefined);
 }
 
 async function makeSigner(

@@ -72,7 +72,7 @@ async function checkRecipe(file: string): Promise<Passed> {
   });
   const unchecked = [
     ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
-    ...(recipe.images.some(({ debian }) => debian !== undefined) ? ['images'] : []),
+    ...(recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
   ];
   return { ok: true, recipe: file, images, warnings: warnAbout(recipe), unchecked };
 }

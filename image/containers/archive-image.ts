@@ -7,7 +7,7 @@ import type { Architecture } from '../architecture.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';
 import { newDirectory } from '../file-tree/file-tree.ts';
 import { chooseImage } from './choose-image.ts';
-import { extractLayer, openLayout, problem, readDocument } from './oci-layout.ts';
+import { extractLayer, type OciLayout, openLayout, problem, readDocument } from './oci-layout.ts';
 import type { ImageContent } from './write-image.ts';
 
 const configSchema = z.object({
@@ -25,8 +25,14 @@ export interface ArchiveImageOptions {
 
 /** @throws BuildError `recipe` when the archive is damaged, or has no image for the architecture. */
 export async function readArchiveImage(options: ArchiveImageOptions): Promise<ImageContent> {
-  const { file, architecture, workDirectory } = options;
-  const layout = await openLayout(file);
+  return mergeLayers(await openLayout(options.file), options);
+}
+
+export async function mergeLayers(
+  layout: OciLayout,
+  { architecture, workDirectory }: Omit<ArchiveImageOptions, 'file'>,
+): Promise<ImageContent> {
+  const file = layout.path;
   const manifest = await chooseImage(layout, architecture);
   const { config, variant, rootfs } = await readDocument(layout, manifest.config, configSchema);
   const [layers, diffIds] = [manifest.layers ?? [], rootfs.diff_ids ?? []];

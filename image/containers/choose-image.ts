@@ -32,18 +32,21 @@ interface Candidate {
 /** The annotation with the name of an image in an archive. */
 const nameAnnotation = 'org.opencontainers.image.ref.name';
 /** Images with these variants run on all processors of their architecture. */
-const basicVariants = ['', 'v1', 'v8'];
+export const basicVariants = ['', 'v1', 'v8'];
 
 /** @throws BuildError `recipe` unless the layout has exactly one image for the architecture */
-export async function chooseImage(layout: OciLayout, architecture: Architecture): Promise<Manifest> {
+export async function chooseImage(
+  layout: OciLayout,
+  architecture: Architecture,
+  lacksPlatform = (found: readonly string[], wanted: string) =>
+    problem(layout.path, `its image is for ${found.join(', ') || 'no platform'}, not for ${wanted}`),
+): Promise<Manifest> {
   const wanted = `linux/${architecture.debian}`;
   const all = await candidatesOf(layout, await topDescriptors(layout), wanted);
   const fitting = bestOf(all);
   const manifest = fitting[0]?.manifest ?? null;
-  if (manifest === null) {
-    const found = [...new Set(all.map(({ platform }) => nameOf(platform)))].join(', ');
-    throw problem(layout.path, `its image is for ${found || 'no platform'}, not for ${wanted}`);
-  }
+  if (manifest === null)
+    throw lacksPlatform([...new Set(all.map(({ platform }) => nameOf(platform)))], wanted);
   if (fitting.every((other) => other.manifest?.config.digest === manifest.config.digest)) return manifest;
   const names = fitting.map(({ name }) => name).join(', ');
   throw problem(layout.path, `it has several images (${names}): make an archive with one of them`);

@@ -157,8 +157,8 @@ t.test('makeImages says what is wrong with an archive', async (t) => {
   const refuses = (name: string, message: RegExp): unknown =>
     t.rejects(make(t, archive(name), directory), { code: 'recipe', message });
   await refuses('missing.tar', /images: the archive .*missing\.tar cannot be used: there is no such file/);
-  await refuses('text.tar', /must be a tar archive that is not compressed/);
-  await refuses('docker.tar', /not in the OCI format.*docker save/);
+  await refuses('text.tar', /must be a tar archive/);
+  await refuses('docker.tar', /not a container image.*docker save/);
   writeLayout(directory, [], { architecture: 'arm64' });
   await refuses('shop.tar', /its image is for linux\/arm64, not for linux\/amd64/);
   const file = writeLayout(directory, [Buffer.from('a layer')]);

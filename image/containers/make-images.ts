@@ -11,11 +11,13 @@ import { sha256OfFile } from '../disk/write-disk.ts';
 import type { ImagePackages } from '../packages/lock.ts';
 import { run } from '../process/run.ts';
 import { localReference, pauseName, type RecipeImage } from '../recipe/images-schema.ts';
+import { nameWithDigest } from '../registry/reference.ts';
 import type { AddedArchive } from '../root/erofs.ts';
 import { placeCopy, placeDirectory } from '../root/place.ts';
-import { readArchiveImage } from './archive-image.ts';
+import { mergeLayers, readArchiveImage } from './archive-image.ts';
 import { makeDebianImage } from './debian-image.ts';
 import { makePauseImage } from './pause-image.ts';
+import { openPulledImage } from './pulled-image.ts';
 import { type ImageContent, imageFiles, writeImage } from './write-image.ts';
 
 export interface ImageTarget {
@@ -59,8 +61,14 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
     const packages = options.packages.find(({ name }) => name === image.name)?.packages ?? [];
     // Leave out the archive's path: its digest identifies the archive, wherever the file is.
     const inputs = [{ ...image, archive: null }, packages.map(({ sha256 }) => sha256)];
-    const read = (workDirectory: string): Promise<ImageContent> => {
+    const read = async (workDirectory: string): Promise<ImageContent> => {
       const { architecture, recipeDirectory } = options;
+      if (image.pull !== undefined) {
+        // `resolveApplication` has set the digest, and has filled the cache.
+        const { layout, digests } = await openPulledImage(image.pull, image.digest!, options);
+        const aliases = digests.map((digest) => nameWithDigest(image.reference, digest));
+        return { ...(await mergeLayers(layout, { architecture, workDirectory })), aliases };
+      }
       if (image.archive === undefined)
         return makeDebianImage({ image, packageFiles: packages.map(options.packageFile), workDirectory });
       const file = path.resolve(recipeDirectory, image.archive);

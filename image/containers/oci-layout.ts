@@ -12,11 +12,15 @@ import { createGunzip } from 'node:zlib';
 import * as z from 'zod';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { BuildError } from '../build-error.ts';
+import { openCache } from '../cache/cache.ts';
 import { isZstd, unpackZstd } from '../disk/unpack-zstd.ts';
 import { applyArchive } from '../file-tree/apply-archive.ts';
 import { contentBytes } from '../file-tree/content.ts';
 import { type DirectoryNode, lookUp, newDirectory } from '../file-tree/file-tree.ts';
 import { readDirectory } from '../file-tree/read-directory.ts';
+import { convertDockerArchive, savedImagesSchema } from './docker-archive.ts';
+import { blobName } from './layout-files.ts';
+import { plainArchive } from './plain-archive.ts';
 
 const descriptorSchema = z.object({
   digest: z.string().regex(/^sha256:[0-9a-f]{64}$/),
@@ -37,6 +41,18 @@ const maxDocumentBytes = 2 ** 24;
 
 /** @throws BuildError `recipe` */
 export async function openLayout(path: string): Promise<OciLayout> {
+  const layout = await openFiles(path);
+  const list = 'manifest.json';
+  if (lookUp(layout.files, 'index.json') !== undefined || lookUp(layout.files, list) === undefined)
+    return layout;
+  const images = parseDocument(layout, list, await readFile(layout, list), savedImagesSchema);
+  const files = await convertDockerArchive(layout.files, images).catch((cause) => {
+    throw problem(path, `${messageOf(cause)}. Export the image again`, { cause });
+  });
+  return { path, files };
+}
+
+async function openFiles(path: string): Promise<OciLayout> {
   const isDirectory = await stat(path).then(
     (status) => status.isDirectory(),
     (cause) => {
@@ -44,11 +60,18 @@ export async function openLayout(path: string): Promise<OciLayout> {
     },
   );
   if (isDirectory) return { path, files: await readDirectory(path) };
+  const archive = await plainArchive(path, openCache()).catch((cause) => {
+    throw problem(path, `it cannot be unpacked: ${messageOf(cause)}`, { cause });
+  });
   const files = newDirectory();
   try {
-    applyArchive(files, path, { keepsDirectoryLinks: false });
+    applyArchive(files, archive, { keepsDirectoryLinks: false });
   } catch (cause) {
-    throw problem(path, `${messageOf(cause)}. It must be a tar archive that is not compressed`, { cause });
+    throw problem(
+      path,
+      `${messageOf(cause)}. It must be a tar archive, plain or compressed with gzip, zstd, xz or bzip2`,
+      { cause },
+    );
   }
   return { path, files };
 }
@@ -142,10 +165,6 @@ export function hasPart({ files }: OciLayout, { digest }: Descriptor): boolean {
   return lookUp(files, blobName(digest)) !== undefined;
 }
 
-function blobName(digest: string): string {
-  return `blobs/${digest.replace(':', '/')}`;
-}
-
 interface Location {
   readonly file: string;
   readonly offset: number;
@@ -158,12 +177,14 @@ function locate({ path, files }: OciLayout, name: string): Location {
   if (name === 'index.json')
     throw problem(
       path,
-      'it is not in the OCI format. Write it with "docker save" of Docker 25 or later, "podman save --format oci-archive", or "skopeo copy … oci-archive:FILE"',
+      'it is not a container image. Write it with "docker save", "podman save", or "skopeo copy … oci-archive:FILE"',
     );
   throw problem(path, `it lacks the part ${name}`);
 }
 
 async function readFile(layout: OciLayout, name: string): Promise<Buffer> {
+  const node = lookUp(layout.files, name);
+  if (node?.kind === 'file' && 'bytes' in node.content) return Buffer.from(node.content.bytes);
   const { file, offset, sizeBytes } = locate(layout, name);
   if (sizeBytes > maxDocumentBytes) throw problem(layout.path, `${name} is too long for a description`);
   await using handle = await open(file);

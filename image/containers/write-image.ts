@@ -25,6 +25,8 @@ export interface ImageContent {
   readonly settings: RunSettings;
   /** The variant of the processor, such as `v8`. */
   readonly variant?: string;
+  /** Further names for pods, with the digests that the image had in its registry. */
+  readonly aliases?: readonly string[];
 }
 
 export interface ImageOptions {
@@ -40,6 +42,7 @@ export interface ImageOptions {
 interface ImageDescription {
   readonly format: 1;
   readonly reference: string;
+  readonly aliases?: readonly string[];
   /** The digest of `manifest.json`, which is also the image's digest. */
   readonly digest: string;
   /** The digest of `config.json`. containerd uses it as the image's id. */
@@ -84,6 +87,7 @@ export async function writeImage(content: ImageContent, options: ImageOptions): 
   const description: ImageDescription = {
     format: 1,
     reference,
+    ...(content.aliases && { aliases: content.aliases }),
     digest: digestOf(manifest),
     configDigest: digestOf(config),
     diffId,

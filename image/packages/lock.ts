@@ -8,6 +8,7 @@ import * as z from 'zod';
 import { type Architecture, architectureNames, architectureOf } from '../architecture.ts';
 import { lockFile } from '../binary/locked-package.ts';
 import { BuildError } from '../build-error.ts';
+import { digestPattern } from '../registry/reference.ts';
 import type { Package } from './package.ts';
 
 const packageSchema = z.strictObject({
@@ -21,6 +22,18 @@ const packageSchema = z.strictObject({
 });
 
 const imagePackagesSchema = z.strictObject({ name: z.string(), packages: z.array(packageSchema) });
+
+const digestSchema = z.string().regex(digestPattern);
+
+/**
+ * All lists are optional, so that a recipe without them has a lock file in the format of earlier versions.
+ */
+const applicationSchema = z.strictObject({
+  /** Container images from registries. */
+  pulled: z.array(z.strictObject({ name: z.string(), digest: digestSchema })).optional(),
+});
+
+export type ApplicationLock = z.infer<typeof applicationSchema>;
 
 const lockSchema = z.strictObject({
   format: z.literal(1),
@@ -42,6 +55,7 @@ const lockSchema = z.strictObject({
    * executable.
    */
   toolchain: z.array(z.string()),
+  ...applicationSchema.shape,
   node: z.string(),
   kernel: z.string(),
 });

@@ -58,15 +58,15 @@ t.test('parseRecipe reports each conflict between fields once, with its field an
       /images\[1\]\.name: .* has the name web/,
     ],
     ['images: [{ name: pause, archive: a }]', /images\[0\]\.name: is the name of a built-in image/],
-    ['images: [{ name: web }]', /images\[0\]: needs exactly one of "debian" and "archive"/],
+    ['images: [{ name: web }]', /images\[0\]: needs exactly one of "pull", "debian" and "archive"/],
     ['images: [{ name: web, debian: [nginx] }]', /images\[0\]: needs "command"/],
     [
       'images: [{ name: web, archive: a, user: "1" }]',
       /images\[0\]\.user: is only for images from Debian packages/,
     ],
     [
-      'images: [{ name: web, archive: a, reference: "shop:1" }]',
-      /images\[0\]\.reference: must be a complete name/,
+      'images: [{ name: web, archive: a, reference: "Shop:1" }]',
+      /images\[0\]\.reference: must be the name of an image/,
     ],
     ['agent: { peers: { port: 6443 } }', /peers and api cannot both listen on port 6443/],
     [

@@ -74,10 +74,13 @@ function targetConflicts({ target, architecture, network, data, kernel }: Recipe
 }
 
 function imageConflicts(images: Recipe['images']): Conflict[] {
-  const names = images.map(({ name }, index) => [name, ['images', index, 'name']] as const);
+  // A faulty image has not got its default name.
+  const names = images.flatMap(({ name }, index) =>
+    name === undefined ? [] : [[name, ['images', index, 'name']] as const],
+  );
   // Images with the same name usually have the same reference too. Report that only once.
   const references = images.flatMap(({ name, reference }, index) =>
-    images.findIndex((other) => other.name === name) === index
+    reference !== undefined && images.findIndex((other) => other.name === name) === index
       ? [[reference, ['images', index, 'reference']] as const]
       : [],
   );

@@ -1,8 +1,10 @@
 /**
  * The schema of a container image that is part of the appliance image. Such a container image is made from
- * Debian packages, or comes from an archive that another tool has written.
+ * Debian packages, or comes from a registry or an archive.
  */
+import { createHash } from 'node:crypto';
 import * as z from 'zod';
+import { completeName, isReference, parseReference } from '../registry/reference.ts';
 import { containerFileSchema } from './file-schema.ts';
 import { packageName } from './package-name.ts';
 
@@ -23,12 +25,11 @@ const nameSchema = z
   .max(63)
   .refine((name) => name !== pauseName, 'is the name of a built-in image');
 
-/** The name must include a registry. Otherwise containerd would look for the image at Docker’s registry. */
 const referenceSchema = z
   .string()
-  .regex(
-    /^(localhost|[a-z0-9-]+(\.[a-z0-9-]+)+)(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)+:\w[\w.-]{0,127}$/,
-    'must be a complete name with registry and tag, such as registry.example.com/shop:2.1',
+  .refine(
+    isReference,
+    'must be the name of an image as pods write it, such as registry.example.com/shop:2.1',
   );
 
 const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'must be sha256: and 64 hexadecimal digits');
@@ -37,11 +38,18 @@ const forPackages = ['command', 'files', 'environment', 'user'] as const;
 
 export const imageSchema = z
   .strictObject({
-    name: nameSchema.describe('The name of the image in this recipe.'),
+    name: nameSchema
+      .optional()
+      .describe('The name of the image in this recipe. Required, except with `pull`.'),
+    pull: referenceSchema
+      .optional()
+      .describe(
+        'Fetch this image from its registry, such as `registry.example.com/shop:2.1`. The lock file records its digest.',
+      ),
     reference: referenceSchema
       .optional()
       .describe(
-        'The name that pods use, with registry and tag, such as `registry.example.com/shop:2.1`. The default is `trivet.local/NAME:1`.',
+        'The name that pods use, such as `registry.example.com/shop:2.1`. The default is the name in `pull`, or `trivet.local/NAME:1`.',
       ),
     debian: z
       .array(packageName)
@@ -70,28 +78,46 @@ export const imageSchema = z
       .min(1)
       .optional()
       .describe(
-        'Take the image from this OCI archive or layout, relative to the recipe. `docker save` and `podman save --format oci-archive` write such files.',
+        'Take the image from this archive or OCI layout, relative to the recipe. `docker save` and `podman save` write such files. They may be compressed.',
       ),
     digest: digestSchema
       .optional()
       .describe(
-        'The digest that the archive must have. The build writes it into the recipe beside the finished image.',
+        'The digest that the archive must have, or that is pulled. The build writes it into the recipe beside the finished image.',
       ),
   })
   .superRefine((image, context) => {
     const refuse = (field: string | null, message: string): void => {
       context.addIssue({ code: 'custom', path: field === null ? [] : [field], message });
     };
-    if ((image.debian === undefined) === (image.archive === undefined))
-      refuse(null, 'needs exactly one of "debian" and "archive"');
+    if (image.name === undefined && image.pull === undefined) refuse(null, 'needs "name", such as web');
+    const named = parseReference(image.pull ?? '').digest;
+    if (named !== null && (image.digest ?? named) !== named)
+      refuse('digest', 'differs from the digest in "pull": remove one');
+    if (![null, named].includes(parseReference(image.reference ?? '').digest))
+      refuse('reference', 'must have a tag, not a digest');
+    if ([image.pull, image.debian, image.archive].filter((source) => source !== undefined).length !== 1)
+      refuse(null, 'needs exactly one of "pull", "debian" and "archive"');
     else if (image.debian !== undefined) {
       if (image.command === undefined) refuse(null, 'needs "command": the program that its containers run');
-      if (image.digest !== undefined) refuse('digest', 'is only for images from an archive');
+      if (image.digest !== undefined) refuse('digest', 'is only for images from an archive or a registry');
     } else {
       for (const field of forPackages)
         if (image[field] !== undefined) refuse(field, 'is only for images from Debian packages');
     }
   })
-  .transform((image) => ({ ...image, reference: image.reference ?? localReference(image.name) }));
+  .transform((image) => {
+    const reference = completeName(image.reference ?? image.pull ?? localReference(image.name!));
+    return { ...image, name: image.name ?? nameFor(reference), reference };
+  });
+
+/** The hash tells apart the tags of an image, and the images of different owners. */
+function nameFor(reference: string): string {
+  const words =
+    parseReference(reference)
+      .repository.slice(-40)
+      .match(/[a-z0-9]+/g) ?? [];
+  return [...words, createHash('sha256').update(reference).digest('hex').slice(0, 8)].join('-');
+}
 
 export type RecipeImage = z.infer<typeof imageSchema>;

@@ -19,13 +19,18 @@ export interface ParsedRecipe {
   readonly written: Readonly<Record<string, unknown>>;
 }
 
+export interface LocatedRecipe extends ParsedRecipe {
+  /** Names an item of a list for messages, such as `shop.yaml, line 7: images[0]`. */
+  readonly placeOf: (field: keyof Recipe, index: number) => string;
+}
+
 /** @throws BuildError with the code `recipe`. */
-export async function readRecipe(file: string): Promise<ParsedRecipe> {
+export async function readRecipe(file: string): Promise<LocatedRecipe> {
   return readExtending(file, []);
 }
 
 /** @param below the chain of recipes that extend this one. It is used to detect a cycle. */
-async function readExtending(file: string, below: readonly string[]): Promise<ParsedRecipe> {
+async function readExtending(file: string, below: readonly string[]): Promise<LocatedRecipe> {
   const absolute = path.resolve(file);
   if (below.includes(absolute)) {
     const circle = [...below.slice(below.indexOf(absolute)), absolute].map((one) => path.basename(one));
@@ -40,7 +45,7 @@ async function readExtending(file: string, below: readonly string[]): Promise<Pa
   if (other === null) return parseRecipe(text, file);
   const parent = await readExtending(other, [...below, absolute]);
   const { extends: _, ...written } = parent.written;
-  return parseRecipe(text, file, relocate(written, path.dirname(other), path.dirname(file)));
+  return parseRecipe(text, file, relocate(written, path.dirname(other), path.dirname(file)), parent.placeOf);
 }
 
 /**
@@ -66,11 +71,16 @@ export function parseRecipe(
   text: string,
   file: string,
   below: Readonly<Record<string, unknown>> = {},
-): ParsedRecipe {
+  placeBelow?: LocatedRecipe['placeOf'],
+): LocatedRecipe {
   try {
     const what = 'a recipe is a map of fields, such as "name: edge"';
-    const { value, written } = parseCheckedYaml(text, file, recipeSchema, what, below);
-    return { recipe: value, written };
+    const { value, written, own, lineOf } = parseCheckedYaml(text, file, recipeSchema, what, below);
+    const placeOf: LocatedRecipe['placeOf'] = (field, index) =>
+      field in own || placeBelow === undefined
+        ? `${file}, line ${lineOf([field, index])}: ${field}[${index}]`
+        : placeBelow(field, index);
+    return { recipe: value, written, placeOf };
   } catch (error) {
     if (!(error instanceof YamlFaultsError)) throw error;
     const heading = error.count === 1 ? '' : `The recipe has ${error.count} faults:\n`;

@@ -36,13 +36,17 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
     ...(registries.length === 0 ? {} : { registries }),
     ...(manifests === null ? {} : { manifests: [{ content: manifests }] }),
   };
+  return withImages({ recipe: { ...recipe, ...lists }, written: { ...rest, ...lists } }, images);
+}
+
+export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {
   // An archive is too large to embed. The archive must be beside the recipe when the image is built again.
   const portable = images.map((image) =>
     image.archive === undefined ? image : { ...image, archive: path.basename(image.archive) },
   );
   return {
-    recipe: { ...recipe, ...lists, images },
-    written: { ...rest, ...lists, ...(images.length === 0 ? {} : { images: portable }) },
+    recipe: { ...recipe, images },
+    written: { ...written, ...(images.length === 0 ? {} : { images: portable }) },
   };
 }
 

@@ -4,11 +4,11 @@ import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { parse } from 'yaml';
 import { provideOperatorKey } from '../../runtime/cluster/operator/operator-key.ts';
+import { resolveApplication } from '../application/resolve-application.ts';
 import { openCache } from '../cache/cache.ts';
 import { version } from '../checkout.ts';
 import { planImage } from '../plan/plan.ts';
 import { parseRecipe, readRecipe } from '../recipe/parse.ts';
-import { resolveRecipe } from '../recipe/resolve.ts';
 import { hostArchitecture } from '../tools/tools.ts';
 import { provideAgent } from './agent-bundles.ts';
 import { agentDirectory, type ClusterPlan, pathsOf } from './cluster-plan.ts';
@@ -29,13 +29,20 @@ export interface PreparedCluster {
 const emptyRecipe = `{ name: local, architecture: ${hostArchitecture.name}, target: cloud }`;
 
 export async function prepareCluster({ recipeFile, ...options }: ClusterOptions): Promise<PreparedCluster> {
+  const cache = openCache();
   const parsed =
     recipeFile === null
       ? parseRecipe(emptyRecipe, 'the empty recipe')
-      : await resolveRecipe(await readRecipe(recipeFile), recipeFile);
+      : await resolveApplication(await readRecipe(recipeFile), recipeFile, {
+          cache,
+          architecture: options.isApiOnly ? null : hostArchitecture,
+          lock: null,
+          offline: false,
+          environment: process.env,
+          warn: (text) => process.stderr.write(`warning: ${text}\n`),
+        });
   // Plan for the recipe's own architecture, because its target may exist for no other.
   const image = planImage(parsed, version);
-  const cache = openCache();
   const paths = pathsOf(options.directory);
   for (const directory of [paths.system, paths.hosts, paths.disks, paths.logs])
     mkdirSync(directory, { recursive: true });

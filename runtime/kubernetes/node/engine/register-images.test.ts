@@ -1,4 +1,4 @@
-import { lstatSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { lstatSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
 import { until } from '../../../testing/until.ts';
@@ -51,6 +51,20 @@ t.test('containerd runs images of the root file system', { skip: whyNoContainers
     t.not((await find())!.id, second.id);
     t.equal(await run('second', 'cat /version; echo; echo $A; echo new >/version'), 'two\nb');
     t.equal(readFileSync(path.join(images, 'app/rootfs/version'), 'utf8'), 'two');
+  });
+
+  t.test('a pulled image is found by the digest that it had in its registry', async (t) => {
+    const file = path.join(images, 'app/image.json');
+    const before = readFileSync(file, 'utf8');
+    const digest = `sha256:${'ab'.repeat(32)}`;
+    const alias = `docker.io/library/app@${digest}`;
+    writeFileSync(file, JSON.stringify({ ...JSON.parse(before), aliases: [alias, alias] }));
+    t.same(await register(), { changed: [alias], removed: [] });
+    const { id } = (await find())!;
+    for (const image of [alias, `app:2@${digest}`])
+      t.match((await client.imageStatus({ image: { image } })).image, { id, pinned: true });
+    writeFileSync(file, before);
+    t.same(await register(), { changed: [], removed: [alias] });
   });
 
   t.test('images survive a restart of containerd', async (t) => {

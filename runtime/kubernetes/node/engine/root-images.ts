@@ -4,7 +4,8 @@
  * - `rootfs/` has the image's files.
  * - `config.json` and `manifest.json` are the documents of an OCI image with one layer.
  * - `image.json` has the image's name and all digests:
- *   `{ format: 1, reference, digest, configDigest, diffId }`.
+ *   `{ format: 1, reference, digest, configDigest, diffId }`. A pulled image also has `aliases`: its names
+ *   with the digests that it had in its registry.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync } from 'node:fs';
@@ -28,7 +29,7 @@ export interface ImageDocument {
 }
 
 export interface RootImages {
-  /** Sorted by the names of their directories. */
+  /** Sorted by the names of their directories. Each alias follows as an image of its own. */
   readonly images: readonly RootImage[];
   /** One sentence for each image that cannot be used. */
   readonly problems: readonly string[];
@@ -42,19 +43,23 @@ const digestPattern = /^sha256:[0-9a-f]{64}$/;
 /** @param directory for example `/usr/lib/trivet/images`. If it does not exist, there are no images. */
 export function readRootImages(directory: string): RootImages {
   const images: RootImage[] = [];
+  const aliases: RootImage[] = [];
   const problems: string[] = [];
   // The archive of `trivet install --engine` brings the images of addons.
   for (const place of [directory, path.join(directory, '../engine/images')].flatMap(entriesOf)) {
     try {
-      const image = readImage(place);
+      const { aliases: names, ...image } = readImage(place);
       const other = images.find(({ name }) => name === image.name);
       if (other)
         throw new Error(`"reference" is already used by ${path.dirname(other.directory)}: choose another`);
       images.push(image);
+      aliases.push(...names.map((name) => ({ ...image, name })));
     } catch (error) {
       problems.push(`${path.join(place, 'image.json')}: ${messageOf(error)}`);
     }
   }
+  // Two tags of one image have the same aliases.
+  for (const alias of aliases) if (!images.some(({ name }) => name === alias.name)) images.push(alias);
   return { images, problems };
 }
 
@@ -69,7 +74,7 @@ function entriesOf(directory: string): readonly string[] {
   }
 }
 
-function readImage(place: string): RootImage {
+function readImage(place: string): RootImage & { readonly aliases: readonly string[] } {
   const description: unknown = JSON.parse(readFileSync(path.join(place, 'image.json'), 'utf8'));
   if (typeof description !== 'object' || description === null) throw new Error('must be a JSON object');
   const fields = description as Readonly<Record<string, unknown>>;
@@ -88,6 +93,9 @@ function readImage(place: string): RootImage {
   }
   return {
     name,
+    aliases: [fields.aliases ?? []]
+      .flat()
+      .map((aliases) => textOf({ aliases }, 'aliases', completeName, 'a list of complete names')),
     directory,
     layer: digestOf('diffId'),
     config: readDocument(path.join(place, 'config.json'), digestOf('configDigest')),

@@ -1,0 +1,69 @@
+/** Explains failed requests. No message quotes a server or a proxy, because they may repeat a credential. */
+import type { IncomingMessage } from 'node:http';
+import { BuildError } from '../build-error.ts';
+
+export class StatusError extends Error {
+  override readonly name = 'StatusError';
+  readonly status: number;
+  /** From `Retry-After`. */
+  readonly waitSeconds: number | null;
+
+  constructor({ statusCode = 0, headers }: IncomingMessage, status = statusCode) {
+    super(`status ${status}`);
+    this.status = status;
+    const wait = headers['retry-after'] ?? '';
+    this.waitSeconds = /^\d+$/.test(wait) ? Number(wait) : null;
+  }
+}
+
+const maxWaitSeconds = 30;
+
+/** Returns the pause before another attempt; null if that would not help. */
+export function retrySeconds(error: unknown, attempt: number): number | null {
+  if (!(error instanceof StatusError))
+    return ['ECONNRESET', 'EPIPE', 'EAI_AGAIN'].includes(codeOf(error)) ? attempt : null;
+  const seconds = error.waitSeconds ?? attempt;
+  return (error.status === 429 || error.status >= 500) && seconds <= maxWaitSeconds ? seconds : null;
+}
+
+export function isPlainHttp(error: unknown): boolean {
+  return /^(EPROTO|ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG))$/.test(codeOf(error));
+}
+
+export interface Attempt {
+  readonly host: string;
+  readonly hasLogin: boolean;
+  /** The sentence for the status 404. */
+  readonly missing: string;
+}
+
+export function explainFailure(error: unknown, attempt: Attempt): unknown {
+  if (error instanceof StatusError) return new BuildError('registry', describeStatus(error, attempt));
+  if (error instanceof BuildError || codeOf(error) === '') return error;
+  const { host } = attempt;
+  const code = codeOf(error);
+  if (['ENOSPC', 'EDQUOT', 'EROFS'].includes(code) || (error as NodeJS.ErrnoException).path !== undefined)
+    return new BuildError(
+      'registry',
+      `the cache cannot be written (${code}): make room on its disk, or set XDG_CACHE_HOME to another folder.`,
+    );
+  const advice = isPlainHttp(error)
+    ? `if it has no TLS, add to the recipe: registries: [{ host: "${host}", plainHttp: true }]`
+    : /CERT|UNABLE_TO_VERIFY/.test(code)
+      ? `check its certificate, or add its authority to the recipe: registries: [{ host: "${host}", ca: FILE }]`
+      : 'check the name, the network and HTTPS_PROXY, or build with --offline';
+  return new BuildError('registry', `the connection to ${host} fails (${code}): ${advice}.`);
+}
+
+function describeStatus({ status, waitSeconds }: StatusError, { host, hasLogin, missing }: Attempt): string {
+  if (status === 404) return `${host} ${missing}.`;
+  if (status === 401 || status === 403)
+    return `${host} ${hasLogin ? 'refuses your login' : 'needs a login'}, or has no such repository: check the name, and run "docker login ${host}".`;
+  if (status !== 429) return `${host} answers with the status ${status}: check the name, or try again later.`;
+  const when = waitSeconds === null ? 'later' : `in ${waitSeconds} seconds`;
+  return `the rate limit of ${host} is reached: try again ${when}${hasLogin ? '' : `, or run "docker login ${host}"`}. Finished downloads stay in the cache.`;
+}
+
+function codeOf(error: unknown): string {
+  return (error as NodeJS.ErrnoException).code ?? '';
+}
