@@ -1,14 +1,12 @@
 /** What the steps of `resolve-application.ts` share. */
 import { BuildError } from '../build-error.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
+import type { ManifestsContext } from '../recipe/read-manifests.ts';
 import type { RegistryAccess } from '../registry/repository.ts';
 
-export interface ApplicationContext extends RegistryAccess {
-  /** The recipe's folder. */
-  readonly directory: string;
+export interface ApplicationContext extends RegistryAccess, ManifestsContext {
   /** Null in a build without `--lock`. */
   readonly lock: ApplicationLock | null;
-  readonly warn: (text: string) => void;
 }
 
 /** Runs a step, and begins its errors and warnings with `place`, such as `shop.yaml, line 7: images[0]`. */
@@ -18,7 +16,11 @@ export async function atPlace<T>(
   step: (context: ApplicationContext) => Promise<T>,
 ): Promise<T> {
   try {
-    return await step({ ...context, warn: (text) => context.warn(`${place}: ${text}`) });
+    return await step({
+      ...context,
+      warn: (text) => context.warn(`${place}: ${text}`),
+      fault: (text) => context.fault(`${place}: ${text}`),
+    });
   } catch (error) {
     throw error instanceof BuildError ? new BuildError(error.code, `${place}: ${error.message}`) : error;
   }

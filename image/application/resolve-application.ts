@@ -1,12 +1,15 @@
-/** Resolves a recipe together with the parts of its application that come from elsewhere. */
+/** Resolves a recipe together with its application: the objects are checked, and the images are pulled. */
 import path from 'node:path';
+import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { Architecture } from '../architecture.ts';
+import { BuildError } from '../build-error.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
-import type { RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe, ParsedRecipe } from '../recipe/parse.ts';
+import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
-import { type ApplicationContext, atPlace } from './context.ts';
-import { pullImage } from './pull-image.ts';
+import type { ApplicationContext } from './context.ts';
+import { provideImages } from './provide-images.ts';
 
 export interface ApplicationOptions
   extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment'> {
@@ -19,27 +22,37 @@ export interface ResolvedApplication extends ParsedRecipe {
   readonly pins: ApplicationLock;
 }
 
-/** @throws BuildError that names the line of the recipe */
+/** @throws BuildError that names the line of the recipe or of a manifest */
 export async function resolveApplication(
   located: LocatedRecipe,
   file: string,
   options: ApplicationOptions,
 ): Promise<ResolvedApplication> {
-  const resolved = await resolveRecipe(located, file);
-  const { certificates, registries } = resolved.recipe;
-  const context = { ...options, certificates, registries, directory: path.dirname(file) };
-  const { architecture } = options;
-  const images: RecipeImage[] = [];
-  for (const [index, image] of resolved.recipe.images.entries()) {
-    const { pull } = image;
-    if (pull === undefined || architecture === null) images.push(image);
-    else {
-      const [digest] = await atPlace(`${located.placeOf('images', index)}: ${pull}`, context, (own) =>
-        pullImage({ ...image, pull }, architecture, own),
-      );
-      images.push({ ...image, digest });
-    }
-  }
+  const resolved = { ...located, ...(await resolveRecipe(located, file)) };
+  const { certificates, registries, strict } = resolved.recipe;
+  const faults: string[] = [];
+  const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
+  const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
+  const plain = await readManifests(resolved.recipe.manifests, context);
+  const manifests = mergeManifests(plain, options.warn);
+  // The API's code is large, so only recipes with objects load it.
+  if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(manifests, context);
+  if (faults.length > 0)
+    throw new BuildError(
+      'recipe',
+      [...faults, `With "strict: false" in ${file}, these faults are only warnings.`].join('\n'),
+    );
+  const images = await provideImages(resolved, options.architecture, context);
   const pulled = images.flatMap(({ pull, digest }) => (pull && digest ? [{ name: pull, digest }] : []));
-  return { ...withImages(resolved, images), pins: { ...(pulled.length > 0 && { pulled }) } };
+  return {
+    ...withManifests(withImages(resolved, images), manifests),
+    pins: { ...(pulled.length > 0 && { pulled }) },
+  };
+}
+
+/** Embeds all objects as one text, so that the recipe beside the image needs no other file. */
+function withManifests({ recipe, written }: ParsedRecipe, found: readonly ParsedManifest[]): ParsedRecipe {
+  const { manifests: _manifests, ...rest } = written;
+  const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];
+  return { recipe: { ...recipe, manifests }, written: { ...rest, ...(found.length > 0 && { manifests }) } };
 }

@@ -1,10 +1,11 @@
 /** `trivet recipe check`: finds the faults of recipes without building them. */
 import { statSync } from 'node:fs';
+import { resolveApplication } from '../application/resolve-application.ts';
 import { BuildError } from '../build-error.ts';
+import { openCache } from '../cache/cache.ts';
 import { version as builderVersion } from '../checkout.ts';
 import { planImage } from '../plan/plan.ts';
 import { faultsOf, readRecipe } from '../recipe/parse.ts';
-import { resolveRecipe } from '../recipe/resolve.ts';
 import { warnAbout } from '../recipe/warnings.ts';
 import { chosenKeyDirectory } from '../signing/choose-signer.ts';
 
@@ -59,8 +60,15 @@ export async function checkRecipes(files: readonly string[], json: boolean): Pro
 async function checkRecipe(file: string): Promise<Passed> {
   const parsed = await readRecipe(file);
   const { recipe } = parsed;
-  // Also check that the files named in the recipe exist, as the build does.
-  await resolveRecipe(parsed, file);
+  const warnings = warnAbout(recipe);
+  await resolveApplication(parsed, file, {
+    cache: openCache(),
+    architecture: null,
+    lock: null,
+    offline: false,
+    environment: process.env,
+    warn: (text) => warnings.push(text),
+  });
   const keys = chosenKeyDirectory({ option: null, recipe: recipe.keys, recipeFile: file });
   if (keys !== null && statSync(keys, { throwIfNoEntry: false })?.isDirectory() !== true) {
     const remedy = `Correct the path, which is relative to the recipe, or run: trivet keys create --dir ${keys}`;
@@ -74,7 +82,7 @@ async function checkRecipe(file: string): Promise<Passed> {
     ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
     ...(recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
   ];
-  return { ok: true, recipe: file, images, warnings: warnAbout(recipe), unchecked };
+  return { ok: true, recipe: file, images, warnings, unchecked };
 }
 
 function failureOf(recipe: string, error: BuildError): Failed {

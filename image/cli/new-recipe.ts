@@ -20,6 +20,8 @@ export function newRecipe(name: string, base: string): void {
 # All fields: docs/recipe-fields.md in Trivet's package or sources.
 extends: ${base}
 name: ${name}
+# Manifests that the cluster would refuse stop the build.
+strict: true
 
 cluster:
   name: ${name}

@@ -1,13 +1,25 @@
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import { openProject } from '../application/testing/open-project.ts';
+import { BuildError } from '../build-error.ts';
 import { planImage } from '../plan/plan.ts';
-import { readRecipe } from './parse.ts';
-import { readManifests } from './read-manifests.ts';
-import { formatResolvedRecipe, resolveRecipe } from './resolve.ts';
+import type { RecipeManifests } from './manifests-schema.ts';
+import { readManifests as readObjects } from './read-manifests.ts';
+import { formatResolvedRecipe } from './resolve.ts';
 
 const map = (name: string, more = ''): string =>
   `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: ${name}\n${more}`;
+
+/** Returns the list for the image. Rejects for a warning too. */
+async function readManifests(items: RecipeManifests, directory: string): Promise<string | null> {
+  const warn = (text: string): never => {
+    throw new BuildError('recipe', text);
+  };
+  const found = mergeManifests(await readObjects(items, { directory, warn, fault: warn }), warn);
+  return found.length === 0 ? null : formatList(found.map(({ object }) => object));
+}
 
 interface Written {
   readonly metadata: { readonly name: string };
@@ -54,7 +66,7 @@ t.test('readManifests leaves out the fields that the server sets', async (t) => 
 t.test('readManifests reports the faults of all files with their lines', async (t) => {
   const directory = t.testdir({
     'a.yaml': `${map('a')}---\nkind: ConfigMap\nmetadata: {}\n`,
-    'b.yaml': `${map('b')}---\n\n${map('b')}`,
+    'b.yaml': `${map('b')}---\n\n${map('b', 'data: {}')}`,
     'c.yaml': `${map('c')}data:\n  a: [\n`,
     'd.yaml': map('d', 'data:\n  answer: yes\n'),
     empty: {},
@@ -71,20 +83,15 @@ t.test('readManifests reports the faults of all files with their lines', async (
 });
 
 t.test('the recipe beside an image contains the manifests of the extended recipe', async (t) => {
-  const directory = t.testdir({
-    base: {
-      'base.yaml': 'name: base\narchitecture: x86_64\ntarget: cloud\nmanifests: [site]\n',
-      site: { 'a.yaml': map('a') },
-    },
-    'one.yaml': 'extends: base/base.yaml\nname: one\n',
+  const { write, resolve } = openProject(t);
+  write({
+    'base/base.yaml': 'name: base\narchitecture: x86_64\ntarget: cloud\nmanifests: [site]\n',
+    'base/site/a.yaml': map('a'),
   });
-  const file = path.join(directory, 'one.yaml');
-  const resolved = await resolveRecipe(await readRecipe(file), file);
+  const resolved = await resolve('extends: base/base.yaml');
   const plan = planImage(resolved, '1.0');
   const written = plan.settings.find((one) => one.path === '/usr/lib/trivet/manifests.json');
   t.match(written, { mode: 0o600, content: /"name":"a"/ });
-  const copy = path.join(t.testdir(), 'copy.yaml');
-  writeFileSync(copy, formatResolvedRecipe(resolved, plan));
-  const again = planImage(await resolveRecipe(await readRecipe(copy), copy), '1.0');
+  const again = planImage(await openProject(t).resolve(formatResolvedRecipe(resolved, plan)), '1.0');
   t.same(again.settings, plan.settings);
 });

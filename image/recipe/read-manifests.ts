@@ -1,12 +1,12 @@
-/** Reads the manifests of a recipe, and combines them into one text for the image. */
+/** Reads the manifests of a recipe. */
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import {
-  formatList,
   isManifestFile,
-  listManifests,
   type ManifestText,
+  parseTexts,
 } from '../../runtime/components/manifests/parse/list-manifests.ts';
+import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../build-error.ts';
 import type { RecipeManifests } from './manifests-schema.ts';
@@ -14,17 +14,27 @@ import { readInput } from './read-input.ts';
 
 const from = ' (it is relative to the recipe)';
 
-/**
- * Returns a `List` of all objects as JSON, sorted, with one object in each line. Returns null if there are no
- * objects.
- * @param directory the recipe's folder
- * @throws BuildError that lists the faults of all files
- */
-export async function readManifests(items: RecipeManifests, directory: string): Promise<string | null> {
+export interface ManifestsContext {
+  /** The recipe's folder. */
+  readonly directory: string;
+  readonly warn: (text: string) => void;
+  /** Reports what is an error in strict mode, and otherwise a warning. */
+  readonly fault: (text: string) => void;
+}
+
+/** @throws BuildError that lists the faults of all files */
+export async function readManifests(
+  items: RecipeManifests,
+  { directory, warn, fault }: ManifestsContext,
+): Promise<readonly ParsedManifest[]> {
   const texts = (await Promise.all(items.map((item) => textsOf(item, directory)))).flat();
   try {
-    const objects = listManifests(texts);
-    return objects.length === 0 ? null : formatList(objects);
+    const parsed = parseTexts(texts, warn);
+    for (const { name } of texts.filter((_, index) => parsed[index]?.length === 0))
+      fault(
+        `${name} has no objects, so an update deletes those that it had: write the file again, or delete it.`,
+      );
+    return parsed.flat();
   } catch (error) {
     throw error instanceof YamlFaultsError ? new BuildError('recipe', error.message) : error;
   }

@@ -1,6 +1,6 @@
 /**
  * Makes a recipe self-contained, by embedding the files that it refers to. The result is kept beside the
- * image and builds the same image anywhere.
+ * image and builds the same image anywhere. `resolveApplication` adds the manifests.
  */
 
 import { readFile } from 'node:fs/promises';
@@ -14,7 +14,6 @@ import type { RecipeFile } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
 import { readInput } from './read-input.ts';
-import { readManifests } from './read-manifests.ts';
 
 /**
  * @param file the recipe's file. Paths in the recipe are relative to it.
@@ -26,7 +25,6 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
   const images = await Promise.all(recipe.images.map((one) => resolveImage(one, directory)));
   const certificates = await Promise.all(recipe.certificates.map((one) => certificateText(one, directory)));
   const registries = await Promise.all(recipe.registries.map((one) => withCaText(one, directory)));
-  const manifests = await readManifests(recipe.manifests, directory);
   // Leave out `keys`, because its directory may exist only where the image was built. Leave out `extends`,
   // because the extended recipe is merged already.
   const { keys: _keys, extends: _extends, ...rest } = written;
@@ -34,7 +32,6 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
     ...(files.length === 0 ? {} : { files }),
     ...(certificates.length === 0 ? {} : { certificates }),
     ...(registries.length === 0 ? {} : { registries }),
-    ...(manifests === null ? {} : { manifests: [{ content: manifests }] }),
   };
   return withImages({ recipe: { ...recipe, ...lists }, written: { ...rest, ...lists } }, images);
 }

@@ -127,6 +127,12 @@ export const recipeFields = z.strictObject({
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),
   manifests: manifestsSchema,
+  strict: z
+    .boolean()
+    .default(false)
+    .describe(
+      '`true`: the build fails if the API would refuse an object, or if a file of manifests is empty. Otherwise it warns.',
+    ),
   addons: addonsSchema,
   kernel: z
     .strictObject({

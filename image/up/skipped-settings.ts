@@ -4,7 +4,17 @@ import { replacedSettings } from './cluster-plan.ts';
 type Fields = Readonly<Record<string, unknown>>;
 
 /** Fields that only name or package an image. Nobody expects them to change a running cluster. */
-const ofBuild = ['extends', 'name', 'version', 'architecture', 'target', 'debian', 'formats', 'keys'];
+const ofBuild = [
+  'extends',
+  'name',
+  'version',
+  'architecture',
+  'target',
+  'debian',
+  'formats',
+  'keys',
+  'strict',
+];
 const ofAgent = ['cluster', 'node', 'agent', 'addons'];
 const ofNodes = ['images', 'manifests', 'registries', 'certificates'];
 

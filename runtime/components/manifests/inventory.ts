@@ -43,6 +43,8 @@ export interface InventoryContent {
   readonly origin: string;
   /** The keys of the objects that the controller is responsible for. */
   readonly keys: readonly string[];
+  /** The last run that was started of each Job, by its key. */
+  readonly runs: ReadonlyMap<string, string>;
   /** The number of objects in the manifests. */
   readonly count: number;
   /** Null while the objects are being applied. */
@@ -52,6 +54,7 @@ export interface InventoryContent {
 export function makeInventory(name: string, content: InventoryContent): ApiObject {
   const { origin, count, problems } = content;
   const keys = content.keys.toSorted();
+  const runs = keys.filter((key) => content.runs.has(key)).map((key) => `${key}=${content.runs.get(key)}`);
   const names = keys.map(parseKey);
   const kinds = names.map(({ kind, group }) => (group === '' ? kind : `${kind}.${group}`));
   const others = names.map((one) => one.namespace).filter((one) => one !== '' && one !== namespace);
@@ -68,7 +71,12 @@ export function makeInventory(name: string, content: InventoryContent): ApiObjec
         [`${prefix}/additional-namespaces`]: listOf(others),
       },
     },
-    data: { origin, objects: keys.join('\n'), status: statusOf(count, problems) },
+    data: {
+      origin,
+      objects: keys.join('\n'),
+      status: statusOf(count, problems),
+      ...(runs.length > 0 && { jobs: runs.join('\n') }),
+    },
   };
 }
 
@@ -88,6 +96,11 @@ export function keysIn(inventory: ApiObject | null): readonly string[] {
   return stringAt(inventory, 'data', 'objects')
     .split('\n')
     .filter((key) => key !== '');
+}
+
+export function runsIn(inventory: ApiObject | null): InventoryContent['runs'] {
+  const lines = stringAt(inventory, 'data', 'jobs').matchAll(/^(.+)=(.+)$/gm);
+  return new Map([...lines].map(([, key = '', run = '']) => [key, run]));
 }
 
 /** Returns a line for each object that is not applied. */

@@ -26,6 +26,7 @@ async function openSite(t: Test) {
     await client.create(resources.namespaces, object('Namespace', name));
   let objects: readonly ApiObject[] | null = null;
   let checks = 0;
+  let origin = 'kitchen 1';
   const log = createLog(() => {});
   const lead = (): AbortController => {
     const term = new AbortController();
@@ -38,7 +39,7 @@ async function openSite(t: Test) {
         inventories: async () => [imageInventory],
         list: async () => {
           checks += 1;
-          return objects === null ? null : { origin: 'kitchen 1', objects };
+          return objects === null ? null : { origin, objects };
         },
         client: clientAs({ server, userAgent: `${imageInventory}/1` }, masterUser),
       },
@@ -62,6 +63,9 @@ async function openSite(t: Test) {
     },
     apply: (...next: readonly ApiObject[]): void => {
       objects = next;
+    },
+    setVersion: (version: number): void => {
+      origin = `kitchen ${version}`;
     },
     allApplied: (count: number) =>
       until(
@@ -204,3 +208,58 @@ t.test(
     });
   },
 );
+
+t.test('a Job runs once for each version', async (t) => {
+  const { client, lead, apply, setVersion, checked } = await openSite(t);
+  const place = { ...resources.jobs, namespace: 'default', name: 'a' };
+  const job = (image: string, metadata: object = {}): ApiObject => {
+    const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'a', image }] } };
+    return object('Job', 'a', { metadata: { name: 'a', namespace: 'default', ...metadata }, spec: { template } }, 'batch/v1');
+  };
+  const uid = async () => {
+    await checked();
+    return (await client.find(place))?.metadata.uid;
+  };
+  const finish = () => {
+    const time = '2026-01-01T00:00:00Z';
+    const conditions = ['SuccessCriteriaMet', 'Complete'].map((type) => ({ type, status: 'True' }));
+    const status = { conditions, startTime: time, completionTime: time };
+    return client.patch({ ...place, subresource: 'status' }, { kind: 'merge', body: { status } });
+  };
+  const createOld = async () =>
+    (await client.create(place, job('one', { labels: { [partOfLabel]: setIdOf(imageInventory) } }))).metadata
+      .uid;
+  const old = await createOld();
+  apply(job('one'));
+  const term = lead();
+  t.equal(await uid(), old, 'an unchanged Job from 0.2.0 stays');
+  setVersion(2);
+  t.equal(await uid(), old, 'a running Job is not interrupted');
+  await finish();
+  t.not((await uid()) ?? old, old);
+  term.abort();
+  await client.remove(place, { propagation: 'Background' });
+  const next = lead();
+  t.equal(await uid(), undefined, 'the next leader does not repeat a deleted Job');
+  next.abort();
+  const other = await createOld();
+  await finish();
+  apply(job('two', { annotations: { 'trivet/run-each-version': 'false' } }));
+  lead();
+  const once = await uid();
+  t.not(once ?? other, other, 'a changed Job from 0.2.0 is replaced');
+  await finish();
+  setVersion(3);
+  t.equal(await uid(), once);
+});
+
+t.test('the namespace of a cluster-scoped object is ignored', async (t) => {
+  const { lead, apply, checked, find } = await openSite(t);
+  lead();
+  for (const round of ['created', 'updated']) {
+    apply(object('Namespace', 'a', { metadata: { name: 'a', namespace: 'b', labels: { round } } }));
+    await checked();
+    const { metadata } = (await find(resources.namespaces, 'a', '')) ?? {};
+    t.same([metadata?.labels?.round, metadata?.namespace], [round, undefined]);
+  }
+});

@@ -6,6 +6,7 @@ import { isSet, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import type { ObjectRef } from '../../kubernetes/client/object-ref.ts';
 import { compareKinds } from './apply-order.ts';
 import { type Problem, partOfLabel } from './inventory.ts';
+import { isJob, type JobRuns, type JobStep, planJob, withRun } from './job-runs.ts';
 import { parseKey } from './object-key.ts';
 
 /** With the value `true`, this annotation allows the deletion of an object of `protectedKinds`. */
@@ -43,6 +44,8 @@ export interface Apply {
   readonly live: ApiObject | null;
   /** Whether to take over fields that others have set. */
   readonly force: boolean;
+  /** Only for Jobs that belong to the controller. */
+  readonly job?: JobStep;
 }
 
 export interface Removal {
@@ -59,6 +62,8 @@ export interface ManifestsPlan {
   readonly problems: readonly Problem[];
   /** The keys of the objects that the inventory must record. */
   readonly keys: readonly string[];
+  /** The runs of Jobs that are known to have started. */
+  readonly runs: JobRuns['started'];
 }
 
 /**
@@ -70,7 +75,17 @@ export function planManifests(
   wanted: readonly WantedObject[],
   left: readonly LeftObject[],
   shared: ReadonlySet<string> = new Set(),
+  jobRuns: JobRuns = { origin: '', started: new Map() },
 ): ManifestsPlan {
+  const ownJobs = wanted.filter(
+    ({ manifest, live }) => isJob(manifest) && (live === null || isPartOf(live, setId)),
+  );
+  const jobs = new Map(
+    ownJobs.map(({ key, manifest, live }) => [key, planJob(key, manifest, live, jobRuns)]),
+  );
+  const done = [...jobs]
+    .filter(([, { action }]) => action === 'done')
+    .map(([key, { run }]) => [key, run] as const);
   const verdict = left.map((object) => ({
     object,
     fate: wanted.length === 0 ? 'keep' : fateOf(object, setId, shared),
@@ -79,9 +94,10 @@ export function planManifests(
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
   );
   return {
-    applies: wanted.flatMap((object) => applyOf(object, setId, shared)).sort(byKind),
+    applies: wanted.flatMap((object) => applyOf(object, setId, shared, jobs.get(object.key))).sort(byKind),
+    runs: new Map([...jobRuns.started, ...done]),
     removals: removals.sort((a, b) => byKind(b, a)),
-    problems: wanted.flatMap(problemOf),
+    problems: wanted.filter(({ key }) => jobs.get(key)?.action !== 'done').flatMap(problemOf),
     keys: [
       ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
       ...verdict.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
@@ -93,9 +109,15 @@ function applyOf(
   { key, manifest, place, live, appliedVersion }: WantedObject,
   setId: string,
   shared: ReadonlySet<string>,
+  job: JobStep | undefined,
 ): Apply[] {
   const isUnchanged = live !== null && live.metadata.resourceVersion === appliedVersion;
-  if (place === null || isUnchanged || isTerminating(live)) return [];
+  const isDue = job === undefined ? !isUnchanged : job.action === 'apply' || job.action === 'replace';
+  if (place === null || !isDue || isTerminating(live)) return [];
+  if (job !== undefined)
+    return [
+      { key, manifest, place, live, job, force: true, body: withRun(withLabel(manifest, setId), job.run) },
+    ];
   // An object that somebody else created does not get the label, so the controller never deletes it.
   const isOwn = live === null || isPartOf(live, setId);
   // Two sources that both force different values would overwrite each other forever.

@@ -19,8 +19,10 @@ import {
   makeInventory,
   type Problem,
   partOfLabel,
+  runsIn,
   setIdOf,
 } from './inventory.ts';
+import { isFinished } from './job-runs.ts';
 import type { ManifestList } from './manifest-list.ts';
 import { observe } from './observe.ts';
 import { type Apply, type ManifestsPlan, planManifests, type Removal } from './plan-manifests.ts';
@@ -107,7 +109,13 @@ class ManifestsKeeper {
   async #reportFault({ origin, objects }: ManifestList, error: unknown): Promise<void> {
     const before = await this.#options.client.find(inventoryRef(this.#options.inventory));
     const problems = [{ what: 'The manifests cannot be compared with the cluster', reason: reasonOf(error) }];
-    await this.#write(before, { origin, keys: keysIn(before), count: objects.length, problems });
+    await this.#write(before, {
+      origin,
+      keys: keysIn(before),
+      runs: runsIn(before),
+      count: objects.length,
+      problems,
+    });
   }
 
   async #keep({ origin, objects }: ManifestList): Promise<boolean> {
@@ -115,17 +123,26 @@ class ManifestsKeeper {
     const before = await client.find(inventoryRef(inventory));
     const knownKeys = keysIn(before);
     const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
-    const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys());
-    const content = { origin, keys: plan.keys, count: objects.length };
+    const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys(), {
+      origin,
+      started: runsIn(before),
+    });
+    const runs = new Map(plan.runs);
+    const content = { origin, keys: plan.keys, runs, count: objects.length };
     // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
     // steps would leave objects that nobody deletes later.
     const isListed = plan.keys.every((key) => knownKeys.includes(key));
     const problems = [...plan.problems];
-    const listed = isListed ? before : await this.#write(before, { ...content, problems: null });
+    let listed = isListed ? before : await this.#write(before, { ...content, problems: null });
     for (const apply of plan.applies) {
       // Stop early, because newer manifests may be waiting for this loop to end.
       if (this.#context.signal.aborted) return false;
-      problems.push(...(await this.#apply(apply, listed)));
+      const refusals = await this.#apply(apply, listed);
+      problems.push(...refusals);
+      if (apply.job === undefined || refusals.length > 0) continue;
+      // Record the run at once, because the Job may delete itself when it ends.
+      runs.set(apply.key, apply.job.run);
+      listed = await this.#write(listed, { ...content, problems: null });
     }
     // Until the new objects are applied, the old ones may still be needed.
     if (problems.length === 0) problems.push(...(await this.#remove(plan)));
@@ -142,13 +159,20 @@ class ManifestsKeeper {
   }
 
   async #apply(
-    { key, manifest, place, body, live, force }: Apply,
+    { key, manifest, place, body, live, force, job }: Apply,
     inventory: ApiObject | null,
   ): Promise<readonly Problem[]> {
     const { client } = this.#options;
     const patch = (object: ApiObject) => client.patch(place, { kind: 'apply', body: object, force });
     try {
-      let applied = await patch(body);
+      if (job?.action === 'replace') await this.#removeJob(place, live);
+      let applied = await patch(body).catch(async (error: unknown) => {
+        // A Job from 0.2.0 has no run, so only the API can tell that its manifest has changed.
+        if (job?.action !== 'apply' || live === null || !messageOf(error).includes('field is immutable'))
+          throw error;
+        await this.#removeJob(place, live);
+        return patch(body);
+      });
       // If somebody else has created the object since it was observed, remove the label: the object is
       // theirs.
       if (live === null && hasOtherManagers(applied, this.#options.inventory))
@@ -167,6 +191,18 @@ class ManifestsKeeper {
       }
       return [{ what: key, reason }];
     }
+  }
+
+  /**
+   * Rejects while the Job still exists. A running Job stays until its pods are gone, so runs never overlap.
+   */
+  async #removeJob(place: Apply['place'], live: ApiObject | null): Promise<void> {
+    const { client } = this.#options;
+    await client.remove(place, {
+      uid: live?.metadata.uid ?? '',
+      propagation: isFinished(live) ? 'Background' : 'Foreground',
+    });
+    if ((await client.find(place)) !== null) throw new Error('The old object is still being deleted.');
   }
 
   async #remove({ removals }: ManifestsPlan): Promise<readonly Problem[]> {

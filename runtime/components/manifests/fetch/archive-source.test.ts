@@ -28,7 +28,7 @@ t.test('a pinned archive gives the manifests in its folder, in all encodings of 
 t.test('the whole archive is refused if one file is bad', async (t) => {
   const fetchWith = (bad: string | Buffer) => fetchPinned({ 'a.yaml': mapOf('a'), 'b.yaml': bad });
   t.match(await fetchWith(`${mapOf('b')}---\nkind: Secret\n`), /^b\.yaml, line 8: .* lacks apiVersion/);
-  t.match(await fetchWith(mapOf('a')), /b\.yaml, line 1: ConfigMap a is already in a\.yaml/);
+  t.match(await fetchWith(mapOf('a', '2')), /b\.yaml, line 1: ConfigMap a is already in a\.yaml/);
   t.match(await fetchWith(Buffer.from(mapOf('b', 'ü'), 'latin1')), /b\.yaml, line 6: .* save it as UTF-8/);
   mkdirSync(path.join(root, 'linked'));
   symlinkSync('elsewhere', path.join(root, 'linked/a.yaml'));

@@ -6,7 +6,7 @@ import { gzipSync } from 'node:zlib';
 import { requireText } from '../../../config/checked-yaml.ts';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
 import { formatList, isManifestFile, listManifests } from '../parse/list-manifests.ts';
-import { splitDocuments } from '../parse/parse-manifests.ts';
+import { splitDocuments } from '../parse/split-documents.ts';
 import { fetchArchive } from './archive-source.ts';
 import type { FetchOutcome, FetchRequest, SourceFile } from './fetched.ts';
 import { fetchRepository } from './git-source.ts';

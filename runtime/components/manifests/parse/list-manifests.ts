@@ -1,6 +1,8 @@
 /** Makes one list of the objects in several files. The builder and the cluster both use it. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
-import { type Manifest, type ParsedManifest, parseManifests, splitDocuments } from './parse-manifests.ts';
+import { type Manifest, type ParsedManifest, parseManifests } from './parse-manifests.ts';
+import { splitDocuments } from './split-documents.ts';
 
 export interface ManifestText {
   /** The file's name in messages. */
@@ -25,48 +27,72 @@ export function isHidden(path: string): boolean {
  * @throws YamlFaultsError that lists the faults of all files
  */
 export function listManifests(texts: readonly ManifestText[]): readonly Manifest[] {
-  const documents = texts.flatMap(({ name, text }) =>
-    splitDocuments(text).map((document) => ({ name, document })),
-  );
-  const parsed: (readonly ParsedManifest[])[] = [];
+  const conflicts: string[] = [];
+  const merged = mergeManifests(parseTexts(texts).flat(), (text) => conflicts.push(text));
+  // A cluster's source has nobody to warn, so two different forms of one object are refused.
+  if (conflicts.length > 0) throw new YamlFaultsError(conflicts.slice(0, maxFaults), conflicts.length);
+  return merged.map(({ object }) => object);
+}
+
+/**
+ * Returns the objects of each text.
+ * @throws YamlFaultsError that lists the faults of all files
+ */
+export function parseTexts(
+  texts: readonly ManifestText[],
+  warn?: (text: string) => void,
+): readonly (readonly ParsedManifest[])[] {
   const faults: string[] = [];
-  for (const { name, document } of documents) {
-    try {
-      parsed.push(parseManifests(document, name));
-    } catch (error) {
-      if (!(error instanceof YamlFaultsError)) throw error;
-      if (faults.push(error.message) === maxFaults) break;
-    }
-  }
-  const found = parsed.flat();
-  faults.push(...duplicatesIn(found).slice(0, maxFaults));
+  const parsed = texts.map(({ name, text }) =>
+    splitDocuments(text).flatMap((document) => {
+      const tool = /(^|\/)Chart\.yaml$/.test(name)
+        ? 'helm'
+        : /(^|\/)kustomization\.ya?ml$/.test(name)
+          ? 'kustomize'
+          : null;
+      try {
+        return faults.length < maxFaults || tool !== null ? parseManifests(document, { name, warn }) : [];
+      } catch (error) {
+        if (!(error instanceof YamlFaultsError)) throw error;
+        // The faults of templates and patches follow from this one.
+        if (tool !== null) throw new YamlFaultsError([`${name}: ${notRendered[tool]}`], 1);
+        faults.push(error.message);
+        return [];
+      }
+    }),
+  );
   if (faults.length > 0) throw new YamlFaultsError(faults, faults.length);
-  return found
-    .map(({ object }) => ({ object, key: sortKey(object) }))
-    .sort((a, b) => (a.key < b.key ? -1 : 1))
-    .map(({ object }) => object);
+  return parsed;
+}
+
+export const notRendered = {
+  helm: 'a Helm chart among manifests is not rendered: name its folder under "charts" in the recipe, or use the output of "helm template".',
+  kustomize:
+    'a kustomization among manifests is not rendered: name its folder under "kustomize" in the recipe, or use the output of "kubectl kustomize".',
+};
+
+/** Sorts the objects. Of a repeated object, the last one counts, as with `kubectl apply`. */
+export function mergeManifests(
+  found: readonly ParsedManifest[],
+  onConflict: (text: string) => void,
+): readonly ParsedManifest[] {
+  const last = new Map<string, ParsedManifest>();
+  for (const one of found) {
+    const key = sortKey(one.object);
+    const other = last.get(key);
+    if (other !== undefined && !isDeepStrictEqual(other.object, one.object))
+      onConflict(
+        `${one.placeOf()}: ${one.object.kind} ${one.object.metadata.name} is already in ${other.placeOf()}, with other content, which this one replaces: delete one of them, or give it another name.`,
+      );
+    last.set(key, one);
+  }
+  return [...last].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, one]) => one);
 }
 
 /** Returns a `List` as JSON, with one object in each line. */
 export function formatList(objects: readonly Manifest[]): string {
   const lines = objects.map((object) => JSON.stringify(object));
   return `{"apiVersion":"v1","kind":"List","items":[\n${lines.join(',\n')}\n]}\n`;
-}
-
-function duplicatesIn(found: readonly ParsedManifest[]): readonly string[] {
-  const first = new Map<string, ParsedManifest>();
-  return found.flatMap((one) => {
-    const { kind, metadata } = one.object;
-    const key = sortKey(one.object);
-    const other = first.get(key);
-    if (other === undefined) {
-      first.set(key, one);
-      return [];
-    }
-    return [
-      `${one.file}, line ${one.line}: ${kind} ${metadata.name} is already in ${other.file}, line ${other.line}: delete one of them, or give it another name.`,
-    ];
-  });
 }
 
 /** Identifies an object. The API version is left out, because all versions of a group share their objects. */

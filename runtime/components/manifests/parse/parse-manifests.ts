@@ -2,10 +2,9 @@
  * Parses Kubernetes manifests: YAML with any number of documents, or JSON. Values are interpreted as kubectl
  * interprets them. Pure.
  */
-import { isPair, LineCounter, parseDocument, type Scalar, visit } from 'yaml';
-import * as z from 'zod';
-import { hasOnlyComments, parseCheckedYaml } from '../../../config/checked-yaml.ts';
-import { refuseText, refuseTraps, YamlFaultsError } from '../../../config/yaml-faults.ts';
+import { type FieldPath, refuseText } from '../../../config/yaml-faults.ts';
+import { type ReadOptions, readDocument } from './read-document.ts';
+import type { ManifestDocument } from './split-documents.ts';
 
 export interface Manifest {
   readonly apiVersion: string;
@@ -15,60 +14,54 @@ export interface Manifest {
 
 export interface ParsedManifest {
   readonly object: Manifest;
-  readonly file: string;
-  readonly line: number;
+  /** Names the place of a field, or of the object, such as `web.yaml, line 7`. */
+  readonly placeOf: (path?: FieldPath) => string;
 }
 
 const noMap = 'a manifest is a map of fields, such as "kind: ConfigMap"';
 
-export interface ManifestDocument {
-  readonly text: string;
-  /** The number of lines before the document in its file. */
-  readonly linesBefore: number;
-}
-
-/** Splits a text at the lines that begin with `---`. Empty documents are left out. */
-export function splitDocuments(text: string): readonly ManifestDocument[] {
-  const parts = [{ lines: [] as string[], linesBefore: 0 }];
-  for (const [index, line] of text.split('\n').entries()) {
-    const isBeginning = /^---(\s|$)/.test(line);
-    if (isBeginning) parts.push({ lines: [], linesBefore: index });
-    parts.at(-1)?.lines.push(isBeginning ? line.replace('---', '   ') : line);
-  }
-  return parts
-    .map(({ lines, linesBefore }) => ({ text: lines.join('\n'), linesBefore }))
-    .filter((part) => !hasOnlyComments(part.text));
-}
-
 /**
- * Returns the object in a document, or the items of a `List`.
- * @param file the file's name for error messages
+ * Returns the object in a document, or the items of a list.
  * @throws YamlFaultsError
  */
-export function parseManifests(
-  { text, linesBefore }: ManifestDocument,
-  file: string,
-): readonly ParsedManifest[] {
-  try {
-    return parseText(text, file).map((one) => ({ ...one, line: one.line + linesBefore }));
-  } catch (error) {
-    if (!(error instanceof YamlFaultsError)) throw error;
-    // Parse the document again with empty lines in front, so that the error has the file's line numbers.
-    // Adding these lines to every document would take minutes in a long file.
-    return parseText('\n'.repeat(linesBefore) + text, file);
-  }
+export function parseManifests(document: ManifestDocument, options: ReadOptions): readonly ParsedManifest[] {
+  const { name: file } = options;
+  const { value, lineOf } = readDocument(document, options);
+  if (value === null) return [];
+  if (typeof value !== 'object' || Array.isArray(value)) throw refuseText(file, noMap, lineOf([]));
+  const locate = locatorOf(document, options);
+  return objectsIn(value, []).map(([item, path]) => ({
+    object: requireManifest(item, file, lineOf(path)),
+    placeOf: locate(path),
+  }));
 }
 
-function parseText(document: string, file: string): readonly ParsedManifest[] {
-  const { lineOf, own } = parseCheckedYaml(document, file, z.looseObject({}), noMap);
-  const value = plainValueOf(document, file);
-  const [first = ''] = Object.keys(own);
-  if (!isList(value)) return [requireManifest(value, file, lineOf([first]))];
-  return value.items.map((item, index) => requireManifest(item, file, lineOf(['items', index])));
+/** The document is read again for the first message, because all syntax trees would take too much memory. */
+function locatorOf(document: ManifestDocument, options: ReadOptions) {
+  let lineOf: ((path: FieldPath) => number) | undefined;
+  return (start: FieldPath): ParsedManifest['placeOf'] =>
+    (path = []) => {
+      if (options.isRendered) return options.name;
+      lineOf ??= readDocument(document, { name: options.name }).lineOf;
+      return `${options.name}, line ${lineOf([...start, ...path])}`;
+    };
+}
+
+/** Expands `List` and typed lists such as `RoleList`, whose items may leave out their kind. */
+function objectsIn(value: unknown, path: FieldPath): readonly (readonly [unknown, FieldPath])[] {
+  const { apiVersion, kind, metadata, items } = (value ?? {}) as Partial<Manifest> & { items?: unknown };
+  // A custom kind may end in "List" too. Its objects have names.
+  const isTyped = typeof kind === 'string' && /.List$/.test(kind) && !metadata?.name;
+  const isList = isTyped || (kind === 'List' && (apiVersion === 'v1' || !metadata?.name));
+  if (!isList || !(items === null || Array.isArray(items))) return [[value, path]];
+  const usual = isTyped ? { apiVersion, kind: String(kind).slice(0, -'List'.length) } : {};
+  return ((items ?? []) as readonly object[]).flatMap((item, index) =>
+    objectsIn({ ...usual, ...item }, [...path, 'items', index]),
+  );
 }
 
 /** @throws YamlFaultsError */
-function requireManifest(value: unknown, file: string, line: number): ParsedManifest {
+function requireManifest(value: unknown, file: string, line: number): Manifest {
   const object = value as Manifest | null;
   const needed = {
     apiVersion: object?.apiVersion,
@@ -84,48 +77,7 @@ function requireManifest(value: unknown, file: string, line: number): ParsedMani
       line,
     );
   }
-  return { object: withoutServerFields(object), file, line };
-}
-
-interface ManifestList {
-  readonly items: readonly unknown[];
-}
-
-/** Whether this is a `List`, which `kubectl get -o yaml` writes. */
-function isList(value: unknown): value is ManifestList {
-  const { apiVersion, kind, items } = (value ?? {}) as Partial<Manifest & ManifestList>;
-  return apiVersion === 'v1' && kind === 'List' && Array.isArray(items);
-}
-
-const octal = /^0[0-7]+$/;
-/** kubectl reads these words as true or false, but other programs read them as text. */
-const ambiguous = /^(y|yes|n|no|on|off)$/i;
-
-/** @throws YamlFaultsError for words whose meaning is not clear */
-function plainValueOf(text: string, file: string): unknown {
-  const lines = new LineCounter();
-  const document = parseDocument(text, {
-    lineCounter: lines,
-    merge: true,
-    uniqueKeys: false,
-    logLevel: 'error',
-  });
-  const unclear: Scalar[] = [];
-  visit(document, {
-    Scalar: (key, scalar, path) => {
-      if (scalar.type !== 'PLAIN' || (key === 'key' && isPair(path.at(-1)))) return;
-      const { source = '' } = scalar;
-      // In YAML 1.1, which kubectl reads, 0644 is an octal number. File modes are written in this way.
-      if (typeof scalar.value === 'number' && octal.test(source)) scalar.value = Number.parseInt(source, 8);
-      if (ambiguous.test(source)) unclear.push(scalar);
-    },
-  });
-  const traps = unclear.map(({ source = '', range }) => ({
-    offset: range?.[0] ?? 0,
-    message: `${source} can mean a text or ${/^(y|yes|on)$/i.test(source) ? 'true' : 'false'}: write "${source}" in quotes, or true or false`,
-  }));
-  if (traps.length > 0) throw refuseTraps(file, traps, lines);
-  return document.toJS({ maxAliasCount: 1000 });
+  return withoutServerFields(object);
 }
 
 /** Fields that the server sets. They are in the output of `kubectl get -o yaml`. */

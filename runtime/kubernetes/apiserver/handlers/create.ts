@@ -41,7 +41,7 @@ export async function createObject(
     const place = storageKeyOf(kind, namespace, given);
     let wanted = body;
     const write = async (free: FreeClaims): Promise<StoredObject | null> => {
-      const prepared = await prepare(kind, namespace, given, body, options, dependencies, free);
+      const prepared = await prepareObject(kind, namespace, given, body, options, dependencies, free);
       wanted = prepared.wanted;
       // The kube-apiserver finds this fault only when it stores the object, so admission answers first.
       if ((body.metadata.resourceVersion ?? '') !== '')
@@ -55,7 +55,8 @@ export async function createObject(
   }
 }
 
-async function prepare(
+/** All steps before the object is stored. The builder checks manifests with them. */
+export async function prepareObject(
   kind: ServedKind,
   namespace: string,
   name: string,

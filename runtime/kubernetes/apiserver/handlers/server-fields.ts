@@ -4,9 +4,12 @@ import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.t
 /** After these fields are set, a client cannot change them: validation refuses other values. */
 const lasting = ['uid', 'creationTimestamp', 'deletionTimestamp', 'deletionGracePeriodSeconds'] as const;
 
-/** Removes the server's fields from the metadata of a new object. */
+/**
+ * Removes the server's fields from the metadata of a new object. The namespace comes from the request, so a
+ * cluster-scoped object loses the one in its body, as in kube-apiserver.
+ */
 export function withoutServerFields(metadata: ObjectMetadata): ObjectMetadata {
-  const server: ReadonlySet<string> = new Set([...lasting, 'generation', 'selfLink']);
+  const server: ReadonlySet<string> = new Set([...lasting, 'generation', 'selfLink', 'namespace']);
   return Object.fromEntries(Object.entries(metadata).filter(([name]) => !server.has(name)));
 }
 
@@ -16,6 +19,7 @@ export function withoutServerFields(metadata: ObjectMetadata): ObjectMetadata {
  */
 export function withServerFields(sent: ObjectMetadata, { metadata }: ApiObject): ObjectMetadata {
   const { generation: _, selfLink: __, ...kept } = sent;
+  if (!metadata.namespace) Reflect.deleteProperty(kept, 'namespace');
   const missing = ['name', 'namespace', ...lasting].filter((name) => (kept[name] ?? null) === null);
   const server = [...missing, 'generation'].filter((name) => metadata[name] !== undefined);
   return { ...kept, ...Object.fromEntries(server.map((name) => [name, metadata[name]])) };

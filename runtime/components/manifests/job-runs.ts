@@ -1,0 +1,68 @@
+/**
+ * Makes each Job of the manifests run once for each version. A run is named by the hashes of the Job's
+ * manifest and of the version. The Job has this name as an annotation. The inventory records it too, because
+ * a finished Job may be deleted. Pure.
+ */
+import { createHash } from 'node:crypto';
+import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
+import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
+
+const runAnnotation = 'trivet/run';
+/** With the value `false`, a Job runs again only if its manifest changes. */
+const repeatAnnotation = 'trivet/run-each-version';
+
+export interface JobRuns {
+  /** The version of the manifests. */
+  readonly origin: string;
+  /** The last run that was started, by the Job's key. */
+  readonly started: ReadonlyMap<string, string>;
+}
+
+export interface JobStep {
+  /** `wait`: an unchanged Job is still running for an earlier version, and is not interrupted. */
+  readonly action: 'apply' | 'replace' | 'wait' | 'done';
+  readonly run: string;
+}
+
+export function isJob({ apiVersion, kind }: ApiObject): boolean {
+  return apiVersion === 'batch/v1' && kind === 'Job';
+}
+
+export function planJob(
+  key: string,
+  manifest: ApiObject,
+  live: ApiObject | null,
+  { origin, started }: JobRuns,
+): JobStep {
+  const content = hashOf(stringifyJson(manifest));
+  const repeats = stringAt(manifest, 'metadata', 'annotations', repeatAnnotation) !== 'false';
+  const run = repeats ? `${content}-${hashOf(origin)}` : content;
+  const current = runOf(live);
+  // A started Job is never applied again: if it were deleted at that moment, the apply would create it.
+  if ((live === null ? started.get(key) : current) === run) return { action: 'done', run };
+  // A Job without the annotation is from 0.2.0. It counts as this version's run, if the API accepts the
+  // apply.
+  if (current === '') return { action: 'apply', run };
+  return { action: current.startsWith(content) && !isFinished(live) ? 'wait' : 'replace', run };
+}
+
+/** '' if the object has no run. */
+export function runOf(object: ApiObject | null): string {
+  return stringAt(object, 'metadata', 'annotations', runAnnotation);
+}
+
+export function withRun(job: ApiObject, run: string): ApiObject {
+  const annotations = { ...(job.metadata.annotations as object | undefined), [runAnnotation]: run };
+  return { ...job, metadata: { ...job.metadata, annotations } };
+}
+
+export function isFinished(job: ApiObject | null): boolean {
+  return listAt(job, 'status', 'conditions').some(
+    (one) => ['Complete', 'Failed'].includes(stringAt(one, 'type')) && stringAt(one, 'status') === 'True',
+  );
+}
+
+function hashOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 12);
+}
