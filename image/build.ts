@@ -121,8 +121,8 @@ export async function buildImage(options: BuildOptions): Promise<BuildReport> {
   });
 }
 
-function fetchesApplication({ images }: Recipe): boolean {
-  return images.some(({ pull }) => pull !== undefined);
+function fetchesApplication({ images, charts, kustomize, pullImages }: Recipe): boolean {
+  return pullImages || charts.length + kustomize.length > 0 || images.some(({ pull }) => pull !== undefined);
 }
 
 async function makeSigner(

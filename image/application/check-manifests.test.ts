@@ -1,5 +1,5 @@
 import t from 'tap';
-import { openProject } from './testing/open-project.ts';
+import { objectsOf, openProject } from './testing/open-project.ts';
 
 t.setTimeout(600_000);
 const { write, resolve } = openProject(t);
@@ -25,9 +25,8 @@ let folders = 0;
 async function read(text: string, isStrict: boolean, name = 'a.yaml') {
   folders += 1;
   write({ [`m${folders}/${name}`]: text });
-  const { recipe, warnings } = await resolve(`manifests: [m${folders}]\nstrict: ${isStrict}`);
-  const [list] = recipe.manifests;
-  return { items: typeof list === 'object' ? JSON.parse(list.content).items : [], said: warnings.join('\n') };
+  const resolved = await resolve(`manifests: [m${folders}]\nstrict: ${isStrict}`);
+  return { items: objectsOf(resolved), said: resolved.warnings.join('\n') };
 }
 
 await t.test('what the API would refuse is a warning, and an error in strict mode', async (t) => {

@@ -2,6 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { messageOf } from '../../runtime/base/message-of.ts';
 import { notRendered } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { Manifest, ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
@@ -26,9 +27,11 @@ export async function checkManifests(
   const rankOf = ({ object }: ParsedManifest): number => (isDefinition(object) ? 0 : 1);
   for (const manifest of manifests.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const sent = parseJson(JSON.stringify(manifest.object)) as unknown as ApiObject;
-    const refusals = await api.create(sent, (message) =>
-      context.warn(describe(manifest, { field: '', message })),
-    );
+    const refusals = await api
+      .create(sent, (message) => context.warn(describe(manifest, { field: '', message })))
+      // The server answers an unexpected error with a refusal too. It must not end a build that is not
+      // strict.
+      .catch((error: unknown) => [{ field: '', message: `the API cannot read it: ${messageOf(error)}` }]);
     for (const refusal of refusals ?? []) context.fault(describe(manifest, refusal));
     // If the kind's definition was refused, that is reported already.
     if (refusals !== null || findKind(kinds, manifest.object) !== undefined) continue;

@@ -1,4 +1,4 @@
-/** What the steps of `resolve-application.ts` share. */
+/** The steps of `resolve-application.ts` share this context. */
 import { BuildError } from '../build-error.ts';
 import type { ApplicationLock } from '../packages/lock.ts';
 import type { ManifestsContext } from '../recipe/read-manifests.ts';

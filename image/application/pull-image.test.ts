@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { readFileSync, rmSync } from 'node:fs';
 import { createServer, type RequestListener } from 'node:http';
+import https from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
@@ -167,4 +168,26 @@ await t.test('a pull logs in as Docker does, and explains refusals', async (t) =
   );
   t.match(refusal, /line 4: images\[0\]\.pull: must be the name/);
   t.notMatch(refusal, /SECRET/);
+});
+
+await t.test('a pull trusts the authority that the recipe names, and never leaves TLS', async (t) => {
+  const { directory, at, resolve } = openProject(t);
+  const { digest } = addImage(at('oci'), [{ tar: tarOf(['a']) }]);
+  const words =
+    'req -x509 -newkey ed25519 -nodes -keyout key -out ca -subj /CN=a -addext subjectAltName=IP:127.0.0.1';
+  await run('openssl', words.split(' '), { cwd: directory });
+  const server = https.createServer(
+    { key: readFileSync(at('key')), cert: readFileSync(at('ca')) },
+    ({ url = '', headers }, answer) => {
+      if (url.endsWith('/plain')) answer.writeHead(307, { location: `http://${headers.host}/` }).end();
+      else answer.end(readFileSync(at(`oci/${blobName(/sha256:\w+/.exec(url)?.[0] ?? digest)}`)));
+    },
+  );
+  t.teardown(() => server.close().closeAllConnections());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const pull = (tag: string, more = '') => resolve(`images: [{ pull: "${host}/a:${tag}" }]\n${more}`);
+  await t.rejects(pull('1'), /add its authority to the recipe/);
+  t.match((await pull('1', `registries: [{ host: "${host}", ca: ca }]`)).pins, { pulled: [{ digest }] });
+  await t.rejects(pull('plain', 'certificates: [ca]'), /an address without TLS/);
 });

@@ -1,4 +1,7 @@
-/** Resolves a recipe together with its application: the objects are checked, and the images are pulled. */
+/**
+ * Resolves a recipe together with its application: the objects are rendered and checked, and the images are
+ * pulled.
+ */
 import path from 'node:path';
 import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
@@ -10,6 +13,7 @@ import { readManifests } from '../recipe/read-manifests.ts';
 import { resolveRecipe, withImages } from '../recipe/resolve.ts';
 import type { ApplicationContext } from './context.ts';
 import { provideImages } from './provide-images.ts';
+import { renderAll } from './render/render.ts';
 
 export interface ApplicationOptions
   extends Pick<ApplicationContext, 'cache' | 'offline' | 'lock' | 'warn' | 'environment'> {
@@ -34,7 +38,8 @@ export async function resolveApplication(
   const fault = strict ? (text: string): void => void faults.push(text) : options.warn;
   const context = { ...options, certificates, registries, fault, directory: path.dirname(file) };
   const plain = await readManifests(resolved.recipe.manifests, context);
-  const manifests = mergeManifests(plain, options.warn);
+  const rendered = await renderAll(resolved, plain, context);
+  const manifests = mergeManifests(rendered.manifests, options.warn);
   // The API's code is large, so only recipes with objects load it.
   if (manifests.length > 0) await (await import('./check-manifests.ts')).checkManifests(manifests, context);
   if (faults.length > 0)
@@ -42,17 +47,26 @@ export async function resolveApplication(
       'recipe',
       [...faults, `With "strict: false" in ${file}, these faults are only warnings.`].join('\n'),
     );
-  const images = await provideImages(resolved, options.architecture, context);
+  const images = await provideImages(resolved, manifests, options.architecture, context);
   const pulled = images.flatMap(({ pull, digest }) => (pull && digest ? [{ name: pull, digest }] : []));
   return {
     ...withManifests(withImages(resolved, images), manifests),
-    pins: { ...(pulled.length > 0 && { pulled }) },
+    pins: { ...rendered.pins, ...(pulled.length > 0 && { pulled }) },
   };
 }
 
 /** Embeds all objects as one text, so that the recipe beside the image needs no other file. */
 function withManifests({ recipe, written }: ParsedRecipe, found: readonly ParsedManifest[]): ParsedRecipe {
-  const { manifests: _manifests, ...rest } = written;
+  const {
+    manifests: _manifests,
+    charts: _charts,
+    kustomize: _kustomize,
+    pullImages: _pull,
+    ...rest
+  } = written;
   const manifests = found.length === 0 ? [] : [{ content: formatList(found.map(({ object }) => object)) }];
-  return { recipe: { ...recipe, manifests }, written: { ...rest, ...(found.length > 0 && { manifests }) } };
+  return {
+    recipe: { ...recipe, manifests, charts: [], kustomize: [] },
+    written: { ...rest, ...(found.length > 0 && { manifests }) },
+  };
 }

@@ -80,7 +80,7 @@ async function checkRecipe(file: string): Promise<Passed> {
   });
   const unchecked = [
     ...(['packages', 'enable'] as const).filter((field) => recipe[field].length > 0),
-    ...(recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
+    ...(recipe.pullImages || recipe.images.some(({ archive }) => archive === undefined) ? ['images'] : []),
   ];
   return { ok: true, recipe: file, images, warnings, unchecked };
 }

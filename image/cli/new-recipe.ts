@@ -22,6 +22,8 @@ extends: ${base}
 name: ${name}
 # Manifests that the cluster would refuse stop the build.
 strict: true
+# Room for the system and its container images. A disk has two slots, and they never grow.
+sizes: { slot: 1G }
 
 cluster:
   name: ${name}

@@ -25,10 +25,23 @@ const imagePackagesSchema = z.strictObject({ name: z.string(), packages: z.array
 
 const digestSchema = z.string().regex(digestPattern);
 
+/** `objects` is only a hash, because the objects can be Secrets. */
+const chartSchema = z.strictObject({
+  name: z.string(),
+  source: z.string(),
+  digest: digestSchema,
+  helm: z.string(),
+  objects: digestSchema,
+});
+
+export type ChartLock = z.infer<typeof chartSchema>;
+
 /**
  * All lists are optional, so that a recipe without them has a lock file in the format of earlier versions.
  */
 const applicationSchema = z.strictObject({
+  kustomize: z.strictObject({ packages: z.array(packageSchema), objects: z.array(digestSchema) }).optional(),
+  charts: z.array(chartSchema).optional(),
   /** Container images from registries. */
   pulled: z.array(z.strictObject({ name: z.string(), digest: digestSchema })).optional(),
 });

@@ -1,16 +1,17 @@
 /** Converts the relative paths of a base recipe, so that they are relative to the extending recipe. Pure. */
 import path from 'node:path';
+import { type RecipeChart, sourceOf } from './charts-schema.ts';
 
 type Written = Readonly<Record<string, unknown>>;
 
 /** Fields that contain a path or a list of paths. */
-const pathFields = ['certificates', 'keys', 'manifests'];
+const pathFields = ['certificates', 'keys', 'manifests', 'kustomize'];
 
 export function relocate(written: Written, from: string, to: string): Written {
   const move = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(move);
     if (typeof value !== 'string' || path.isAbsolute(value) || value.includes('-----BEGIN')) return value;
-    return path.relative(to, path.join(from, value));
+    return path.relative(to, path.join(from, value)) || '.';
   };
   const moved = new Map(Object.entries(written));
   for (const field of pathFields) {
@@ -22,6 +23,14 @@ export function relocate(written: Written, from: string, to: string): Written {
   if (moved.has('images')) {
     const images = changeEach(moved.get('images'), 'archive', move);
     moved.set('images', changeEach(images, 'files', moveSources));
+  }
+  if (moved.has('charts')) {
+    // The base recipe has passed the schema.
+    const charts = changeEach(moved.get('charts'), 'values', move) as readonly RecipeChart[];
+    moved.set(
+      'charts',
+      charts.map((one) => (sourceOf(one) === 'path' ? { ...one, chart: move(one.chart) } : one)),
+    );
   }
   return Object.fromEntries(moved);
 }

@@ -15,6 +15,7 @@ import { clusterSchema, configSchema, nodeSchema } from '../../runtime/config/sc
 import { channelSchema } from '../../runtime/machine/updates/source/channel-index.ts';
 import { type ArchitectureName, architectureNames } from '../architecture.ts';
 import { type TargetName, targetNames } from '../targets.ts';
+import { chartsSchema, kustomizeSchema } from './charts-schema.ts';
 import { fileSchema } from './file-schema.ts';
 import { imageSchema } from './images-schema.ts';
 import { manifestsSchema } from './manifests-schema.ts';
@@ -127,11 +128,17 @@ export const recipeFields = z.strictObject({
     .default([])
     .describe('Mirrors, CAs and credentials for the registries of container images.'),
   manifests: manifestsSchema,
+  charts: chartsSchema,
+  kustomize: kustomizeSchema,
+  pullImages: z
+    .boolean()
+    .default(false)
+    .describe('`true`: include every container image that the manifests, charts and kustomizations name.'),
   strict: z
     .boolean()
     .default(false)
     .describe(
-      '`true`: the build fails if the API would refuse an object, or if a file of manifests is empty. Otherwise it warns.',
+      '`true`: the build fails if the API would refuse an object, if a file of manifests is empty, or if a chart does not use a value. Otherwise it warns.',
     ),
   addons: addonsSchema,
   kernel: z

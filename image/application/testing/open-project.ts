@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Test } from 'tap';
-import { readRecipe } from '../../recipe/parse.ts';
+import { type ParsedRecipe, readRecipe } from '../../recipe/parse.ts';
 import { hostArchitecture } from '../../tools/tools.ts';
 import { type ApplicationOptions, resolveApplication } from '../resolve-application.ts';
 
@@ -31,4 +31,9 @@ export function openProject(t: Test) {
     return { ...resolved, warnings };
   };
   return { directory, at, write, cache, environment, resolve };
+}
+
+export function objectsOf({ recipe }: ParsedRecipe): readonly object[] {
+  const [list] = recipe.manifests;
+  return typeof list === 'object' ? JSON.parse(list.content).items : [];
 }

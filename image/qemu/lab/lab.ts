@@ -49,7 +49,9 @@ export interface AddMachineOptions
 export const defaultMemoryMebibytes = 512;
 
 /** The size of a machine's disk: the image, and room for data. */
-const diskBytes = 2 * 1024 ** 3;
+function diskBytesFor({ sizeBytes }: { readonly sizeBytes: number }): number {
+  return Math.max(2 * 1024 ** 3, sizeBytes + 1.25 * 1024 ** 3);
+}
 
 export class Lab {
   readonly directory: string;
@@ -85,7 +87,7 @@ export class Lab {
       directory: this.directory,
       image: image ?? this.#options.image,
       memoryMebibytes: this.#options.memoryMebibytes ?? defaultMemoryMebibytes,
-      diskBytes,
+      diskBytes: diskBytesFor(image ?? this.#options.image),
       ...more,
       direct: this.#options.direct ?? false,
       networkSocket: more.forwardedPort === undefined ? await this.virtualSwitch.addPort(name) : null,

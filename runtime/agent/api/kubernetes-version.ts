@@ -5,15 +5,15 @@
 import { commit, version } from '../../base/version.ts';
 
 /** The version of the definitions from which the schemas are generated. */
-const kubernetes = '1.32.3';
+export const kubernetesRelease = '1.32.3';
 
 export function kubernetesVersion(): Readonly<Record<string, string>> {
-  const [major = '', minor = ''] = kubernetes.split('.');
+  const [major = '', minor = ''] = kubernetesRelease.split('.');
   const hash = commit();
   return {
     major,
     minor,
-    gitVersion: `v${kubernetes}+trivet.${version}`,
+    gitVersion: `v${kubernetesRelease}+trivet.${version}`,
     gitCommit: hash.replace('+', ''),
     gitTreeState: hash.endsWith('+') ? 'dirty' : 'clean',
     // A fixed date, because builds must be reproducible.

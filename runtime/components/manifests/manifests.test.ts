@@ -214,7 +214,12 @@ t.test('a Job runs once for each version', async (t) => {
   const place = { ...resources.jobs, namespace: 'default', name: 'a' };
   const job = (image: string, metadata: object = {}): ApiObject => {
     const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'a', image }] } };
-    return object('Job', 'a', { metadata: { name: 'a', namespace: 'default', ...metadata }, spec: { template } }, 'batch/v1');
+    return object(
+      'Job',
+      'a',
+      { metadata: { name: 'a', namespace: 'default', ...metadata }, spec: { template } },
+      'batch/v1',
+    );
   };
   const uid = async () => {
     await checked();

@@ -116,3 +116,15 @@ t.test('parseKey reads what formatKey writes', async (t) => {
     t.same(parseKey(key), name);
   }
 });
+
+t.test('planManifests keeps an object that its chart wants kept', async (t) => {
+  const place = { group: '', version: 'v1', resource: 'secrets', namespace: 'a', name: 'a' };
+  const removals = (policy: string): number => {
+    const metadata = { labels: { [partOfLabel]: 'set' }, annotations: { 'helm.sh/resource-policy': policy } };
+    const live = { apiVersion: 'v1', kind: 'Secret', metadata };
+    const other = { key: 'Secret a/b', manifest: live, place, live: null, appliedVersion: null };
+    return planManifests('set', [other], [{ key: 'Secret a/a', place, live, isInUse: false }]).removals
+      .length;
+  };
+  t.same([removals('keep'), removals('')], [0, 1]);
+});

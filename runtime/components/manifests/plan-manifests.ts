@@ -139,6 +139,7 @@ function fateOf(
 ): 'remove' | 'keep' | 'forget' {
   if (place === null) return 'keep';
   if (live === null || !isPartOf(live, setId) || shared.has(key)) return 'forget';
+  if (stringAt(live, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep') return 'keep';
   const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
   const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
   return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';

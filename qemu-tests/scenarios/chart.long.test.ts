@@ -1,0 +1,68 @@
+/**
+ * Traefik's unmodified chart becomes an image, a machine without a way out serves it, and a second build
+ * gives the same bytes. Debian has neither Helm nor Traefik, so the test needs `helm` on the PATH, the
+ * chart's folder in TRIVET_TRAEFIK_CHART, and an OCI archive of Traefik's image in TRIVET_TRAEFIK_IMAGE.
+ */
+import { readFileSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import t from 'tap';
+import { parse, stringify } from 'yaml';
+import { openHelm } from '../../image/application/render/helm.ts';
+import { sha256OfFile } from '../../image/disk/write-disk.ts';
+import { waitUntil } from '../../image/qemu/lab/wait.ts';
+import { openImage } from '../../image/qemu/machine/image.ts';
+import { openRegistry } from '../../image/registry/testing/open-registry.ts';
+import { requestPage } from '../../runtime/testing/page-load.ts';
+import { startLimitSeconds } from '../demo/page.ts';
+import { buildRecipe, readBuildReport, trivet } from '../trivet-command.ts';
+import { stageLab } from './testing/stage.ts';
+
+const { TRIVET_TRAEFIK_CHART: chart = '', TRIVET_TRAEFIK_IMAGE: archive = '' } = process.env;
+const skip = (chart === '' || archive === '') && 'needs TRIVET_TRAEFIK_CHART and TRIVET_TRAEFIK_IMAGE';
+const timeout = 3_600_000;
+t.setTimeout(timeout);
+
+await t.test('a public chart becomes an offline appliance', { skip, timeout }, async (t) => {
+  const directory = t.testdir();
+  const at = (name: string): string => path.join(directory, name);
+  for (const name of ['HELM_CONFIG_HOME', 'HELM_CACHE_HOME', 'HELM_DATA_HOME', 'DOCKER_CONFIG'])
+    process.env[name] = at(name);
+  const { version, appVersion } = parse(readFileSync(path.join(chart, 'Chart.yaml'), 'utf8'));
+  const { host, copy, stop } = await openRegistry(t, directory);
+  await copy(`oci-archive:${archive}`, `docker://${host}/images/traefik:${appVersion}`);
+  const helm = await openHelm(directory, process.env);
+  await helm.run(['package', chart, '--destination', directory]);
+  await helm.run(['push', at(`traefik-${version}.tgz`), `oci://${host}`, '--plain-http']);
+  const values = {
+    image: { registry: host, repository: 'images/traefik' },
+    global: { checkNewVersion: false },
+    service: { spec: { type: 'NodePort' } },
+    ports: { web: { nodePort: 30_080 } },
+    // An emulated machine starts the program slowly.
+    livenessProbe: { initialDelaySeconds: 600 },
+    // Traefik answers only after it has read this custom resource from the API.
+    ingressRoute: { healthcheck: { enabled: true, entryPoints: ['web'], matchRule: 'PathPrefix(`/`)' } },
+  };
+  const recipe = {
+    extends: 'cloud-x86_64',
+    name: 'edge',
+    strict: true,
+    pullImages: true,
+    sizes: { slot: '1G' },
+    cluster: { expect: 1 },
+    charts: [{ name: 'traefik', namespace: 'traefik', chart: `oci://${host}/traefik`, version, values }],
+  };
+  writeFileSync(at('edge.yaml'), stringify(recipe));
+  const raw = await buildRecipe(at('edge.yaml'), { outputDirectory: at('first'), quiet: true });
+  const { files } = readBuildReport(at('first'));
+  await trivet(['build', at('edge.yaml'), '--lock', at(`first/${files.lock}`), '--out', at('second')]);
+  for (const name of [files.raw, files.lock])
+    t.equal(await sha256OfFile(at(`second/${name}`)), await sha256OfFile(at(`first/${name}`)), name);
+  stop();
+
+  const lab = stageLab(t, openImage(raw), { direct: true, memoryMebibytes: 1024 });
+  const { forwards } = await lab.addGateway(1);
+  await lab.startMachines(1);
+  const waiting = { what: 'Traefik answers', limitSeconds: startLimitSeconds, pauseMilliseconds: 2_000 };
+  t.equal(await waitUntil(waiting, () => requestPage({ port: forwards[0]!.pagePort }, 10_000)), 'OK');
+});
