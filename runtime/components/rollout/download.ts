@@ -6,14 +6,12 @@ import { createHash } from 'node:crypto';
 import { createReadStream, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
 import { open, statfs } from 'node:fs/promises';
 import path from 'node:path';
+import { spareBytesOf } from '../../kubernetes/node/images/plentiful-disk.ts';
 import type { FileEntry } from '../../machine/updates/source/channel-index.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 
 /** Opens the file as a stream of bytes that starts at `offset`. */
 export type OpenBytes = (offset: number) => Promise<AsyncIterable<Uint8Array>>;
-
-/** The download leaves this fraction of the disk free, for the datastore and for pods. */
-const minFreeShare = 0.15;
 
 /** @returns the path of the complete file. Rejects with `FleetError`. */
 export async function downloadUpdate(
@@ -60,7 +58,7 @@ export function removeOldDownloads(directory: string, milliseconds: number): voi
 
 async function requireRoom(directory: string, neededBytes: number): Promise<void> {
   const { bavail, blocks, bsize } = await statfs(directory);
-  const freeBytes = (bavail - blocks * minFreeShare) * bsize;
+  const freeBytes = bavail * bsize - spareBytesOf(blocks * bsize);
   if (neededBytes <= freeBytes) return;
   const megabytes = (bytes: number): number => Math.max(0, Math.ceil(bytes / 1_000_000));
   throw new TemporaryError(

@@ -76,7 +76,8 @@ t.test('a machine keeps to the patch while the network or the server fails', asy
   const left = [...faults, ...faults];
   const failing: RequestListener = (request, response) => (left.shift() ?? serveNames)(request, response);
   const { installer, offered } = await openMachine(t, failing, ['patch', 'whole']);
-  while (left.length > 0) await t.rejects(installer.install(turn, firstState), { name: 'FleetError' });
+  for (let tries = left.length; tries > 0 && left.length > 0; tries--)
+    await t.rejects(installer.install(turn, firstState), { name: 'FleetError' });
   await installer.install(turn, firstState);
   t.same(offered, ['patch']);
 });

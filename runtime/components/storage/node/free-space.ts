@@ -2,14 +2,11 @@
 
 import { statfsSync, statSync } from 'node:fs';
 import { diskDirectory, imagesDiskOf } from '../../../base/files/disk-records.ts';
+import { spareBytesOf } from '../../../kubernetes/node/images/plentiful-disk.ts';
 import { sizeText } from '../volume-object.ts';
 import { metadataBytes } from './drbd.ts';
 
-/**
- * This share of the data partition and of the disk for images stays free, so that a new copy never makes the
- * node evict pods.
- */
-const dataPartitionShare = 0.15;
+/** This share stays free on a disk that has neither pods nor images. */
 const otherDiskShare = 0.02;
 
 export function roomIn(directory: string, podsDirectory: string): number {
@@ -17,7 +14,8 @@ export function roomIn(directory: string, podsDirectory: string): number {
   const images = imagesDiskOf(podsDirectory);
   const watched = [podsDirectory, ...(images === null ? [] : [diskDirectory(podsDirectory, images)])];
   const isShared = watched.some((one) => statSync(one).dev === statSync(directory).dev);
-  const bytes = Math.floor(bavail - blocks * (isShared ? dataPartitionShare : otherDiskShare)) * bsize;
+  const spareBlocks = isShared ? spareBytesOf(blocks * bsize) / bsize : blocks * otherDiskShare;
+  const bytes = Math.floor(bavail - spareBlocks) * bsize;
   return Math.max(0, bytes - metadataBytes(bytes));
 }
 

@@ -1,2 +1,9 @@
 /** A disk with this much free space is never short of space, whatever percentage of it is in use. */
 export const plentifulDiskBytes = 20 * 1024 ** 3;
+
+/**
+ * The space that a large new file must leave free, so that the node neither collects images nor evicts pods.
+ */
+export function spareBytesOf(diskBytes: number): number {
+  return Math.min(0.15 * diskBytes, 1.25 * plentifulDiskBytes);
+}
