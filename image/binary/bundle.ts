@@ -51,6 +51,7 @@ export const runtimeEntryPoints: EntryPoints = {
   config: 'runtime/cli/config.ts',
   dashboard: 'runtime/cli/dashboard.ts',
   'dashboard-page': 'runtime/components/dashboard/page-files.ts',
+  disks: 'runtime/cli/disks.ts',
   update: 'runtime/cli/update.ts',
   remote: 'runtime/cli/remote.ts',
   console: 'runtime/cli/console.ts',

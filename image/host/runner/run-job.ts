@@ -14,6 +14,8 @@ import type { Job } from './plan-lanes.ts';
 const limitMilliseconds = { usual: 3_000_000, long: 14_400_000 };
 /** tap's default time limit of a test. It is long, because builds and clusters share two cores. */
 const testLimitSeconds = 1200;
+/** A file that prints more than this asserts in an endless loop. */
+const maxOutputLength = 5_000_000;
 /** The unit of times in /proc (USER_HZ). */
 const ticksPerSecond = 100;
 const loader = path.join(import.meta.dirname, 'load-files.ts');
@@ -58,7 +60,12 @@ function runNode(words: readonly string[], niceness: number, options: JobOptions
   const stop = (): void => void child.kill('SIGTERM');
   options.signal.addEventListener('abort', stop);
   const result = { output: '', errors: '', processorSeconds: 0 };
-  child.stdout.setEncoding('utf8').on('data', (text: string) => (result.output += text));
+  child.stdout.setEncoding('utf8').on('data', (text: string) => {
+    result.output += text;
+    if (result.output.length <= maxOutputLength || child.killed) return;
+    result.errors += `It printed more than ${maxOutputLength} characters.\n`;
+    child.kill('SIGKILL');
+  });
   child.stderr.setEncoding('utf8').on('data', (text: string) => (result.errors += text));
   child.on('error', (error) => (result.errors += `${error.message}\n`));
   child.on('exit', () => {
