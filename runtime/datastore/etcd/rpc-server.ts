@@ -97,7 +97,7 @@ function unknownMethodError(headers: IncomingHttpHeaders): GrpcError {
 }
 
 function serveUnary(stream: ServerHttp2Stream, method: UnaryMethod, memory: { heldBytes: number }): void {
-  let request: Buffer | null = null;
+  const chunks: Buffer[] = [];
   let held = 0;
   const release = (): void => {
     memory.heldBytes -= held;
@@ -113,12 +113,13 @@ function serveUnary(stream: ServerHttp2Stream, method: UnaryMethod, memory: { he
     } else if (memory.heldBytes > maxHeldBytes) {
       fail(stream, new GrpcError(grpcCode.resourceExhausted, etcdText.tooManyRequests));
     } else {
-      // Copy the request only if it arrives in several chunks. Nearly every request arrives in one chunk.
-      request = request === null ? chunk : Buffer.concat([request, chunk]);
+      chunks.push(chunk);
     }
   });
   stream.on('end', () => {
     if (stream.headersSent) return;
+    // Nearly every request arrives in one chunk, and needs no copy.
+    const request = chunks.length > 1 ? Buffer.concat(chunks.splice(0)) : (chunks[0] ?? null);
     let answer: Promise<unknown>;
     try {
       answer = method.handle(decodeOne(method, request) as never);

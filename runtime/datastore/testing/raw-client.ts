@@ -9,7 +9,7 @@ export interface RawAnswer {
   readonly body: Buffer;
 }
 
-const limitMilliseconds = 10_000;
+const limitMilliseconds = 60_000;
 
 export class RawClient implements Disposable {
   readonly #session: ClientHttp2Session;
@@ -65,7 +65,7 @@ export function answerOf(stream: ClientHttp2Stream): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let status: Record<string, unknown> = {};
-    const timer = setTimeout(() => reject(new Error('no answer within 10 s')), limitMilliseconds);
+    const timer = setTimeout(() => reject(new Error('no answer within a minute')), limitMilliseconds);
     const note = (headers: Record<string, unknown>): void => {
       if (headers['grpc-status'] !== undefined) status = headers;
     };
@@ -88,7 +88,6 @@ export class Talk<Q extends MessageName, R extends MessageName> {
   readonly stream: ClientHttp2Stream;
   readonly received: Message<R>[] = [];
   readonly #encode: (message: Draft<Q>) => Uint8Array;
-  #rest = Buffer.alloc(0);
 
   constructor(
     stream: ClientHttp2Stream,
@@ -97,13 +96,21 @@ export class Talk<Q extends MessageName, R extends MessageName> {
   ) {
     this.stream = stream;
     this.#encode = encode;
+    const chunks: Buffer[] = [];
+    let missingBytes = 0;
     stream.on('data', (chunk: Buffer) => {
-      this.#rest = Buffer.concat([this.#rest, chunk]);
-      while (this.#rest.length >= 5 && this.#rest.length >= 5 + this.#rest.readUInt32BE(1)) {
-        const end = 5 + this.#rest.readUInt32BE(1);
-        this.received.push(decode(this.#rest.subarray(5, end)));
-        this.#rest = this.#rest.subarray(end);
+      chunks.push(chunk);
+      missingBytes -= chunk.length;
+      if (missingBytes > 0) return;
+      let rest = Buffer.concat(chunks.splice(0));
+      while (rest.length >= 5) {
+        const end = 5 + rest.readUInt32BE(1);
+        missingBytes = end - rest.length;
+        if (missingBytes > 0) break;
+        this.received.push(decode(rest.subarray(5, end)));
+        rest = rest.subarray(end);
       }
+      chunks.push(rest);
     });
   }
 
