@@ -1,4 +1,4 @@
-/** One machine with encrypted data: a full claim, a second disk that goes and returns, and NFS. */
+/** One machine with encrypted data: a full claim, a second disk that goes and returns, NFS and DRBD. */
 import { closeSync, mkdirSync, openSync, readFileSync, readSync, truncateSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
@@ -32,6 +32,7 @@ const [big, blank, used] = [makeDisk('big', 2_048), makeDisk('blank', 2_048), ma
 const machine = await lab.addMachine({ tpmDirectory: path.join(directory, 'tpm') });
 const kubeconfig = path.join(directory, 'kubeconfig');
 const keys = copyOperatorKey(directory);
+const server = ['--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys];
 
 const run = (...words: string[]) => kubectl(kubeconfig, words);
 const inPod = (name: string, script: string) =>
@@ -106,7 +107,6 @@ await t.test(
 );
 
 await t.test('the data partition gets no quotas beside a version that cannot mount them', async (t) => {
-  const server = ['--server', `127.0.0.1:${forward.peerPort}`, '--keys', keys];
   await trivet(['config', 'set', 'node.addQuotas', 'true', ...server]);
   await untilMatch(readWarnings, /has no quotas yet/);
   t.equal((await readStatus(machine)).system?.other?.state, 'failed');
@@ -151,6 +151,13 @@ await t.test(
   },
 );
 
+await t.test('a replicated volume starts with one copy', async (t) => {
+  await trivet(['enable', 'storage', '--timeout', '300', ...server]);
+  await create(claimOf('copied', { storageClassName: 'replicated' }), podOf('copier', using('copied')));
+  const mounts = await untilMatch(() => inPod('copier', 'echo copied >/v/file; cat /proc/mounts'), /./);
+  t.match(mounts, /^\/dev\/drbd\d+ \/v ext4/m);
+});
+
 await t.test('a server that hangs stops neither other pods, nor a deletion, nor the shutdown', async (t) => {
   await inPod('claimed', '(while sleep 1; do date; done >>/v/log 2>&1 &); sleep 2');
   nfs.process.kill('SIGSTOP');
@@ -161,6 +168,7 @@ await t.test('a server that hangs stops neither other pods, nor a deletion, nor 
   const node = await run('get', 'nodes', '-o', 'jsonpath={.items[0].metadata.name}');
   t.match(await run('get', '--raw', `/api/v1/nodes/${node}/proxy/stats/summary`), '"claimed"');
   await machine.powerOff();
+  t.notMatch(machine.report(), /volume could not be stopped/);
 });
 
 await t.test(
@@ -180,6 +188,8 @@ await t.test('the disk returns with the data and its limit', async (t) => {
   await start(big);
   await create(podOf('again', using('data')));
   await untilMatch(() => inPod('again', 'cat /v/file'), /kept/);
+  await create(podOf('copier-again', using('copied')));
+  await untilMatch(() => inPod('copier-again', 'cat /v/file'), /copied/);
   t.match(await inPod('again', 'dd if=/dev/zero of=/v/more bs=1M count=8 2>&1; true'), 'quota exceeded');
   t.notMatch(await readWarnings(), /"big"|engine was repaired/);
 });
