@@ -27,7 +27,6 @@ type SmallRows =
 export class JoinedRows<Parameters extends readonly unknown[]> {
   readonly #rows;
   readonly #smallRows;
-  readonly #weight;
 
   /**
    * The query is used as a subquery. If it has an ORDER BY, it also needs a LIMIT. Otherwise SQLite may
@@ -45,14 +44,6 @@ export class JoinedRows<Parameters extends readonly unknown[]> {
         .raw();
     this.#rows = join('value');
     this.#smallRows = join('CASE WHEN length(value) <= ? THEN value END');
-    this.#weight = connection
-      .prepare<unknown[], number>(`SELECT total(length(value)) FROM (${query})`)
-      .pluck();
-  }
-
-  /** The total size of the values, without reading them. */
-  weight(...parameters: Parameters): number {
-    return this.#weight.get(...parameters) as number;
   }
 
   /** Returns the rows in order. Their keys and values are views of one buffer. */
@@ -62,7 +53,7 @@ export class JoinedRows<Parameters extends readonly unknown[]> {
 
   /**
    * Like `read`, if no value has more than `maxValueBytes`. Otherwise returns only the sizes of the values.
-   * For small values, this is faster than `weight` and then `read`.
+   * For small values, this is faster than a separate query for the sizes.
    */
   readIfSmall(maxValueBytes: number, ...parameters: Parameters): SmallRows {
     const row = this.#smallRows.get(maxValueBytes, ...parameters) as JoinedRow;

@@ -90,6 +90,7 @@ export class StateView {
   readonly #meta;
   readonly #ranges: RangeReader;
   readonly #changes: JoinedRows<readonly [from: number, before: number]>;
+  readonly #changedBytes;
   readonly #before;
   readonly #lease;
   readonly #leases;
@@ -105,6 +106,12 @@ export class StateView {
       `SELECT key, value, createRevision, id, version, lease FROM revisions
        WHERE id >= ? AND id < ? ORDER BY id LIMIT -1`,
     );
+    // SQLite knows a length without reading the value, but not through a subquery that has a LIMIT.
+    this.#changedBytes = connection
+      .prepare<[number, number], number>(
+        'SELECT total(length(value)) FROM revisions WHERE id >= ? AND id < ?',
+      )
+      .pluck();
     // `range-reading.ts` explains `+?`.
     this.#before = connection
       .prepare<[Uint8Array, number], Row>(
@@ -216,7 +223,7 @@ export class StateView {
     last: number,
   ): { readonly changes: readonly Change[]; readonly through: number } {
     let through = last;
-    while (through > from && this.#changes.weight(firstId(from), firstId(through + 1)) > maxPageBytes)
+    while (through > from && this.#changedBytes.get(firstId(from), firstId(through + 1))! > maxPageBytes)
       through = from + Math.floor((through - from) / 2);
     return { changes: this.#changes.read(firstId(from), firstId(through + 1)).map(toChange), through };
   }
