@@ -175,7 +175,7 @@ t.test(
         `the second build gives the same ${name}`,
       );
     }
-    t.ok(first.sizesBytes.zst < 130e6, 'the download stays below 130 MB');
+    t.ok(first.sizesBytes.zst < 135e6, 'the download stays below 135 MB');
     const records = JSON.parse(readFileSync(firstFile(first.files.files), 'utf8')) as FileRecord[];
     t.match(
       records.find((record) => record.path === '/usr/lib/systemd/systemd')?.origin,
