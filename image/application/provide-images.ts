@@ -1,9 +1,14 @@
 /** Pulls the images of a recipe and, on request, those that its objects name. */
 import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
+import {
+  completeName,
+  isReference,
+  nameWithDigest,
+  parseReference,
+} from '../../runtime/kubernetes/node/registries/reference.ts';
 import type { Architecture } from '../architecture.ts';
 import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
-import { completeName, isReference, nameWithDigest, parseReference } from '../registry/reference.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
 import { namedImages } from './named-images.ts';
 import { pullImage } from './pull-image.ts';

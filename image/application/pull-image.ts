@@ -1,8 +1,9 @@
 /** Decides which digest an image's name stands for, and downloads that image into the cache. */
+
+import { parseReference } from '../../runtime/kubernetes/node/registries/reference.ts';
 import type { Architecture } from '../architecture.ts';
 import { BuildError } from '../build-error.ts';
 import { openPulledImage } from '../containers/pulled-image.ts';
-import { parseReference } from '../registry/reference.ts';
 import { Repository } from '../registry/repository.ts';
 import { type ApplicationContext, notLocked } from './context.ts';
 

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGunzip } from 'node:zlib';
+import { isZstd, unpackZstd } from '../../runtime/base/encoding/unpack-zstd.ts';
 import { type Cache, cached } from '../cache/cache.ts';
-import { isZstd, unpackZstd } from '../disk/unpack-zstd.ts';
 import { sha256OfFile } from '../disk/write-disk.ts';
 import { run } from '../process/run.ts';
 

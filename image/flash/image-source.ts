@@ -5,8 +5,8 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { addAbortSignal, type Readable } from 'node:stream';
+import { isZstd, unpackZstd, zstdMagicBytes } from '../../runtime/base/encoding/unpack-zstd.ts';
 import { BuildError } from '../build-error.ts';
-import { isZstd, unpackZstd, zstdMagicBytes } from '../disk/unpack-zstd.ts';
 
 export interface Piece {
   readonly at: number;

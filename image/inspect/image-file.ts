@@ -3,10 +3,10 @@ import { createReadStream, createWriteStream } from 'node:fs';
 import { open, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { unpackZstd } from '../../runtime/base/encoding/unpack-zstd.ts';
 import { primarySectors } from '../../runtime/base/formats/gpt/gpt.ts';
 import { sectorSize } from '../../runtime/base/formats/gpt/layout.ts';
 import { BuildError } from '../build-error.ts';
-import { unpackZstd } from '../disk/unpack-zstd.ts';
 import { type Lock, readLock } from '../packages/lock.ts';
 
 export interface ImageFile {

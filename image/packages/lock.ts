@@ -5,10 +5,10 @@
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import * as z from 'zod';
+import { digestPattern } from '../../runtime/kubernetes/node/registries/reference.ts';
 import { type Architecture, architectureNames, architectureOf } from '../architecture.ts';
 import { lockFile } from '../binary/locked-package.ts';
 import { BuildError } from '../build-error.ts';
-import { digestPattern } from '../registry/reference.ts';
 import type { Package } from './package.ts';
 
 const packageSchema = z.strictObject({

@@ -1,6 +1,6 @@
 /** The schema of the Helm charts and kustomizations that the build renders. */
 import * as z from 'zod';
-import { isReference } from '../registry/reference.ts';
+import { isReference } from '../../runtime/kubernetes/node/registries/reference.ts';
 
 const label = z
   .string()

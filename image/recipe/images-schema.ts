@@ -4,7 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
-import { completeName, isReference, parseReference } from '../registry/reference.ts';
+import {
+  completeName,
+  isReference,
+  parseReference,
+} from '../../runtime/kubernetes/node/registries/reference.ts';
 import { containerFileSchema } from './file-schema.ts';
 import { packageName } from './package-name.ts';
 

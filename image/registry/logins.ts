@@ -1,16 +1,13 @@
 /** Finds the credentials that `docker login`, `podman login` or `helm registry login` has saved. */
+
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import * as z from 'zod';
+import type { Login } from '../../runtime/kubernetes/node/registries/authorize.ts';
 import type { ImageName } from '../../runtime/kubernetes/node/registries/endpoints.ts';
 import { BuildError } from '../build-error.ts';
-
-export type Login =
-  | { readonly kind: 'password'; readonly basic: string }
-  /** An `identity` token is exchanged for an `access` token. */
-  | { readonly kind: 'identity' | 'access'; readonly token: string };
 
 const text = z.string().nullish();
 const entrySchema = z.object({

@@ -1,8 +1,8 @@
 /** The manifests and indexes that a registry serves, in the formats of OCI and Docker. Pure. */
 import * as z from 'zod';
+import { digestPattern } from '../../runtime/kubernetes/node/registries/reference.ts';
+import { notARegistry } from '../../runtime/kubernetes/node/registries/send.ts';
 import { BuildError } from '../build-error.ts';
-import { digestPattern } from './reference.ts';
-import { notARegistry } from './send.ts';
 
 export const manifestTypes = [
   'application/vnd.oci.image.index.v1+json',
@@ -28,7 +28,7 @@ export function parseManifest(bytes: Buffer): RegistryManifest {
   try {
     return schema.parse(JSON.parse(bytes.toString()));
   } catch {
-    if (!bytes.includes('"fsLayers"')) throw notARegistry();
+    if (!bytes.includes('"fsLayers"')) throw new BuildError('registry', notARegistry().message);
     throw new BuildError(
       'registry',
       'it has Docker’s obsolete schema 1: convert it with "skopeo copy --format oci".',

@@ -1,20 +1,6 @@
 /** Explains failed requests. No message quotes a server or a proxy, because they may repeat a credential. */
-import type { IncomingMessage } from 'node:http';
+import { RegistryError, StatusError } from '../../runtime/kubernetes/node/registries/errors.ts';
 import { BuildError } from '../build-error.ts';
-
-export class StatusError extends Error {
-  override readonly name = 'StatusError';
-  readonly status: number;
-  /** From `Retry-After`. */
-  readonly waitSeconds: number | null;
-
-  constructor({ statusCode = 0, headers }: IncomingMessage, status = statusCode) {
-    super(`status ${status}`);
-    this.status = status;
-    const wait = headers['retry-after'] ?? '';
-    this.waitSeconds = /^\d+$/.test(wait) ? Number(wait) : null;
-  }
-}
 
 const maxWaitSeconds = 30;
 
@@ -39,6 +25,7 @@ export interface Attempt {
 
 export function explainFailure(error: unknown, attempt: Attempt): unknown {
   if (error instanceof StatusError) return new BuildError('registry', describeStatus(error, attempt));
+  if (error instanceof RegistryError) return new BuildError('registry', error.message);
   if (error instanceof BuildError || codeOf(error) === '') return error;
   const { host } = attempt;
   const code = codeOf(error);

@@ -1,17 +1,24 @@
 /** Downloads from one repository of a registry into the cache (OCI distribution specification, "Pull"). */
+
 import type { IncomingMessage } from 'node:http';
 import { setTimeout } from 'node:timers/promises';
 import type { Registry } from '../../runtime/config/registries-schema.ts';
 import { isReachedDirectly } from '../../runtime/kubernetes/apiserver/outgoing/proxy-agent.ts';
+import { authorize, type Login } from '../../runtime/kubernetes/node/registries/authorize.ts';
 import { endpointsOf, type ImageName } from '../../runtime/kubernetes/node/registries/endpoints.ts';
+import { StatusError } from '../../runtime/kubernetes/node/registries/errors.ts';
+import {
+  type Answer,
+  type Connection,
+  get,
+  readAnswer,
+} from '../../runtime/kubernetes/node/registries/send.ts';
 import type { Cache } from '../cache/cache.ts';
 import { digestOf } from '../containers/write-image.ts';
-import { authorize } from './authorize.ts';
 import { hasBlob, notCached, type Part, recallTag, rememberTag, storeBlob } from './blob-store.ts';
-import { findLogin, type Login } from './logins.ts';
+import { findLogin } from './logins.ts';
 import { manifestTypes, parseManifest } from './manifest.ts';
-import { explainFailure, isPlainHttp, retrySeconds, StatusError } from './refusals.ts';
-import { type Answer, type Connection, get, readAnswer } from './send.ts';
+import { explainFailure, isPlainHttp, retrySeconds } from './refusals.ts';
 
 export interface RegistryAccess extends Connection {
   readonly cache: Cache;

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, readFile, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { isHidden } from '../../../runtime/components/manifests/parse/list-manifests.ts';
+import { parseReference } from '../../../runtime/kubernetes/node/registries/reference.ts';
 import { BuildError } from '../../build-error.ts';
 import { digestOf } from '../../containers/write-image.ts';
 import { sha256OfFile } from '../../disk/write-disk.ts';
@@ -16,7 +17,6 @@ import {
   storeBlob,
 } from '../../registry/blob-store.ts';
 import { parseManifest } from '../../registry/manifest.ts';
-import { parseReference } from '../../registry/reference.ts';
 import { Repository } from '../../registry/repository.ts';
 import type { ApplicationContext } from '../context.ts';
 import type { Helm } from './helm.ts';

@@ -1,9 +1,13 @@
 /** Answers a registry's challenge: Basic, or Docker's token login with its OAuth 2 variant. */
+
 import * as z from 'zod';
-import { BuildError } from '../build-error.ts';
-import type { Login } from './logins.ts';
-import { StatusError } from './refusals.ts';
+import { RegistryError, StatusError } from './errors.ts';
 import { type Answer, type Connection, get, isAsSafe, notARegistry, readAnswer, send } from './send.ts';
+
+export type Login =
+  | { readonly kind: 'password'; readonly basic: string }
+  /** An `identity` token is exchanged for an `access` token. */
+  | { readonly kind: 'identity' | 'access'; readonly token: string };
 
 const tokenSchema = z.object({ token: z.string().nullish(), access_token: z.string().nullish() });
 
@@ -23,8 +27,7 @@ export async function authorize(
   }
   const realm = URL.parse(parameterOf(bearer, 'realm'));
   if (realm === null || !isAsSafe(realm, refused.url))
-    throw new BuildError(
-      'registry',
+    throw new RegistryError(
       `${refused.url.host} names no login server with TLS: correct the registry’s "realm".`,
     );
   const query = {

@@ -1,5 +1,5 @@
 /** Reads the names of container images as pods do, with the defaults of Docker Hub. Pure. */
-import { type ImageName, parseImageName } from '../../runtime/kubernetes/node/registries/endpoints.ts';
+import { type ImageName, parseImageName } from './endpoints.ts';
 
 export interface Reference extends ImageName {
   /** Null only if there is a digest. */

@@ -1,15 +1,17 @@
 /** Sends the HTTP requests of the registry client, through the user's proxy. */
+
 import http, { type IncomingMessage } from 'node:http';
 import https from 'node:https';
 import { getCACertificates } from 'node:tls';
-import { version } from '../../runtime/base/version.ts';
-import { agentForUrl } from '../../runtime/kubernetes/apiserver/outgoing/proxy-agent.ts';
-import { BuildError } from '../build-error.ts';
+import { version } from '../../../base/version.ts';
+import { agentForUrl } from '../../apiserver/outgoing/proxy-agent.ts';
+import { RegistryError } from './errors.ts';
 
 export interface Connection {
   /** Authorities in PEM, besides those of this machine. */
   readonly certificates: readonly string[];
   readonly environment: NodeJS.ProcessEnv;
+  readonly signal?: AbortSignal;
 }
 
 export interface Answer {
@@ -38,8 +40,7 @@ export async function get(connection: Connection, first: URL, headers: Headers):
     response.destroy();
     url = URL.parse(location, url.href);
   }
-  throw new BuildError(
-    'registry',
+  throw new RegistryError(
     `${first.host} redirects in a circle, or to an address without TLS: correct the registry’s settings.`,
   );
 }
@@ -50,7 +51,7 @@ export function isAsSafe(next: URL, first: URL): boolean {
 }
 
 export function send(
-  { certificates, environment }: Connection,
+  { certificates, environment, signal }: Connection,
   url: URL,
   headers: Headers,
   body?: string,
@@ -65,6 +66,7 @@ export function send(
       method: body === undefined ? 'GET' : 'POST',
       headers: { 'user-agent': `trivet/${version}`, ...headers },
       agent: agentForUrl(url, Object.fromEntries(proxies)),
+      signal,
       timeout: silenceMilliseconds,
       ...(isSecure && {
         ca: [...new Set([...certificates, ...getCACertificates('default'), ...getCACertificates('system')])],
@@ -89,9 +91,8 @@ export async function readAnswer(response: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-export function notARegistry(): BuildError {
-  return new BuildError(
-    'registry',
+export function notARegistry(): RegistryError {
+  return new RegistryError(
     'the answer is not that of a registry: check the host, and whether a proxy or a login page answers instead.',
   );
 }
