@@ -57,7 +57,8 @@ export async function followSource(context: ControllerContext, options: FollowOp
     );
     failures = problem === null && isReported ? 0 : failures + 1;
     const retryMilliseconds = failures === 0 ? Infinity : firstRetryMilliseconds * 2 ** (failures - 1);
-    await pause(clock, Math.min(source.pollSeconds * 1_000, retryMilliseconds), signal);
+    const ownMilliseconds = Math.min(source.pollSeconds * 1_000, retryMilliseconds);
+    await pause(clock, Math.max(ownMilliseconds, follower.requestedMilliseconds), signal);
   }
   onWarning(null);
   await follower.keep(null);
@@ -71,6 +72,8 @@ function problemOf(error: unknown): string {
 }
 
 class SourceFollower {
+  /** The pause that the server has asked for at the last poll. */
+  requestedMilliseconds = 0;
   readonly #context: ControllerContext;
   readonly #options: FollowOptions;
   readonly #store: StoredList<About>;
@@ -89,6 +92,7 @@ class SourceFollower {
   async poll(): Promise<void> {
     const { client, source, fetchSource } = this.#options;
     const { signal, log } = this.#context;
+    this.requestedMilliseconds = 0;
     const stored = await this.#store.read();
     const hasList = stored?.about.settings === this.#settings;
     await this.keep(hasList ? stored : null);
@@ -97,7 +101,10 @@ class SourceFollower {
     const accepted = stored?.about.revision ?? null;
     const outcome = await fetchSource({ source, credentials, accepted, hasList }, signal);
     if (outcome.kind === 'unchanged' || signal.aborted) return;
-    if (outcome.kind === 'failed') throw new SourceError(outcome.problem);
+    if (outcome.kind === 'failed') {
+      this.requestedMilliseconds = outcome.retryMilliseconds ?? 0;
+      throw new SourceError(outcome.problem);
+    }
     await this.#store.write({ settings: this.#settings, revision: outcome.revision }, outcome.packed);
     log.info({ source: source.name }, `accepted new manifests: ${originOf(outcome.revision)}`);
     await this.keep(await this.#store.read());

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
 import { completeDownload, downloadUpdate } from './download.ts';
 import { openSharedUpdate, serveSharedUpdate } from './shared-update.ts';
-import { openDownload } from './source.ts';
+import { openDownload } from './source-files.ts';
 import { serve } from './testing/serve.ts';
 
 const content = randomBytes(2_000_000);

@@ -8,7 +8,7 @@ import path from 'node:path';
 import { offerUpdate } from '../../machine/updates/offered-update.ts';
 import { FleetError, TemporaryError } from '../../machine/updates/source/fleet-error.ts';
 import { completeDownload, downloadUpdate, type OpenBytes, removeOldDownloads } from './download.ts';
-import { openDownload } from './source.ts';
+import { openDownload } from './source-files.ts';
 import type { RolloutState, Turn } from './state.ts';
 
 export interface InstallerOptions {

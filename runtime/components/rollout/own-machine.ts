@@ -8,6 +8,7 @@ import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { requestedPause } from '../downloads/download-error.ts';
 import type { RolloutState, Turn } from './state.ts';
 import { readStored } from './stored-state.ts';
 import { factsOf, type SourceFacts, type SystemFacts, systemAnnotation } from './system-facts.ts';
@@ -119,7 +120,7 @@ class OwnMachine {
       const { waitMilliseconds } = this.#retry;
       this.#retry = {
         version: turn.version,
-        afterMilliseconds: clock.now() + waitMilliseconds,
+        afterMilliseconds: clock.now() + Math.max(waitMilliseconds, requestedPause(error)),
         waitMilliseconds: Math.min(2 * waitMilliseconds, maxRetryMilliseconds),
       };
       log.warn(

@@ -7,6 +7,7 @@ import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
+import { showUrl } from '../downloads/download-error.ts';
 import { explainFailure } from './plan-turn.ts';
 import type { RolloutState } from './state.ts';
 import { readStored, type StoredState, writeStored } from './stored-state.ts';
@@ -69,7 +70,7 @@ async function describe(client: ApiClient): Promise<RolloutAnswer> {
   const sources = new Set(machines.flatMap(({ facts }) => facts?.source?.url ?? []));
   const state = stored?.state ?? null;
   return {
-    sources: [...sources],
+    sources: [...sources].map(showSource),
     paused: state?.paused ?? false,
     pin: state?.pin ?? null,
     text: stored === null ? laterVersion : stored.text,
@@ -98,4 +99,10 @@ function problemsIn(stored: StoredState | null): readonly string[] {
         `${node} could not install version ${version}, and waits for the next version. ${reason}`,
     ),
   ];
+}
+
+/** Shows the URL as it is written, unless it may contain a secret. */
+function showSource(text: string): string {
+  const url = URL.parse(text);
+  return url !== null && /[@?#]/.test(text) ? showUrl(url) : text;
 }

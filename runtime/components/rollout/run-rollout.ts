@@ -13,6 +13,7 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
+import { requestedPause } from '../downloads/download-error.ts';
 import { explainIncomplete } from '../storage/incomplete-volumes.ts';
 import { podsToEvict } from './drain.ts';
 import { evict } from './evict.ts';
@@ -79,6 +80,8 @@ class Rollout {
   readonly #context: ControllerContext;
   readonly #options: RolloutOptions;
   #index: ChannelIndex | null = null;
+  /** The time from one read of the source to the next. */
+  #waitMilliseconds = readMilliseconds;
   /** Why the source could not be read; null if it could. */
   #problem: string | null = null;
   #readAtMilliseconds = Number.NEGATIVE_INFINITY;
@@ -159,17 +162,18 @@ class Rollout {
     const { clock } = this.#context;
     const isAsked = state.requestNumber !== this.#requestNumber;
     this.#requestNumber = state.requestNumber;
-    const waitMilliseconds = this.#problem === null ? readMilliseconds : retryMilliseconds;
-    if (!isAsked && clock.now() - this.#readAtMilliseconds < waitMilliseconds) return state;
+    if (!isAsked && clock.now() - this.#readAtMilliseconds < this.#waitMilliseconds) return state;
     this.#readAtMilliseconds = clock.now();
     try {
       const known = forSource(state, source);
       const { index, roots } = await this.#options.read(source, known);
       this.#index = index;
+      this.#waitMilliseconds = readMilliseconds;
       this.#problem = null;
       return { ...withIndexNumber(known, index.number, clock.wallNow()), roots: [...roots] };
     } catch (error) {
       this.#problem = messageOf(error);
+      this.#waitMilliseconds = Math.max(retryMilliseconds, requestedPause(error));
       return state;
     }
   }

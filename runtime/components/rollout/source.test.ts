@@ -1,11 +1,14 @@
 import type { RequestListener } from 'node:http';
+import { gzipSync } from 'node:zlib';
 import t from 'tap';
 import { signDocument } from '../../machine/updates/source/signed-document.ts';
 import { makeKey, makeRoot, type RootKeys } from '../../machine/updates/source/testing/source-keys.ts';
+import { requestedPause } from '../downloads/download-error.ts';
 import { readSource, type SourceOptions } from './source.ts';
 import { serve } from './testing/serve.ts';
 
 const keys: RootKeys = { root: [makeKey()], index: makeKey(), image: makeKey() };
+const gzip = { 'content-encoding': 'gzip' };
 const first = makeRoot(1, keys);
 const indexOf = (number: number, key = keys.index): string =>
   JSON.stringify(
@@ -80,9 +83,40 @@ t.test('readSource says why an update source cannot be read', async (t) => {
     [(_, response) => response.writeHead(404).end(), /stable\.json does not exist: publish the channel/],
     [(_, response) => response.writeHead(200).end('<html>Log in</html>'), /web page.*proxy or a login page/],
     [(_, response) => response.writeHead(403).end(), /answers 403 Forbidden/],
-    [(_, response) => response.writeHead(302, { location: '/again' }).end(), /redirects too often/],
+    [(_, response) => response.writeHead(302, { location: '/again' }).end(), /redirects .* lead to no file/],
+    [(_, response) => response.writeHead(302, { location: 'http://[' }).end(), /lead to no file/],
+    [(_, response) => response.end('<html>Welcome</html>'), /must answer 403, 404 or 410/],
+    [(_, response) => response.writeHead(400).end(), /400 Bad Request.* must answer 403, 404 or 410/],
+    [({ socket }, response) => response.write('{', () => socket.destroy()), /fails \(ECONNRESET\)/],
+    [(_, response) => response.writeHead(200, gzip).end(gzipSync(Buffer.alloc(5e6))), /4 MiB when unpacked/],
     [(_, response) => response.writeHead(200).end(Buffer.alloc(5_000_000)), /longer than 4 MiB/],
   ];
-  for (const [listener, message] of answers) await t.rejects(read(await serve(t, listener)), { message });
-  await t.rejects(read('http://127.0.0.1:1'), { message: /does not answer \(ECONNREFUSED\)\. Check/ });
+  for (const [listener, message] of answers) {
+    const url = `${(await serve(t, listener)).replace('//', '//me:hidden@')}/?sig=hidden`;
+    const text = await read(url).then(String, String);
+    t.match(text, message);
+    t.notMatch(text, /hidden/);
+  }
+  await t.rejects(read('http://127.0.0.1:1'), { message: /fails \(ECONNREFUSED\): check/ });
+});
+
+t.test('readSource sends the query and password of the source, and unpacks a compressed index', async (t) => {
+  const url = await serve(t, ({ url: asked, headers }, response) => {
+    const authorization = `Basic ${btoa('me:a@b')}`;
+    t.has(headers, { authorization, 'user-agent': 'trivet', 'cache-control': 'no-cache' });
+    if (asked === '/u/stable.json?sig=a%2B') response.writeHead(200, gzip).end(gzipSync(indexOf(4)));
+    else response.writeHead(404).end();
+  });
+  t.equal((await read(`${url.replace('//', '//me:a%40b@')}/u/?sig=a%2B`)).index.number, 4);
+});
+
+t.test('readSource passes on the pause that a busy server asks for, up to an hour', async (t) => {
+  const date = 'Thu, 24 Dec 2020 12:00:00 GMT';
+  const cases = { '900': 900, '999999': 3_600, 'Thu, 24 Dec 2020 12:10:00 GMT': 600, soon: 0 };
+  for (const [header, seconds] of Object.entries(cases)) {
+    const url = await serve(t, (_, response) =>
+      response.writeHead(429, { date, 'retry-after': header }).end(),
+    );
+    t.equal(await read(url).catch(requestedPause), seconds * 1_000, header);
+  }
 });

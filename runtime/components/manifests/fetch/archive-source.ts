@@ -1,7 +1,9 @@
 /** Fetches an archive. It is unpacked only after its hash or its signature was checked. */
 import { createHash } from 'node:crypto';
 import { requireText } from '../../../config/checked-yaml.ts';
-import { download, refuseWebPage, type Server, showUrl } from './download.ts';
+import type { Server } from '../../downloads/client.ts';
+import { showUrl } from '../../downloads/download-error.ts';
+import { download, refuseWebPage } from './download.ts';
 import type { FetchRequest, SourceFile, SourceFiles } from './fetched.ts';
 import { SourceError } from './source-error.ts';
 import { requireSignature } from './ssh-signature.ts';

@@ -36,7 +36,10 @@ t.test('credentials are sent only to the configured server, and never appear in 
   const redirecting = http.createServer((_, response) =>
     response.writeHead(302, { location: archive.archive }).end(),
   );
-  t.match(await fetch({ ...archive, archive: await listen(t, redirecting) }, credentials), /answers 401/);
+  t.match(
+    await fetch({ ...archive, archive: await listen(t, redirecting) }, credentials),
+    `answers 401 Unauthorized: it redirects to ${origin}, which does not get the password`,
+  );
 });
 
 t.test('a message explains each bad answer', async (t) => {

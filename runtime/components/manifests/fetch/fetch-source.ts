@@ -5,6 +5,7 @@
 import { gzipSync } from 'node:zlib';
 import { requireText } from '../../../config/checked-yaml.ts';
 import { YamlFaultsError } from '../../../config/yaml-faults.ts';
+import { requestedPause } from '../../downloads/download-error.ts';
 import { formatList, isManifestFile, listManifests } from '../parse/list-manifests.ts';
 import { splitDocuments } from '../parse/split-documents.ts';
 import { fetchArchive } from './archive-source.ts';
@@ -23,7 +24,7 @@ export async function fetchSource(request: FetchRequest): Promise<FetchOutcome> 
     return { kind: 'fetched', revision: fetched.revision, packed: packManifests(fetched.files) };
   } catch (error) {
     if (!(error instanceof SourceError || error instanceof YamlFaultsError)) throw error;
-    return { kind: 'failed', problem: error.message };
+    return { kind: 'failed', problem: error.message, retryMilliseconds: requestedPause(error) };
   }
 }
 

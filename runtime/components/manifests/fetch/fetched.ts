@@ -41,7 +41,8 @@ export type FetchOutcome =
   | { readonly kind: 'unchanged' }
   /** `packed` is a `List` as JSON, compressed by gzip. */
   | { readonly kind: 'fetched'; readonly revision: Revision; readonly packed: Uint8Array }
-  | { readonly kind: 'failed'; readonly problem: string };
+  /** `retryMilliseconds` is the pause that the server has asked for. */
+  | { readonly kind: 'failed'; readonly problem: string; readonly retryMilliseconds?: number };
 
 /** The outcome has no meaning if `signal` has aborted. */
 export type FetchSource = (request: FetchRequest, signal: AbortSignal) => Promise<FetchOutcome>;

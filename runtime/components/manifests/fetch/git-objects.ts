@@ -70,6 +70,20 @@ const modes = { folder: '40000', link: '120000', submodule: '160000' };
  * @throws SourceError
  */
 export function filesOf(objects: GitObjects, commit: Buffer, folder: string): readonly SourceFile[] {
+  return listFiles(objects, commit, folder).map(({ path, mode, id }) => ({
+    path,
+    bytes: mode === modes.link ? null : contentOf(objects, 'blob', id),
+  }));
+}
+
+/** Returns the ids of the contents that `filesOf` needs, and that `objects` lacks. */
+export function missingBlobs(objects: GitObjects, commit: Buffer, folder: string): readonly string[] {
+  return [...new Set(listFiles(objects, commit, folder).map(({ id }) => id))].filter(
+    (id) => !objects.has(id),
+  );
+}
+
+function listFiles(objects: GitObjects, commit: Buffer, folder: string): readonly TreeEntry[] {
   const entriesOf = (id: string) => parseTree(contentOf(objects, 'tree', id));
   let entries = entriesOf(headersOf(commit, 'tree')[0] ?? '');
   for (const step of stepsOf(folder)) {
@@ -77,7 +91,7 @@ export function filesOf(objects: GitObjects, commit: Buffer, folder: string): re
     if (found === undefined) throw new SourceError(`The commit has no folder ${folder}: correct "folder".`);
     entries = entriesOf(found.id);
   }
-  const files: SourceFile[] = [];
+  const files: TreeEntry[] = [];
   // The loop also visits the entries that it appends.
   for (const { path, mode, id } of entries) {
     requireWithin('entries', entries.length);
@@ -86,8 +100,7 @@ export function filesOf(objects: GitObjects, commit: Buffer, folder: string): re
       throw new SourceError(
         `${path} is a submodule: make it a source of its own, or choose another "folder".`,
       );
-    if (mode !== modes.folder)
-      files.push({ path, bytes: mode === modes.link ? null : contentOf(objects, 'blob', id) });
+    if (mode !== modes.folder) files.push({ path, mode, id });
     else for (const entry of entriesOf(id)) entries.push({ ...entry, path: `${path}/${entry.path}` });
   }
   return files;

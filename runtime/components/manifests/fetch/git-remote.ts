@@ -1,5 +1,7 @@
 /** Reads from a Git server by the smart HTTP protocol, version 0 (gitprotocol-http, gitprotocol-pack). */
-import { download, refuseWebPage, type Server, showUrl } from './download.ts';
+import type { Server } from '../../downloads/client.ts';
+import { requestedPause, showUrl } from '../../downloads/download-error.ts';
+import { download, refuseWebPage } from './download.ts';
 import { type GitObjects, readPack } from './git-pack.ts';
 import { SourceError } from './source-error.ts';
 
@@ -8,6 +10,10 @@ export interface GitRemote {
   readonly refs: ReadonlyMap<string, string>;
   /** Fetches a commit or tag with its files, but without its history. */
   readonly fetchSnapshot: (id: string) => Promise<GitObjects>;
+  /** Like `fetchSnapshot`, but without the files' contents if the server can send them separately. */
+  readonly fetchOutline: (id: string) => Promise<GitObjects>;
+  /** Fetches at least these contents of the snapshot `id`. */
+  readonly fetchBlobs: (id: string, blobs: readonly string[]) => Promise<GitObjects>;
   /** Fetches a commit and its ancestors, except the commit `since` and its ancestors. */
   readonly fetchHistory: (range: { readonly commit: string; readonly since: string }) => Promise<GitObjects>;
 }
@@ -38,12 +44,35 @@ export async function openRemote(server: Server): Promise<GitRemote> {
     refuseWebPage(answer.bytes, server.url);
     return readPack(packIn(answer.bytes));
   };
+  const depth = capabilities.includes('shallow') ? ['deepen 1'] : [];
+  const canFilter = capabilities.includes('filter');
+  const fetchSnapshot = (id: string) => fetch(id, depth, []);
   return {
     refs,
-    fetchSnapshot: (id) => fetch(id, capabilities.includes('shallow') ? ['deepen 1'] : [], []),
-    fetchHistory: ({ commit, since }) =>
-      fetch(commit, capabilities.includes('filter') ? ['filter blob:none'] : [], [`have ${since}`]),
+    fetchSnapshot,
+    fetchOutline: (id) =>
+      canFilter && capabilities.includes('allow-reachable-sha1-in-want')
+        ? orElse(fetch(id, [...depth, 'filter blob:none'], []), () => fetchSnapshot(id))
+        : fetchSnapshot(id),
+    fetchBlobs: (id, [first = '', ...others]) => {
+      const wants = others.map((blob) => `want ${blob}`);
+      return orElse(fetch(first, wants, []), () => fetchSnapshot(id));
+    },
+    fetchHistory: ({ commit, since }) => {
+      const fetchWith = (...options: readonly string[]) => fetch(commit, options, [`have ${since}`]);
+      return canFilter
+        ? orElse(fetchWith('filter tree:0'), () => fetchWith('filter blob:none'))
+        : fetchWith();
+    },
   };
+}
+
+/** A server does not announce which filters and objects it allows. So a plainer request follows a refusal. */
+function orElse(attempt: Promise<GitObjects>, plainer: () => Promise<GitObjects>): Promise<GitObjects> {
+  return attempt.catch((error: unknown) => {
+    if (error instanceof SourceError && requestedPause(error) === 0) return plainer();
+    throw error;
+  });
 }
 
 function parseAdvertisement(bytes: Buffer, url: URL) {

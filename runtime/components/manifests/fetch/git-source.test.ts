@@ -1,6 +1,8 @@
+import { randomBytes } from 'node:crypto';
 import { symlinkSync } from 'node:fs';
 import path from 'node:path';
 import t from 'tap';
+import { openRemote } from './git-remote.ts';
 import { openFetcher } from './testing/fetching.ts';
 import { mapOf, openSourceServer } from './testing/source-server.ts';
 
@@ -88,4 +90,27 @@ t.test('a tag is accepted if it or its commit is signed', async (t) => {
   t.equal(await fetchTag('v2'), 'a=2');
   t.equal(await fetchTag('v2'), 'unchanged');
   t.match(await fetchTag('v1'), /does not descend/);
+});
+
+t.test('a server with filters sends only the files of the folder', async (t) => {
+  const { url, commit, git } = makeRepository('large');
+  git('config', 'core.compression', '0');
+  git('config', 'uploadpack.allowFilter', 'true');
+  git('config', 'uploadpack.allowAnySHA1InWant', 'true');
+  const small = commit({ 'site/a.yaml': mapOf('a'), 'site/b/b.yaml': mapOf('b') });
+  commit({ video: randomBytes(9_000_000) }, key);
+  t.equal(await openFetcher()({ git: url, folder: 'site', branch: 'main', signers }), 'a=1 b=1');
+  git('config', 'uploadpackfilter.allow', 'false');
+  t.equal(await openFetcher()({ git: url, folder: 'site', commit: small }), 'a=1 b=1', 'a refused filter');
+});
+
+t.test('the history comes without folders, unless the server refuses that filter', async (t) => {
+  const { url, commit, git } = makeRepository('history');
+  git('config', 'uploadpack.allowFilter', 'true');
+  const range = { since: commit({ a: '1' }), commit: commit({ a: '2' }) };
+  const remote = await openRemote({ url: new URL(url), credentials: null });
+  const types = async () => [...(await remote.fetchHistory(range)).values()].map(({ type }) => type);
+  t.same(await types(), ['commit']);
+  git('config', 'uploadpackfilter.tree.allow', 'false');
+  t.same(await types(), ['commit', 'tree']);
 });

@@ -4,7 +4,15 @@
  */
 import type { ManifestSource } from '../../../config/manifests-schema.ts';
 import type { FetchRequest, SourceFiles } from './fetched.ts';
-import { contentOf, descends, filesOf, headersOf, signatureOfCommit, signatureOfTag } from './git-objects.ts';
+import {
+  contentOf,
+  descends,
+  filesOf,
+  headersOf,
+  missingBlobs,
+  signatureOfCommit,
+  signatureOfTag,
+} from './git-objects.ts';
 import type { GitObjects } from './git-pack.ts';
 import { type GitRemote, openRemote } from './git-remote.ts';
 import { SourceError } from './source-error.ts';
@@ -16,17 +24,22 @@ const namespace = 'git';
 export async function fetchRepository(address: string, request: FetchRequest): Promise<SourceFiles | null> {
   const { source, credentials, accepted, hasList } = request;
   const remote = await openRemote({ url: new URL(address), credentials });
-  const filesAt = (objects: GitObjects, commit: string): SourceFiles => ({
-    revision: { kind: 'git', commit },
-    files: filesOf(objects, contentOf(objects, 'commit', commit), source.folder ?? ''),
-  });
-  if (source.commit !== undefined) return filesAt(await remote.fetchSnapshot(source.commit), source.commit);
+  const { folder = '' } = source;
+  const fetchCommit = folder === '' ? remote.fetchSnapshot : remote.fetchOutline;
+  const filesAt = async (objects: GitObjects, commit: string): Promise<SourceFiles> => {
+    const content = contentOf(objects, 'commit', commit);
+    const missing = missingBlobs(objects, content, folder);
+    const blobs = missing.length === 0 ? [] : await remote.fetchBlobs(commit, missing);
+    const files = filesOf(new Map([...objects, ...blobs]), content, folder);
+    return { revision: { kind: 'git', commit }, files };
+  };
+  if (source.commit !== undefined) return filesAt(await fetchCommit(source.commit), source.commit);
   const ref = source.tag === undefined ? `refs/heads/${source.branch}` : `refs/tags/${source.tag}`;
   const id = remote.refs.get(ref);
   if (id === undefined) throw new SourceError(`The repository has no ${ref}: push it, or correct the name.`);
   const since = accepted?.kind === 'git' ? accepted.commit : null;
   if (hasList && (remote.refs.get(`${ref}^{}`) ?? id) === since) return null;
-  const objects = await remote.fetchSnapshot(id);
+  const objects = await fetchCommit(id);
   const commit = signedCommit(objects, id, source);
   if (since !== null && !descends(objects, { commit, since }))
     await requireDescent(remote, { commit, since }, source.name);
@@ -76,6 +89,7 @@ async function requireDescent(
     if (!(error instanceof SourceError)) throw error;
     throw new SourceError(
       `The history of the commit ${range.commit} cannot be checked. ${error.message} ${advice}`,
+      { cause: error },
     );
   });
   if (descends(history, range)) return;
