@@ -32,6 +32,7 @@ t.test('writeConfig refuses a secret that is too short', async (t) => {
 
 t.test('readConfigFacts knows the ports and whether containers are wanted', async (t) => {
   t.same(readConfigFacts('# nothing\n'), {
+    dashboardPort: 8443,
     ports: [7443, 6443],
     metricsPort: 10_250,
     containers: true,
@@ -39,5 +40,11 @@ t.test('readConfigFacts knows the ports and whether containers are wanted', asyn
   });
   const text =
     'cluster: { name: a }\nnode: { containers: off }\napi: { enabled: false }\npeers: { port: 7000 }\n';
-  t.same(readConfigFacts(text), { ports: [7000], metricsPort: 0, containers: false, hasCluster: true });
+  t.same(readConfigFacts(text), {
+    ports: [7000],
+    metricsPort: 0,
+    dashboardPort: 0,
+    containers: false,
+    hasCluster: true,
+  });
 });

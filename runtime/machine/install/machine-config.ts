@@ -1,5 +1,6 @@
 /** Writes the configuration of an installed machine from the options of `trivet install`. Pure. */
 import { parse, stringify } from 'yaml';
+import { dashboard } from '../../config/addons/dashboard.ts';
 import { checkPartialConfig } from '../../config/partial.ts';
 
 export interface ConfigOptions {
@@ -46,6 +47,8 @@ interface ConfigFacts {
   readonly ports: readonly number[];
   /** 0 for none. The node also works if another program has this port. */
   readonly metricsPort: number;
+  /** 0 for none. It counts even if the addon is off, because the cluster can enable it at any time. */
+  readonly dashboardPort: number;
   readonly containers: boolean;
   /** Whether the configuration names a cluster. */
   readonly hasCluster: boolean;
@@ -58,11 +61,13 @@ export function readConfigFacts(text: string): ConfigFacts {
     readonly peers?: { readonly port?: number };
     readonly api?: { readonly port?: number; readonly metricsPort?: number; readonly enabled?: boolean };
     readonly node?: { readonly containers?: string };
+    readonly addons?: { readonly dashboard?: { readonly port?: number } };
   };
   const api = config.api?.enabled === false ? [] : [config.api?.port ?? 6443];
   return {
     ports: [config.peers?.port ?? 7443, ...api].filter((port) => port !== 0),
     metricsPort: api.length === 0 ? 0 : (config.api?.metricsPort ?? 10_250),
+    dashboardPort: api.length === 0 ? 0 : (config.addons?.dashboard?.port ?? dashboard.settings.port.default),
     containers: config.node?.containers !== 'off',
     hasCluster: config.cluster !== undefined,
   };

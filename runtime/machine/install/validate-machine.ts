@@ -18,6 +18,7 @@ export interface MachineOptions {
   readonly ports: readonly number[];
   /** Default: none. */
   readonly metricsPort?: number;
+  readonly dashboardPort?: number;
   /** Whether the configuration allows containers. */
   readonly containers: boolean;
   /** Whether the user has given an archive with the container engine, or has already installed one. */
@@ -32,10 +33,9 @@ const megabyte = 1_000_000;
 export function validateMachine(facts: MachineFacts, options: MachineOptions): MachineVerdict {
   const refusals = refuse(facts, options.ports);
   const withoutContainers = whyNoContainers(facts, options);
-  const { ports, metricsPort } = options;
-  const hints = [
-    ...adviseFirewall(facts, metricsPort ? [...ports, metricsPort] : ports, withoutContainers === null),
-  ];
+  const { ports, metricsPort = 0, dashboardPort = 0 } = options;
+  const open = [...ports, metricsPort, dashboardPort].filter((port) => port !== 0);
+  const hints = [...adviseFirewall(facts, open, withoutContainers === null)];
   if (facts.listeners.some(({ port }) => port === metricsPort))
     hints.push(
       `TCP port ${metricsPort} is in use, so Prometheus cannot read this node: stop the program that listens there, or choose another port with --config (api.metricsPort).`,
