@@ -99,6 +99,8 @@ function explain(
     return 'The cluster is set to have one voter (roles.voters), so it does not survive the loss of that node. For three: trivet config set roles.voters 3.';
   if (nodes.length < roles.voters) {
     const missing = roles.voters - nodes.length;
+    if (nodes.length === 1)
+      return 'The cluster works with one node, and stops if that node fails. For high availability, add 2 more.';
     const why =
       nodes.length === 2
         ? ' With two nodes only one votes: if both voted, the cluster would stop as soon as one of them failed.'

@@ -9,6 +9,8 @@ import { poolOf } from '../../config/addons/address-pool.ts';
 import { type Destination, readDestinations } from '../../config/blocked-destinations.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { Config } from '../../config/schema.ts';
+import { resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
 import { type NodeObservation, quantitiesOf } from '../../kubernetes/controllers/nodes/node-object.ts';
 import { readMaxProcesses } from '../../kubernetes/node/container/process-limits.ts';
 import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
@@ -16,6 +18,7 @@ import type { NodeOptions, ObservedNode, RunningNode } from '../../kubernetes/no
 import { diskWarnings, requestDisks, requestQuotas } from '../../machine/disks/request-disks.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
 import type { FollowedMembers } from '../runner/members.ts';
+import { unfitWarnings } from './unfit-nodes.ts';
 
 const megabyte = 1_000_000;
 
@@ -40,7 +43,7 @@ export async function start(context: ComponentContext): Promise<Containers> {
     copyFilesOf(context)
       .erase()
       .catch((error: unknown) => log.warn({ error: messageOf(error) }, 'the local copy could not be erased'));
-    return { node: null, problem: () => why };
+    return { node: null, problem: () => why, clusterWarnings: () => readWarnings(context) };
   }
   const { startNode } = await import('../../kubernetes/node/start-node.ts');
   const pass = (request: typeof requestDisks): void => {
@@ -60,6 +63,11 @@ export async function start(context: ComponentContext): Promise<Containers> {
     onConfig: () => pass(requestQuotas),
     stop: node.stop,
   };
+}
+
+async function readWarnings({ server }: ComponentContext): Promise<readonly string[]> {
+  const client = clientAs({ server, userAgent: 'trivet-containers/1' }, masterUser);
+  return unfitWarnings((await client.list({ ...resources.nodes, namespace: '' })).items);
 }
 
 function nodeOptionsOf(context: ComponentContext): NodeOptions {
@@ -123,7 +131,7 @@ function nodeOf(observation: NodeObservation | null): ObservedNode | null {
   return { name, addresses, bootId, allocatable: quantitiesOf(allocatable) };
 }
 
-/** Returns the reason why this machine cannot run containers; null if it can. */
+/** Returns the reason why this machine cannot run containers, or null. `unfit-nodes.ts` reads the words. */
 function whyNot({ node, containers, dataDirectory }: Config): string | null {
   if (node.containers === 'off') return 'they are switched off (node.containers)';
   if (!existsSync(containers.images)) return 'this system has no container engine';
