@@ -37,3 +37,12 @@ t.test('readMachines refuses tables with faults, and names line and column', asy
   ];
   for (const [text, message] of cases) t.throws(() => read(text), { code: 'factory', message }, text);
 });
+
+t.test('readMachines skips title rows, and accepts a country in lower case', async (t) => {
+  const table = 'Name;Wi-Fi;Wi-Fi country;S/N\nhost-1;shop;de;A1\n';
+  for (const title of ['Shops 2026\n\n', 'Shops;;;\nName:;Ada;;\n;;;\n'])
+    t.same(read(title + table), [
+      { values: { name: 'host-1', wifi: 'shop', wifiCountry: 'de' }, serial: 'A1' },
+    ]);
+  t.throws(() => read('Shops\nname,adress\na,b\n'), /line 2: there is no column "adress"/);
+});

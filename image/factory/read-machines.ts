@@ -1,14 +1,14 @@
 /**
- * Reads the settings of each device from a table that a spreadsheet has saved (CSV). The first row names the
- * columns. A wrong setting would be noticed only on site, so any mistake causes an error with the line
+ * Reads the settings of each device from a table that a spreadsheet has saved (CSV). A row of headings names
+ * the columns. A wrong setting would be noticed only on site, so any mistake causes an error with the line
  * number. Pure.
  */
 import { nearestWord } from '../../runtime/config/did-you-mean.ts';
 import { dnsLabelSchema } from '../../runtime/config/schema.ts';
 import { BuildError } from '../build-error.ts';
 import { findValueFault, type MachineValueName, type MachineValues } from '../flash/machine-values.ts';
-import { parseCsv } from './csv.ts';
-import { isSerialHeading, readSerials } from './read-serials.ts';
+import { type CsvRow, parseCsv } from './csv.ts';
+import { isSerialHeading, readSerials, rowsBeforeHeading } from './read-serials.ts';
 
 export interface ListedMachine {
   readonly values: MachineValues;
@@ -39,7 +39,7 @@ export function readMachines(text: string, file: string): readonly ListedMachine
   const refuse: Refuse = (line, why) => new BuildError('factory', `${file}, line ${line}: ${why}`);
   const { rows, unclosedQuote } = parseCsv(text);
   if (unclosedQuote !== null) throw refuse(unclosedQuote, 'a quotation mark (") is not closed');
-  const [heading, ...devices] = rows;
+  const [heading, ...devices] = withoutTitles(rows);
   if (heading === undefined || devices.length === 0)
     throw new BuildError(
       'factory',
@@ -67,10 +67,25 @@ export function readMachines(text: string, file: string): readonly ListedMachine
 
 type Column = MachineValueName | 'serial' | null;
 
+/** Returns the rows from the headings on. The headings are the row that names the most columns. */
+function withoutTitles(rows: readonly CsvRow[]): readonly CsvRow[] {
+  const counts = rows.slice(0, rowsBeforeHeading).map(({ cells }) => cells.filter(isHeading).length);
+  return rows.slice(counts.indexOf(Math.max(...counts)));
+}
+
+/** Digits count, so that a device called "host-1" is no heading. */
+function isHeading(cell: string): boolean {
+  return isSerialHeading(cell) || (!/\d/.test(cell) && Object.values(headings).flat().includes(wordOf(cell)));
+}
+
+function wordOf(cell: string): string {
+  return cell.toLowerCase().replaceAll(/[^a-z]/g, '');
+}
+
 /** Returns null for a column that is not a setting, such as the location of the device. */
 function columnOf(cell: string, line: number, refuse: Refuse): Column {
   if (isSerialHeading(cell)) return 'serial';
-  const word = cell.toLowerCase().replaceAll(/[^a-z]/g, '');
+  const word = wordOf(cell);
   const found = valueNames.find((name) => headings[name].includes(word));
   if (found !== undefined) return found;
   const long = Object.values(headings)

@@ -38,7 +38,8 @@ type Refuse = (line: number, why: string) => BuildError;
 /** Headings for a column of serial numbers, without spaces and punctuation. */
 const headings =
   /^(device|machine|hardware|geräte|maschinen|system)?(serials?|serial(number|no|nr|num|id)s?|sn|sno|servicetags?|seriennummern?|seriennr|snr|fabriknummern?|numérosdesérie|numérodesérie|nodesérie|nsérie|númerosdeserie|númerodeserie|ndeserie|númerodesérie|numerodiserie|numeridiserie|numeroseriale|matricola|serienummers?|serienr|serienumre|numerseryjny|numeryseryjne|sarjanumero|序列号|シリアル番号)$/;
-const rowsBeforeHeading = 10;
+/** The headings are searched for in this many rows, because titles may stand above them. */
+export const rowsBeforeHeading = 10;
 
 export function isSerialHeading(text: string): boolean {
   return headings.test(text.toLowerCase().replaceAll(/[\s._:/#°º-]+/g, ''));

@@ -79,7 +79,7 @@ export function machineFields(values: MachineValues): Readonly<Record<string, un
     ...(gateway === undefined ? {} : { gateway }),
   };
   const radio = {
-    ...(wifiCountry === undefined ? {} : { country: wifiCountry }),
+    ...(wifiCountry === undefined ? {} : { country: wifiCountry.toUpperCase() }),
     // An empty password stands for an open network.
     networks: [{ ssid: wifi, ...(wifiPassword ? { password: wifiPassword } : {}) }],
   };
