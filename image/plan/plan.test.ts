@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import t from 'tap';
 import { parse } from 'yaml';
 import { configSchema } from '../../runtime/config/schema.ts';
@@ -184,4 +185,17 @@ t.test('planImage applies module sets, sysctls and the settings of the node', as
   t.match(planned.configuration, 'maxPods: 9');
   t.throws(() => planOf('kernel: { moduleSets: [graphics] }'), { message: /set kernel\.flavour to "full"/ });
   t.ok(planOf('kernel: { moduleSets: [graphics], flavour: full }').extraModules.includes('v3d'));
+});
+
+t.test('planImage passes the settings of the API to the agent, and the proxy to its units', async (t) => {
+  const more = '  api: { names: [k.example.net] }\nproxy: { https: "http://p.test:3128", no: [.corp] }\n';
+  const { configuration, settings } = planImage(parseRecipe(recipe + more, 'r.yaml'), '9.9');
+  t.same(configSchema.parse(parse(configuration)).api.names, ['k.example.net']);
+  const file = settings.find(({ path }) => path.endsWith('proxy.env'));
+  t.match(file?.content, /^HTTPS_PROXY=http:\/\/p\.test:3128\nNO_PROXY=localhost,.*,\.corp\n$/);
+  for (const unit of ['trivet', 'containerd'])
+    t.match(
+      readFileSync(new URL(`../units/system/${unit}.service`, import.meta.url), 'utf8'),
+      `EnvironmentFile=-${file?.path}\nEnvironmentFile=-/run/trivet/proxy.env\n`,
+    );
 });

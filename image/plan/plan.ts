@@ -14,6 +14,7 @@ import {
   timeFiles,
   wifiDropIn,
 } from '../../runtime/config/machine/network-files.ts';
+import { proxyFiles } from '../../runtime/config/machine/proxy.ts';
 import { sysctlFiles } from '../../runtime/config/machine/sysctls.ts';
 import { quotaSupportLine } from '../../runtime/machine/updates/quota-support.ts';
 import { type Architecture, type ArchitectureName, architectureOf } from '../architecture.ts';
@@ -169,6 +170,7 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
   const files = [
     ...networkFiles(recipe.network),
     ...timeFiles(recipe.time.servers),
+    ...proxyFiles(recipe.proxy, recipe.network, 'image'),
     ...sysctlFiles(recipe.kernel.sysctls, 'image'),
   ];
   // The initrd reads this file.

@@ -108,3 +108,19 @@ t.test('parseRecipe accepts Wi-Fi names of 1 to 32 bytes, and a key instead of a
     t.same(faultsOf(wifi(fields), 'raspberry-pi'), [], fields);
   t.match(faultsOf(wifi(`ssid: ${'é'.repeat(17)}`), 'raspberry-pi'), [/ssid: must be 1 to 32 bytes/]);
 });
+
+t.test(
+  'a recipe with credentials for its proxy is refused, and the message does not show them',
+  async (t) => {
+    t.match(faultsOf('proxy: { https: "http://a:hidden@p" }'), [
+      /proxy\.https: must have no user .* flash --proxy/,
+    ]);
+    for (const value of ['{ https: "http://a:hidden@p" }', '{ http: "a:hidden@p" }', 'a:hidden@p'])
+      t.match(faultsOf(`proxy: ${value}`).join(), /^(?!.*hidden).*proxy/s);
+  },
+);
+
+t.test('the settings of the API belong below "agent", and are checked against the other ports', async (t) => {
+  t.match(faultsOf('api: { names: [k.example.net] }'), [/write "agent\.api" instead/]);
+  t.match(faultsOf('agent: { api: { port: 7443 } }'), [/agent\.api\.port: peers and api cannot both/]);
+});

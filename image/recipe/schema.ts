@@ -8,6 +8,7 @@ import { extraFormats } from '../../runtime/base/formats/names.ts';
 import { addonsSchema } from '../../runtime/config/addons/schema.ts';
 import { hostNamePattern } from '../../runtime/config/machine/machine-schema.ts';
 import { networkSchema, timeSchema } from '../../runtime/config/machine/network-schema.ts';
+import { recipeProxySchema } from '../../runtime/config/machine/proxy.ts';
 import { sysctlsSchema } from '../../runtime/config/machine/sysctls.ts';
 import { operatorsSchema } from '../../runtime/config/operators-schema.ts';
 import { recipeRegistriesSchema } from '../../runtime/config/registries-schema.ts';
@@ -49,6 +50,7 @@ const agentSchema = z
   .strictObject({
     discovery: configSchema.shape.discovery,
     peers: configSchema.shape.peers,
+    api: configSchema.shape.api,
     admin: configSchema.shape.admin,
     roles: configSchema.shape.roles,
     datastore: configSchema.shape.datastore,
@@ -191,6 +193,11 @@ export const recipeFields = z.strictObject({
     .describe('The machines’ host names. `{id}` stands for eight digits that differ between machines.'),
   network: networkSchema.prefault({}).describe('The machine’s network.'),
   time: timeSchema.prefault({}).describe('The machine’s clock.'),
+  proxy: recipeProxySchema
+    .optional()
+    .describe(
+      'The HTTP proxy for servers outside of the site, without user and password. The build itself does not use it.',
+    ),
   certificates: z
     .array(z.string().min(1))
     .default([])

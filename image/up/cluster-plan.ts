@@ -63,12 +63,15 @@ export const agentDirectory = 'usr/lib/trivet/agent';
 
 /**
  * The settings of a recipe that `agentSettings` replaces or leaves out. With them, a local node would look
- * for the real cluster, write to its etcd, or wait for an approval.
+ * for the real cluster, write to its etcd, wait for an approval, or be out of kubectl's reach.
  */
 export const replacedSettings: readonly string[] = [
   'discovery',
   'peers',
   'admin',
+  'api.enabled',
+  'api.address',
+  'api.port',
   'updates',
   'operators',
   'node.name',

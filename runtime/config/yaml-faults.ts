@@ -183,8 +183,11 @@ function unknownField(path: FieldPath, key: string, source: Source): Fault {
 /** Sections of `machine.yaml` that people look for in the agent's configuration. */
 const machineSections: readonly string[] = ['network', 'time', 'proxy'];
 
-/** Fields that people often write at the top level of a configuration, and where each one belongs. */
+/**
+ * Fields that people often write at the top level of a configuration or recipe, and where each one belongs.
+ */
 const otherLocations: Readonly<Partial<Record<string, readonly [section: string, field: string]>>> = {
+  api: ['agent', 'api'],
   hostname: ['node', 'name'],
   secret: ['cluster', 'secret'],
   token: ['cluster', 'token'],

@@ -40,6 +40,14 @@ export const proxySchema = z
     message: 'needs "http" or "https", or both, such as "https: http://proxy.example.net:3128"',
   });
 
+/** A recipe's proxy has no credentials, because everybody who has the image could read them. */
+export const recipeProxySchema = proxySchema.superRefine((proxy, context) => {
+  const message =
+    'must have no user or password, because they would be in the image: give them to each machine, with "trivet flash --proxy" or in machine.yaml';
+  for (const field of ['http', 'https'] as const)
+    if (proxy[field]?.includes('@')) context.addIssue({ code: 'custom', path: [field], message });
+});
+
 type Proxy = z.infer<typeof proxySchema>;
 
 function isProxyUrl(text: string): boolean {
@@ -75,10 +83,14 @@ const direct = [
   '.svc',
 ];
 
-/** systemd reads this file for `containerd.service` and `trivet.service`. */
-const environmentFile = '/run/trivet/proxy.env';
+/** systemd reads these files for `containerd.service` and `trivet.service`. The machine's variables win. */
+const environmentFiles = { image: '/usr/lib/trivet/proxy.env', machine: '/run/trivet/proxy.env' } as const;
 
-export function proxyFiles(proxy: Proxy | undefined, { interfaces }: Network): readonly SettingsFile[] {
+export function proxyFiles(
+  proxy: Proxy | undefined,
+  { interfaces }: Network,
+  owner: keyof typeof environmentFiles,
+): readonly SettingsFile[] {
   if (proxy === undefined) return [];
   const links = interfaces.flatMap((link) => [link, ...link.vlans]);
   const own = links.flatMap(({ addresses }) => addresses);
@@ -87,7 +99,7 @@ export function proxyFiles(proxy: Proxy | undefined, { interfaces }: Network): r
     ...(proxy.https === undefined ? [] : [`HTTPS_PROXY=${normalUrl(proxy.https)}`]),
     `NO_PROXY=${[...direct, ...own, ...proxy.no].join(',')}`,
   ];
-  return [{ path: environmentFile, content: `${lines.join('\n')}\n`, mode: 0o600 }];
+  return [{ path: environmentFiles[owner], content: `${lines.join('\n')}\n`, mode: 0o600 }];
 }
 
 /** Encodes special characters in the password, so that systemd does not change them. */

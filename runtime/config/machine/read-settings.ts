@@ -44,6 +44,6 @@ export function settingsFiles({ network, time, proxy, kernel }: MachineSettings)
     ...networkFiles(links, machineSettingsPaths),
     ...timeFiles(time.servers, machineSettingsPaths),
     ...sysctlFiles(kernel?.sysctls, 'machine'),
-    ...proxyFiles(proxy, network),
+    ...proxyFiles(proxy, network, 'machine'),
   ];
 }
