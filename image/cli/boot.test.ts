@@ -5,6 +5,7 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import t from 'tap';
+import { serve } from '../../runtime/components/rollout/testing/serve.ts';
 import { diskStart } from '../qemu/machine/testing/disk-start.ts';
 
 // Each command starts a new process, which takes seconds on a busy machine.
@@ -52,3 +53,12 @@ t.test(
     t.match(boot(image, '--dir', long), { status: 1, complaint: /use a shorter directory/ });
   },
 );
+
+t.test('boot refuses to publish a port that is in use', async (t) => {
+  const image = path.join(t.testdir({ 'a.raw': diskStart() }), 'a.raw');
+  const { port } = new URL(await serve(t, (_, response) => response.end()));
+  t.match(boot(image, '--nodes', '1', '-p', '0:30081', '-p', `${port}:30080`), {
+    status: 1,
+    complaint: `--publish 127.0.0.1:${port}: the port is in use`,
+  });
+});

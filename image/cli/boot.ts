@@ -8,19 +8,30 @@ import { ClusterWatch, type MachineView } from '../qemu/lab/cluster-watch.ts';
 import { defaultMemoryMebibytes, Lab } from '../qemu/lab/lab.ts';
 import { LiveView } from '../qemu/lab/live-view.ts';
 import { openImage } from '../qemu/machine/image.ts';
+import { readRecipeBeside } from '../recipe/recipe-beside.ts';
+import { formatListener, type PublishedPort } from '../up/published-ports.ts';
 import { BootAccess } from './boot-access.ts';
+import { publishPorts } from './boot-ports.ts';
+import { type BootOptions, planBoot } from './plan-boot.ts';
 
-export interface BootCommandOptions {
+export interface BootCommandOptions extends Omit<BootOptions, 'nodes'> {
   readonly image: string;
   /** As given on the command line. */
   readonly nodes: string | undefined;
   readonly memory: string | undefined;
-  readonly direct: boolean;
   readonly directory: string | undefined;
   readonly json: boolean;
 }
 
+/** The running machines, and the ways to them. */
+interface Site {
+  readonly lab: Lab;
+  readonly access: BootAccess;
+  readonly ports: readonly PublishedPort[];
+}
+
 const defaultNodes = 3;
+const minAvailableNodes = 3;
 const maxNodes = 16;
 const minMemoryMebibytes = 256;
 const maxMemoryMebibytes = 65_536;
@@ -36,6 +47,7 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
     maxMemoryMebibytes,
   ]);
   const image = openImage(options.image);
+  const plan = planBoot({ ...options, nodes }, image, readRecipeBeside(image.file));
   checkMemory(nodes, memoryMebibytes);
   const interrupted = untilInterrupted();
   const lab = Lab.open({
@@ -45,10 +57,13 @@ export async function bootCommand(options: BootCommandOptions): Promise<void> {
     ...(options.directory === undefined ? {} : { directory: options.directory }),
   });
   try {
-    const gateway = await lab.addGateway(nodes);
-    await lab.startMachines(nodes);
-    if (!options.json) process.stdout.write(describe(lab));
-    await follow(lab, new BootAccess(lab, gateway), options.json, interrupted);
+    const gateway = await lab.addGateway(nodes, null, plan.gateway);
+    await using published = await publishPorts(plan.published, gateway, lab.directory);
+    const { ports } = published;
+    await lab.startMachines(nodes, { diskBytes: plan.diskBytes, firmwareStrings: plan.firmwareStrings });
+    (options.json ? process.stderr : process.stdout).write(`${plan.notices.join('\n')}\n\n`);
+    if (!options.json) process.stdout.write(describe(lab, ports));
+    await follow({ lab, access: new BootAccess(lab, gateway), ports }, options.json, interrupted);
   } finally {
     await lab.close();
   }
@@ -85,7 +100,7 @@ function untilInterrupted(): Promise<void> {
   });
 }
 
-function describe(lab: Lab): string {
+function describe(lab: Lab, ports: Site['ports']): string {
   const [first] = lab.machines;
   const machines = lab.machines.map(
     ({ name, console: log, adminSocket }) => `${name}  console ${log.file}  socket ${adminSocket}\n`,
@@ -93,6 +108,7 @@ function describe(lab: Lab): string {
   return [
     ...machines,
     `\nTry them:   trivet status --socket ${first?.adminSocket}\n`,
+    ...ports.map((one) => `Published:  ${formatListener(one)} leads to port ${one.nodePort}\n`),
     'Stop them:  Ctrl-C\n\n',
   ].join('');
 }
@@ -101,12 +117,8 @@ function describe(lab: Lab): string {
  * Shows the cluster until Ctrl-C. Reports every machine that crashes, and rejects when all of them have
  * crashed.
  */
-async function follow(
-  lab: Lab,
-  access: BootAccess,
-  json: boolean,
-  interrupted: Promise<void>,
-): Promise<void> {
+async function follow(site: Site, json: boolean, interrupted: Promise<void>): Promise<void> {
+  const { lab, access } = site;
   const startedAt = performance.now();
   const view = new LiveView(process.stdout);
   const reported = new Set<string>();
@@ -123,11 +135,11 @@ async function follow(
     }
     if (reported.size === lab.machines.length) allEnded.reject(new Error('All machines have ended.'));
     if (!json) view.show(views);
-    else if (!isAvailable && views.every((one) => one.status?.highAvailability)) {
+    else if (!isAvailable && isComplete(views)) {
       isAvailable = true;
       const seconds = (performance.now() - startedAt) / 1000;
       void access.open(ended.signal).then((text) => {
-        if (text !== '') process.stdout.write(`${formatJson(lab, access, views, seconds)}\n`);
+        if (text !== '') process.stdout.write(`${formatJson(site, views, seconds)}\n`);
       });
     }
   });
@@ -143,10 +155,17 @@ async function follow(
   }
 }
 
-/** One line of JSON, which is printed when the cluster becomes highly available. */
-function formatJson(lab: Lab, access: BootAccess, views: readonly MachineView[], seconds: number): string {
+/** Whether the cluster is as available as this number of machines can make it. */
+function isComplete(views: readonly MachineView[]): boolean {
+  return views.every(({ status }) =>
+    views.length < minAvailableNodes ? status?.leader : status?.highAvailability,
+  );
+}
+
+/** One line of JSON, which is printed when the cluster is complete. */
+function formatJson({ lab, access, ports }: Site, views: readonly MachineView[], seconds: number): string {
   return JSON.stringify({
-    secondsToHighAvailability: Math.round(seconds * 10) / 10,
+    secondsToHighAvailability: views.length < minAvailableNodes ? null : Math.round(seconds * 10) / 10,
     machines: lab.machines.map((machine, index) => ({
       name: machine.name,
       id: views[index]?.status?.self.id ?? null,
@@ -154,6 +173,7 @@ function formatJson(lab: Lab, access: BootAccess, views: readonly MachineView[],
       socket: machine.adminSocket,
     })),
     kubeconfig: access.kubeconfig,
+    ports,
     status: views[0]?.status ?? null,
   });
 }

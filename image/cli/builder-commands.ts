@@ -76,13 +76,22 @@ export const builderCommands: readonly Command[] = [
     takes: '<image>',
     summary: 'Boot virtual machines with an image, connect them by a private switch, and show their cluster',
     options: [
-      ['--nodes <n>', 'Number of machines (default: 3)'],
+      ['--nodes <n>', 'Number of machines, which start a cluster together (default: 3)'],
+      ['--online', 'Let the machines reach registries, and everything else that this computer reaches'],
+      [
+        '-p, --publish <ports>',
+        'Forward a port of this computer to a node port: [[ADDRESS:]PORT:]NODE-PORT[/udp]; may be repeated',
+      ],
+      ['--disk <size>', 'Disk of each machine, such as 20G (default: 4G more than the image)'],
       ['--direct', 'Load the kernel without firmware and boot loader, which is quicker'],
       ['--memory <mebibytes>', 'Memory of each machine (default: 512)'],
       ['--dir <directory>', 'Keep disks and console logs in this directory (default: a temporary one)'],
-      ['--json', 'Print one line of JSON when the cluster is highly available'],
+      [
+        '--json',
+        'Print one line of JSON when the cluster is highly available, or has formed with one or two machines',
+      ],
     ],
-    examples: ['trivet boot out/kitchen/trivet-kitchen-0.3.0.raw.zst --nodes 1'],
+    examples: ['trivet boot out/kitchen/trivet-kitchen-0.3.0.raw --nodes 1 --online --publish 8080:30080'],
     place: 'workstation',
     run: async (input) => {
       const { bootCommand } = await import('./boot.ts');
@@ -90,6 +99,9 @@ export const builderCommands: readonly Command[] = [
         image: input.args[0] ?? '',
         nodes: input.text('nodes'),
         memory: input.text('memory'),
+        disk: input.text('disk'),
+        online: input.flag('online'),
+        publish: input.texts('publish'),
         direct: input.flag('direct'),
         directory: input.text('dir'),
         json: input.flag('json'),
@@ -137,7 +149,8 @@ export const builderCommands: readonly Command[] = [
       ],
       ['--yes', 'Do not ask'],
       ['--force', 'Also allow disks that are not removable. Disks in use are always refused'],
-      ['--create', "Create DEVICE as a new file, with room for the image and a machine's data"],
+      ['--create', 'Create DEVICE as a new sparse file, with room for containers'],
+      ['--size <size>', 'Size of the new file, such as 20G (default: 4G more than the image)'],
       ['--json', 'Print the result as JSON. Without DEVICE, list the removable disks that are not in use'],
     ],
     examples: [
@@ -164,6 +177,7 @@ export const builderCommands: readonly Command[] = [
         yes: input.flag('yes'),
         force: input.flag('force'),
         create: input.flag('create'),
+        size: input.text('size'),
         json: input.flag('json'),
       });
     },

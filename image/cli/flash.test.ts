@@ -123,9 +123,14 @@ t.test(
     t.equal(flash([raw, made, '--yes', '--create']).status, 0);
     t.equal(
       statSync(made).size,
-      statSync(raw).size + 128 * mebibyte,
-      'a new file is created with room for the data',
+      statSync(raw).size + 4096 * mebibyte,
+      'a new file is created with room for containers',
     );
+    t.ok(statSync(made).blocks * 512 < cardBytes, 'the file is sparse');
+    const sized = (size: string) => flash([raw, `${made}2`, '--yes', '--create', '--size', size]);
+    t.match(sized('100M'), { status: 2, stderr: /needs 182M to start, and 1104M to run containers/ });
+    t.match(sized('200M'), { status: 0, stderr: /warning: A disk of 200M has too little room/ });
+    t.equal(statSync(`${made}2`).size, 200 * mebibyte);
   },
 );
 
@@ -153,6 +158,7 @@ t.test(
         /The configuration no\.yaml cannot be read: there is no such file\.\n$/,
       ],
       [[raw, card, '--colour'], 2, /Unknown option `--colour`/],
+      [[raw, card, '--size', '8G'], 2, /give --create too/],
       [[], 2, /needs IMAGE/],
     ] as const) {
       const result = flash([...words]);

@@ -13,7 +13,8 @@ import { readMachineFacts } from '../flash/disk-facts.ts';
 import { candidates, type Disk, findDisks } from '../flash/disks.ts';
 import { type FlashResult, flashImage } from '../flash/flash.ts';
 import { type ImageSource, openImage } from '../flash/image-source.ts';
-import { openTarget } from '../flash/target.ts';
+import { openTarget, type Target } from '../flash/target.ts';
+import { chooseDiskBytes, diskWarnings } from './disk-size.ts';
 import { FlashProgress, sizeText } from './flash-progress.ts';
 import { collectBootFiles, type SettingsOptions } from './given-settings.ts';
 import { askOnTerminal } from './terminal.ts';
@@ -23,6 +24,8 @@ export interface FlashCommandOptions extends SettingsOptions {
   readonly device: string | undefined;
   readonly force: boolean;
   readonly create: boolean;
+  /** The size of the new file, as given on the command line. */
+  readonly size: string | undefined;
 }
 
 export async function flashCommand(options: FlashCommandOptions): Promise<void> {
@@ -40,6 +43,8 @@ export async function flashCommand(options: FlashCommandOptions): Promise<void> 
 }
 
 async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise<void> {
+  if (options.size !== undefined && !options.create)
+    throw new BuildError('usage', '--size is the size of a new file: give --create too.');
   const source = await openImage(options.image);
   const device = options.device ?? (await chooseDisk(options, signal));
   if (device === null) return;
@@ -60,12 +65,19 @@ async function flash(options: FlashCommandOptions, signal: AbortSignal): Promise
     map: checked?.map ?? null,
     targetPath: place.path,
     roomBytes: minDataBytes,
-    openTarget: (imageBytes) =>
-      openTarget({ ...place, createBytes: place.isNew ? imageBytes + minDataBytes : null }),
+    openTarget: (imageBytes) => openDisk(place, options.size, imageBytes),
     onProgress: (phase, done, total) => progress.show(phase, done, total),
   }).finally(() => progress.end());
   const seconds = (performance.now() - startedAt) / 1000;
   report(options, place, checked, boot, result, seconds);
+}
+
+async function openDisk(place: Destination, size: string | undefined, imageBytes: number): Promise<Target> {
+  const createBytes = place.isNew ? chooseDiskBytes('--size', size, imageBytes) : null;
+  const target = await openTarget({ ...place, createBytes });
+  for (const warning of diskWarnings({ diskBytes: target.sizeBytes, imageBytes }))
+    process.stderr.write(`warning: ${warning}\n`);
+  return target;
 }
 
 /** Returns null for an image from a pipe, because such an image can be checked only while it is written. */

@@ -2,15 +2,16 @@
  * Reads and checks the files for a machine's boot partition: its configuration (`trivet.yaml`) and its own
  * settings (`machine.yaml`), from files or from the options of `trivet flash`.
  */
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import path from 'node:path';
-import { parse, stringify } from 'yaml';
+import { stringify } from 'yaml';
 import { type MachineSettings, machineFileName } from '../../runtime/config/machine/machine-schema.ts';
 import { readSettings } from '../../runtime/config/machine/read-settings.ts';
 import { checkPartialConfig } from '../../runtime/config/partial.ts';
 import { YamlFaultsError } from '../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../build-error.ts';
 import { readInput } from '../recipe/read-input.ts';
+import { type RecipeBeside, readRecipeBeside } from '../recipe/recipe-beside.ts';
 import type { BootFile } from './boot-config.ts';
 import { findValueFault, type MachineValues, machineFields } from './machine-values.ts';
 
@@ -137,23 +138,6 @@ function explained<Value>(read: () => Value): Value {
     if (!(error instanceof YamlFaultsError)) throw error;
     const heading = error.count === 1 ? '' : `The configuration has ${error.count} faults:\n`;
     throw new BuildError('recipe', heading + error.message);
-  }
-}
-
-/** The fields of the image's recipe that decide whether a machine can use its settings. */
-interface RecipeBeside {
-  readonly network?: { readonly wifi?: unknown };
-  readonly cluster?: { readonly secret?: unknown };
-}
-
-/** Reads the recipe that the build has written beside the image. Returns null if there is none. */
-function readRecipeBeside(imageFile: string | null): RecipeBeside | null {
-  const file = imageFile?.replace(/\.raw(\.zst)?$/, '.recipe.yaml');
-  if (file === undefined || file === imageFile || !existsSync(file)) return null;
-  try {
-    return parse(readFileSync(file, 'utf8')) as RecipeBeside | null;
-  } catch {
-    return null;
   }
 }
 

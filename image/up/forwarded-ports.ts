@@ -25,7 +25,7 @@ const relayProgram = path.join(import.meta.dirname, 'port-relay.ts');
 
 /** @throws BuildError if a port cannot be opened */
 export async function forwardPorts(
-  network: PrivateHost,
+  network: Pick<PrivateHost, 'spawnInNetwork'>,
   forwards: readonly Forward[],
   logFile: string,
 ): Promise<ForwardedPorts> {
@@ -79,6 +79,7 @@ export async function listen(listener: PublishedPort): Promise<net.Server | dgra
     socket.close();
     const reasons: Readonly<Record<string, string>> = {
       EADDRINUSE: 'the port is in use. Choose another port, or end the program that uses it',
+      EACCES: 'only root may open this port. Choose a port from 1024 on',
       EADDRNOTAVAIL: 'this computer does not have that address. Use one of its addresses, or 0.0.0.0 for all',
     };
     const reason = reasons[(cause as NodeJS.ErrnoException).code ?? ''] ?? messageOf(cause);

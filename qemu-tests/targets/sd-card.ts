@@ -20,7 +20,7 @@ export async function startFromCard(subject: RecipeImage, directory: string): Pr
   mkdirSync(directory, { recursive: true });
   const card = path.join(directory, 'flashed.raw');
   rmSync(card, { force: true });
-  await trivet(['flash', `${subject.image.file}.zst`, card, '--create', '--yes']);
+  await trivet(['flash', `${subject.image.file}.zst`, card, '--create', '--size', '2G', '--yes']);
   // There is no build report beside the card, so kernel and initrd come from the original image.
   const image = { ...openImage(card), direct: subject.image.direct };
   try {

@@ -1,7 +1,7 @@
 /**
  * A router on the lab's switch. It assigns addresses by DHCP, and forwards ports of the host's loopback to
- * the machines. It has no connection to any other network. It is a QEMU process that runs only the user-mode
- * network stack (`-machine none`).
+ * the machines. By default, it has no connection to any other network. It is a QEMU process that runs only
+ * the user-mode network stack (`-machine none`).
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import net from 'node:net';
@@ -15,6 +15,8 @@ const network = '10.77.0';
 const firstHost = 11;
 /** `page` is the port of a Service that a test can create. */
 const ports = { peer: 7443, api: 6443, page: 30080, dashboard: 8443 } as const;
+/** Online machines reach the host's loopback at this address. */
+export const hostAddress = `${network}.1`;
 /** The machines reach a web server of the host at this address, port 80. */
 const webServer = `${network}.2`;
 /** DHCP never gives out this address, so the addon `load-balancer` can use it. */
@@ -38,14 +40,29 @@ export interface Forward {
   readonly dashboardPort: number;
 }
 
+export interface GatewayOptions {
+  /** The machines get a default route and a name server, and reach what the host reaches. */
+  readonly isOnline?: boolean;
+  /** Further ports to forward, to the machine with the first address. */
+  readonly published?: readonly { readonly protocol: 'tcp' | 'udp'; readonly nodePort: number }[];
+  /** The ports on which the machines listen, if they are not the usual ones. */
+  readonly apiPort?: number | undefined;
+  readonly peerPort?: number | undefined;
+}
+
+type HostPorts = Pick<Gateway, 'forwards' | 'httpsPort' | 'publishedPorts'>;
+
 export class Gateway {
   readonly forwards: readonly Forward[];
   /** The port of the host's loopback that is forwarded to port 443 of `floatingAddress`. */
   readonly httpsPort: number;
+  /** The port of the host's loopback for each entry of the option `published`. */
+  readonly publishedPorts: readonly number[];
   readonly #process: ChildProcess;
   readonly #ended: Promise<void>;
 
-  private constructor(process: ChildProcess, forwards: readonly Forward[], httpsPort: number) {
+  private constructor(process: ChildProcess, { forwards, httpsPort, publishedPorts }: HostPorts) {
+    this.publishedPorts = publishedPorts;
     this.httpsPort = httpsPort;
     this.#process = process;
     this.forwards = forwards;
@@ -56,10 +73,15 @@ export class Gateway {
    * Starts the router. Rejects with `MachineError`.
    * @param socket the path of the Unix socket of a free port on the lab's switch.
    * @param count the number of machines that can be reached from the host.
-   * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Default: none.
+   * @param webPort a port of the host's loopback that the machines reach at http://10.77.0.2/. Null: none.
    */
-  static async open(socket: string, count: number, webPort: number | null = null): Promise<Gateway> {
-    const [httpsPort = 0, ...free] = await freePorts(4 * count + 1);
+  static async open(
+    socket: string,
+    count: number,
+    webPort: number | null,
+    options: GatewayOptions,
+  ): Promise<Gateway> {
+    const [httpsPort = 0, ...free] = await freePorts(4 * count + 1 + (options.published?.length ?? 0));
     const forwards = Array.from({ length: count }, (_, i) => ({
       address: `${network}.${firstHost + i}`,
       peerPort: free[4 * i] as number,
@@ -67,19 +89,15 @@ export class Gateway {
       pagePort: free[4 * i + 2] as number,
       dashboardPort: free[4 * i + 3] as number,
     }));
+    const hostPorts = { forwards, httpsPort, publishedPorts: free.slice(4 * count) };
     const { program } = boardOf('x86_64');
     // `setpriv` ends QEMU when this process ends, as it does for the machines.
-    const words = [
-      '--pdeathsig',
-      'KILL',
-      program,
-      ...gatewayArguments(socket, { forwards, httpsPort }, webPort),
-    ];
+    const words = ['--pdeathsig', 'KILL', program, ...gatewayArguments(socket, hostPorts, webPort, options)];
     const child = spawn('setpriv', words, { detached: true, stdio: ['ignore', 'ignore', 'pipe'] });
     let errorOutput = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (errorOutput += text));
     child.on('error', (error) => (errorOutput += error.message));
-    const gateway = new Gateway(child, forwards, httpsPort);
+    const gateway = new Gateway(child, hostPorts);
     const deadline = performance.now() + openingLimitMilliseconds;
     while (!(await acceptsConnections(forwards[0]?.apiPort ?? 0))) {
       if (child.exitCode !== null || performance.now() > deadline) {
@@ -99,20 +117,25 @@ export class Gateway {
 
 function gatewayArguments(
   socket: string,
-  { forwards, httpsPort }: Pick<Gateway, 'forwards' | 'httpsPort'>,
+  { forwards, httpsPort, publishedPorts }: HostPorts,
   webPort: number | null,
+  { isOnline = false, published = [], ...listening }: GatewayOptions,
 ): readonly string[] {
   const options = forwards.flatMap(({ address, peerPort, apiPort, pagePort, dashboardPort }) => [
-    `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${ports.peer}`,
-    `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${ports.api}`,
+    `hostfwd=tcp:127.0.0.1:${peerPort}-${address}:${listening.peerPort || ports.peer}`,
+    `hostfwd=tcp:127.0.0.1:${apiPort}-${address}:${listening.apiPort || ports.api}`,
     `hostfwd=tcp:127.0.0.1:${pagePort}-${address}:${ports.page}`,
     `hostfwd=tcp:127.0.0.1:${dashboardPort}-${address}:${ports.dashboard}`,
   ]);
   const outside = [
-    'user,id=outside,restrict=on,ipv6=off',
+    `user,id=outside,restrict=${isOnline ? 'off' : 'on'},ipv6=off`,
     // The network is large, because a port scan needs a thousand addresses on the machines' link.
-    `net=${network}.0/16,host=${network}.1,dhcpstart=${network}.${firstHost}`,
+    `net=${network}.0/16,host=${hostAddress},dhcpstart=${network}.${firstHost}`,
     ...options,
+    ...published.map(
+      ({ protocol, nodePort }, i) =>
+        `hostfwd=${protocol}:127.0.0.1:${publishedPorts[i]}-${network}.${firstHost}:${nodePort}`,
+    ),
     `hostfwd=tcp:127.0.0.1:${httpsPort}-${floatingAddress}:443`,
     // The network stack starts this command for each connection.
     ...(webPort === null

@@ -10,7 +10,7 @@ import type { BootImage } from '../machine/image.ts';
 import { Machine, type MachineOptions } from '../machine/machine.ts';
 import { MachineError } from '../machine/machine-error.ts';
 import { VirtualSwitch } from '../switch/virtual-switch.ts';
-import { Gateway } from './gateway.ts';
+import { Gateway, type GatewayOptions } from './gateway.ts';
 
 export interface LabOptions {
   readonly image: BootImage;
@@ -27,6 +27,8 @@ export interface AddMachineOptions
   extends Pick<MachineOptions, 'endsAtRestart' | 'hasHotPlugSlot' | 'tpmDirectory'> {
   /** The machine boots this image instead of the lab's. */
   readonly image?: BootImage;
+  /** The size of its disk. Default: the image, and just enough room for containers. */
+  readonly diskBytes?: number;
   /** Raw disks that are attached in addition to the machine's own. */
   readonly extraDiskFiles?: readonly string[];
   /**
@@ -105,15 +107,21 @@ export class Lab {
    * without a router. `webPort` is a port of the host that the machines reach at http://10.77.0.2/. Rejects
    * with `MachineError`.
    */
-  async addGateway(count: number, webPort: number | null = null): Promise<Gateway> {
-    this.#gateway = await Gateway.open(await this.virtualSwitch.addPort('router'), count, webPort);
+  async addGateway(
+    count: number,
+    webPort: number | null = null,
+    options: GatewayOptions = {},
+  ): Promise<Gateway> {
+    // QEMU would send multicast DNS on to the host's network, where the machines could find the real cluster.
+    const socket = await this.virtualSwitch.addPort('router', { getsMulticast: false });
+    this.#gateway = await Gateway.open(socket, count, webPort, options);
     return this.#gateway;
   }
 
   /** Adds several machines and switches them on. */
-  async startMachines(count: number): Promise<readonly Machine[]> {
+  async startMachines(count: number, options: AddMachineOptions = {}): Promise<readonly Machine[]> {
     const added: Machine[] = [];
-    for (let i = 0; i < count; i += 1) added.push(await this.addMachine());
+    for (let i = 0; i < count; i += 1) added.push(await this.addMachine(options));
     await Promise.all(added.map((machine) => machine.powerOn()));
     return added;
   }

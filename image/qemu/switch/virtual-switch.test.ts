@@ -174,3 +174,15 @@ t.test('addPort refuses a path that is too long for a socket', async (t) => {
   const virtualSwitch = new VirtualSwitch({ directory: `/tmp/${'long'.repeat(30)}` });
   await t.rejects(virtualSwitch.addPort('n1'), { name: 'SwitchError', code: 'pathTooLong' });
 });
+
+t.test('VirtualSwitch keeps multicast from a port that takes only broadcasts', async (t) => {
+  const { virtualSwitch, machines } = await makeNetwork(t);
+  const [a, b] = machines;
+  const socket = net.connect(await virtualSwitch.addPort('router', { getsMulticast: false }));
+  const router = new FakeMachine('525400000009', socket);
+  await settle(router, [a]);
+  a.send('01005e0000fb', 'multicast');
+  await settle(a, [router]);
+  await until('another machine has the multicast', () => b.received.includes('multicast'));
+  t.strictSame(router.received, ['settled']);
+});

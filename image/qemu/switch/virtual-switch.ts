@@ -11,6 +11,8 @@ import { addressesOf, type FrameError, FrameReader, isGroupAddress } from './fra
 /** A frame is lost if it would make the queue of its port longer than this. */
 const fullQueueBytes = 1024 * 1024;
 
+const broadcastAddress = 'ffffffffffff';
+
 /** sockaddr_un has room for 108 bytes, including the terminating zero. */
 export const maxSocketPathBytes = 107;
 
@@ -35,6 +37,8 @@ interface Port {
   readonly name: string;
   readonly path: string;
   readonly server: net.Server;
+  /** Broadcasts reach a port even if this is false. */
+  readonly getsMulticast: boolean;
   socket: net.Socket | null;
   delayMilliseconds: number;
   /** The fraction of frames to drop, between 0 and 1. */
@@ -71,7 +75,7 @@ export class VirtualSwitch {
    * Opens a port and returns the path of its socket. Only one machine at a time can be connected. Throws
    * `SwitchError`.
    */
-  async addPort(name: string): Promise<string> {
+  async addPort(name: string, { getsMulticast = true } = {}): Promise<string> {
     const socketPath = path.join(this.#directory, `${name}.net`);
     if (Buffer.byteLength(socketPath) > maxSocketPathBytes) {
       throw new SwitchError(
@@ -84,6 +88,7 @@ export class VirtualSwitch {
       name,
       path: socketPath,
       server,
+      getsMulticast,
       socket: null,
       delayMilliseconds: 0,
       loss: 0,
@@ -197,7 +202,9 @@ export class VirtualSwitch {
     if (!isGroupAddress(source)) this.#learned.set(source, from);
     const known = isGroupAddress(destination) ? undefined : this.#learned.get(destination);
     const targets = known ? [known] : this.#ports.values();
-    for (const to of targets) if (to !== from) this.#forward(from, to, frame);
+    const isMulticast = isGroupAddress(destination) && destination !== broadcastAddress;
+    for (const to of targets)
+      if (to !== from && (to.getsMulticast || !isMulticast)) this.#forward(from, to, frame);
   }
 
   #forward(from: Port, to: Port, frame: Buffer): void {

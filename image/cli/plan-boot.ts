@@ -1,0 +1,80 @@
+/** Decides how `trivet boot` sets up its machines and their router, and what it tells the user. Pure. */
+import { BuildError } from '../build-error.ts';
+import { type GatewayOptions, hostAddress } from '../qemu/lab/gateway.ts';
+import type { BootImage } from '../qemu/machine/image.ts';
+import type { RecipeBeside } from '../recipe/recipe-beside.ts';
+import { maxNodes as maxExpected } from '../up/cluster-plan.ts';
+import { formatListener, type PublishedPort, parsePublishedPort } from '../up/published-ports.ts';
+import { chooseDiskBytes, diskWarnings } from './disk-size.ts';
+
+export interface BootOptions {
+  readonly nodes: number;
+  readonly direct: boolean;
+  readonly online: boolean;
+  /** As given on the command line. */
+  readonly disk: string | undefined;
+  readonly publish: readonly string[];
+}
+
+export interface BootPlan {
+  readonly diskBytes: number;
+  readonly firmwareStrings: readonly string[];
+  readonly gateway: GatewayOptions;
+  readonly published: readonly PublishedPort[];
+  /** Full sentences for the user. */
+  readonly notices: readonly string[];
+}
+
+type Image = Pick<BootImage, 'sizeBytes' | 'architecture' | 'bootChain'>;
+
+const defaultExpected = 3;
+const offlineNotice =
+  'The machines are offline, and cannot pull images: give --online, or add the images to the recipe.';
+const onlineNotice = `The machines are online, and contact the servers that the recipe names. This computer is ${hostAddress} for them.`;
+
+/** @throws BuildError `usage` */
+export function planBoot(options: BootOptions, image: Image, recipe: RecipeBeside | null): BootPlan {
+  const diskBytes = chooseDiskBytes('--disk', options.disk, image.sizeBytes);
+  const published = options.publish.map(parsePublishedPort);
+  const udp = published.find(({ protocol }) => protocol === 'udp');
+  if (udp !== undefined && !options.online)
+    throw new BuildError(
+      'usage',
+      `--publish ${formatListener(udp)} needs --online, because QEMU drops the UDP answers of offline machines.`,
+    );
+  const { firmwareStrings = [], notices = [] } = planClusterSize(options, image, recipe);
+  const { api, peers } = recipe?.agent ?? {};
+  return {
+    diskBytes,
+    firmwareStrings,
+    published,
+    gateway: { isOnline: options.online, published, apiPort: api?.port, peerPort: peers?.port },
+    notices: [
+      options.online ? onlineNotice : offlineNotice,
+      ...notices,
+      ...diskWarnings({ diskBytes, imageBytes: image.sizeBytes }),
+    ],
+  };
+}
+
+/** Overrides `cluster.expect` with a systemd credential, so that the image itself stays as it is. */
+function planClusterSize(
+  { nodes, direct }: BootOptions,
+  { architecture, bootChain }: Image,
+  recipe: RecipeBeside | null,
+): Partial<Pick<BootPlan, 'firmwareStrings' | 'notices'>> {
+  if (recipe !== null && recipe.cluster === undefined)
+    return { notices: ['The recipe has no section "cluster", so the machines wait for "trivet join".'] };
+  const { expect: written = defaultExpected, enrolment } = recipe?.cluster ?? {};
+  // Further machines join later, or wait for an approval. An unknown recipe may admit only three.
+  const admitted = recipe === null ? defaultExpected : (enrolment?.nodes ?? nodes);
+  const expect = Math.min(nodes, maxExpected, admitted, enrolment?.serials?.length ?? nodes);
+  if (recipe !== null && expect === written) return {};
+  // On arm64, the kernel finds the firmware's strings only through UEFI.
+  if (architecture === 'x86_64' || (bootChain === 'systemd-boot' && !direct)) {
+    const config = btoa(`cluster: { expect: ${expect} }\n`);
+    return { firmwareStrings: [`io.systemd.credential.binary:trivet.config=${config}`] };
+  }
+  const notice = `Without UEFI, the machines keep the recipe's cluster.expect, and wait until they are ${written}: give --nodes ${written}, or change the recipe.`;
+  return nodes < written ? { notices: [notice] } : {};
+}

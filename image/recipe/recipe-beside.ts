@@ -1,0 +1,25 @@
+/** Reads the recipe that the build has written beside an image. Any version of Trivet may have written it. */
+import { readFileSync } from 'node:fs';
+import { parse } from 'yaml';
+
+/** The fields that `trivet flash` and `trivet boot` look at, without defaults. */
+export interface RecipeBeside {
+  readonly network?: { readonly wifi?: unknown };
+  readonly cluster?: {
+    readonly secret?: unknown;
+    readonly expect?: number;
+    readonly enrolment?: { readonly nodes?: number; readonly serials?: readonly unknown[] };
+  };
+  readonly agent?: Readonly<Partial<Record<'api' | 'peers', { readonly port?: number }>>>;
+}
+
+/** Returns null if there is no readable recipe. */
+export function readRecipeBeside(imageFile: string | null): RecipeBeside | null {
+  const file = imageFile?.replace(/\.raw(\.zst)?$/, '.recipe.yaml');
+  if (file === undefined || file === imageFile) return null;
+  try {
+    return parse(readFileSync(file, 'utf8')) as RecipeBeside | null;
+  } catch {
+    return null;
+  }
+}
