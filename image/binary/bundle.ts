@@ -52,6 +52,7 @@ export const runtimeEntryPoints: EntryPoints = {
   dashboard: 'runtime/cli/dashboard.ts',
   'dashboard-page': 'runtime/components/dashboard/page-files.ts',
   disks: 'runtime/cli/disks.ts',
+  image: 'runtime/cli/image.ts',
   update: 'runtime/cli/update.ts',
   remote: 'runtime/cli/remote.ts',
   console: 'runtime/cli/console.ts',

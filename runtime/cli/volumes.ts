@@ -1,7 +1,9 @@
 /** `trivet volumes list` and `trivet volumes accept`. */
+
 import { askAgent } from '../admin/client.ts';
 import { bytes, copiesText } from '../components/dashboard/page/format.ts';
 import type { ListedVolume, VolumesAnswer } from '../components/volumes/list-volumes.ts';
+import { alignColumns } from './align-columns.ts';
 import { agentOf } from './commands/reach-node.ts';
 import type { Input } from './words/command.ts';
 import { CommandError, usageError } from './words/command-error.ts';
@@ -33,19 +35,12 @@ async function accept(input: Input, key: string): Promise<void> {
 
 export function formatVolumes({ volumes, warnings }: VolumesAnswer): readonly string[] {
   const rows = [['CLAIM', 'CLASS', 'SIZE', 'USED', 'STATE', 'COPIES'], ...volumes.map(rowOf)];
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
-  const table = rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column]!))
-      .join('  ')
-      .trimEnd(),
-  );
   const notes = [
     ...volumes.filter(({ advice }) => advice !== '').map(adviceOf),
     ...warnings.map((text) => `warning: ${text}`),
   ];
   return [
-    ...(volumes.length === 0 ? ['There are no volumes.'] : table),
+    ...(volumes.length === 0 ? ['There are no volumes.'] : alignColumns(rows)),
     ...(notes.length === 0 ? [] : ['', ...notes]),
   ];
 }

@@ -5,6 +5,20 @@ import { hasCopies } from './storage/node/folders.ts';
 
 export const components: readonly Component[] = [
   { name: 'containers', load: () => import('./containers/start.ts') },
+  {
+    name: 'images',
+    lease: 'workloads',
+    methods: [
+      'images.begin',
+      'images.piece',
+      'images.commit',
+      'images.publish',
+      'images.list',
+      'images.remove',
+    ],
+    earlyMethods: ['images.list'],
+    load: () => import('./images/start.ts'),
+  },
   { name: 'scheduler', lease: 'workloads', load: () => import('./scheduler/start.ts') },
   {
     name: 'rollout',
@@ -95,5 +109,11 @@ export const components: readonly Component[] = [
     methods: ['dashboard.links', 'certificates.ca'],
     earlyMethods: ['dashboard.links'],
     load: () => import('./dashboard/start.ts'),
+  },
+  {
+    name: 'registry',
+    isEnabled: ({ addons }) => addons.registry?.enabled === true,
+    methods: ['certificates.ca'],
+    load: () => import('./registry/start.ts'),
   },
 ];

@@ -25,6 +25,8 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
   const optional = [
     'cluster.address',
     'cluster.localCopy',
+    'cluster.imageSharing',
+    'cluster.imageMegabitsPerSecond',
     'cluster.blockedForPods',
     'cluster.enrolment.nodes',
     'cluster.enrolment.hours',

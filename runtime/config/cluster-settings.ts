@@ -28,6 +28,8 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'cluster.certificateHours': 'now',
   'cluster.evictAfterSeconds': 'now',
   'cluster.localCopy': 'now',
+  'cluster.imageSharing': 'now',
+  'cluster.imageMegabitsPerSecond': 'now',
   'cluster.blockedForPods': 'now',
   'cluster.enrolment.nodes': 'now',
   'cluster.enrolment.hours': 'now',

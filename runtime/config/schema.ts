@@ -126,6 +126,18 @@ export const clusterFields = z.strictObject({
     .describe(
       'Which nodes keep a copy on disk of what their pods need, so that they can start the pods without a quorum. Default: `all`, but `voters` in clusters created by version 0.2.0 or earlier.',
     ),
+  imageSharing: z
+    .enum(['copies', 'layers', 'off'])
+    .optional()
+    .describe(
+      'How nodes share pulled images. With `layers`, they get layers from each other. With `copies`, two machines also keep each image in use, so that pods can move while the registry is unreachable. Default: `copies`.',
+    ),
+  imageMegabitsPerSecond: z
+    .int()
+    .min(1)
+    .max(100_000)
+    .optional()
+    .describe('The highest rate at which a node sends images to all other nodes together. Default: 200.'),
   blockedForPods: blockedSchema
     .optional()
     .describe(

@@ -7,6 +7,8 @@ const repeated: readonly string[] = [
   'ping',
   'backup.piece',
   'backup.answer',
+  'images.piece',
+  'images.commit',
   'restore.piece',
   'restore.upload',
 ];

@@ -17,6 +17,7 @@ import { settingsToRestore } from '../../cluster/edition-record.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import { openFromBackup, sealForBackup } from '../../cluster/keys/backup-keys.ts';
 import { readPredecessors, readRoster } from '../../cluster/members/roster.ts';
+import { loadedPrefix } from '../../components/images/store/record.ts';
 import { prefixEnd } from '../../datastore/state-machine/model.ts';
 import { StoreError } from '../../datastore/store.ts';
 import type { OpenedSnapshot } from '../../datastore/store-core.ts';
@@ -274,11 +275,13 @@ function requireNoSecrets(dataDirectory: string, hasKeys: boolean): void {
   );
 }
 
-/** Returns null without a quorum. */
+/** Loaded images count too, because they are saved with the volumes. Returns null without a quorum. */
 async function countClaims(member: MemberNode): Promise<number | null> {
-  const key = new TextEncoder().encode('/registry/persistentvolumeclaims/');
-  const read = member.store.range({ key, end: prefixEnd(key), countOnly: true }).then(
-    ({ count }) => count,
+  const ranges = ['persistentvolumeclaims/', `configmaps/kube-system/${loadedPrefix}`]
+    .map((prefix) => new TextEncoder().encode(`/registry/${prefix}`))
+    .map((key) => member.store.range({ key, end: prefixEnd(key), countOnly: true }));
+  const read = Promise.all(ranges).then(
+    (all) => all.reduce((sum, { count }) => sum + count, 0),
     (error: unknown) => {
       if (error instanceof StoreError) return null;
       throw error;

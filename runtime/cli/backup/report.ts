@@ -41,12 +41,14 @@ export function shownHeader({ apiKeys, ...header }: BackupHeader) {
 }
 
 export function manifestLines(manifest: Manifest | null): readonly string[] {
-  const never = 'left out:  container images, logs, and volumes of the kinds hostPath, emptyDir and nfs';
-  if (manifest === null) return ['volumes:   none', never];
+  const never =
+    'left out:  container images from registries, logs, and volumes of the kinds hostPath, emptyDir and nfs';
+  if (manifest === null) return ['volumes:   none', 'images:    none', never];
   return [
     ...manifest.volumes.map(
       (one) => `volume:    ${claimKey(one)}, ${megabytes(one.bytes)}, ${describeCopy(one)}`,
     ),
+    ...manifest.images.map(({ names, bytes }) => `images:    ${names.length} loaded, ${megabytes(bytes)}`),
     ...manifest.leftOut.flatMap((one) =>
       one.kind === 'failed' ? [] : `left out:  ${claimKey(one)}: ${one.reason}`,
     ),

@@ -87,8 +87,8 @@ async function restoreFromFile(client: AdminClient, backup: OpenBackup, input: I
     percentOf(input, 'datastore', header.sizeBytes),
   );
   const manifest = archive?.manifest ?? null;
-  const root =
-    archive && manifest?.volumes.length ? await upload(client, archive, manifest.volumes, input) : '';
+  const saved = manifest ? [...manifest.volumes, ...manifest.images] : [];
+  const root = archive && saved.length > 0 ? await upload(client, archive, saved, input) : '';
   const volumes = manifest === null ? undefined : { manifest, repository: { address: `:${root}` } };
   await client.request('restore.finish', { volumes }, noLimit);
   reportSite(input, input.args[0]!, shownHeader(header), manifest);
@@ -152,7 +152,7 @@ async function restoreClaim(
 async function upload(
   client: AdminClient,
   archive: Archive,
-  volumes: readonly SavedVolume[],
+  volumes: readonly Pick<SavedVolume, 'folder'>[],
   input: Input,
 ): Promise<string> {
   const folders = volumes.map(({ folder }) => folder);

@@ -16,7 +16,7 @@ export const backupCommands: readonly Command[] = [
   {
     name: 'backup',
     takes: '<file>',
-    summary: 'Write the datastore and the volumes to FILE',
+    summary: 'Write the datastore, the volumes and the loaded images to FILE',
     details: 'Pods with volumes are frozen for a moment. Without a quorum, only the datastore is saved.',
     options: [
       ['--force', 'Replace FILE if it exists'],

@@ -5,6 +5,7 @@ import { addonCommands } from './addon-commands.ts';
 import { backupCommands } from './backup-commands.ts';
 import { clusterCommands } from './cluster-commands.ts';
 import { dataCommands } from './data-commands.ts';
+import { imageCommands } from './image-commands.ts';
 import { installCommands } from './install-commands.ts';
 import { localCommands } from './local-commands.ts';
 import { machineCommands } from './machine-commands.ts';
@@ -15,6 +16,7 @@ export const deviceCommands: readonly Command[] = [
   ...addonCommands,
   ...machineCommands,
   ...volumeCommands,
+  ...imageCommands,
   ...backupCommands,
   ...dataCommands,
   ...installCommands,

@@ -116,7 +116,7 @@ t.test(
   'a file with volumes returns interleaved files, and is refused if it is cut off or damaged',
   async (t) => {
     const file = path.join(t.testdir(), 'b');
-    const manifest = { volumes: [], leftOut: [], problems: ['a problem'] };
+    const manifest = { volumes: [], images: [], leftOut: [], problems: ['a problem'] };
     await writeBackup(file, header, pieces, {
       ...quiet,
       addVolumes: async (files) => {

@@ -23,6 +23,11 @@ export const savedVolumeSchema = z.object({
 });
 export type SavedVolume = z.infer<typeof savedVolumeSchema>;
 
+/** The snapshot has one file for each blob, named by its digest. */
+export const savedImagesSchema = savedVolumeSchema
+  .pick({ folder: true, snapshot: true, bytes: true })
+  .extend({ names: z.array(z.string()) });
+
 const omissionSchema = z.object({
   ...claim,
   /** `empty` claims are restored without files. `foreign` volumes are not managed by Trivet. */
@@ -35,6 +40,8 @@ export type Omission = z.infer<typeof omissionSchema>;
 /** A further kind of content gets a list of its own here, and a line in `snapshotsOf`. */
 export const manifestSchema = z.object({
   volumes: z.array(savedVolumeSchema),
+  /** The loaded images, in one entry or none. */
+  images: z.array(savedImagesSchema).default([]),
   leftOut: z.array(omissionSchema),
   /** Other failures, as clauses. */
   problems: z.array(z.string()),
@@ -44,14 +51,15 @@ export type Manifest = z.infer<typeof manifestSchema>;
 export function joinManifests(parts: readonly Partial<Manifest>[]): Manifest {
   return {
     volumes: parts.flatMap(({ volumes = [] }) => volumes),
+    images: parts.flatMap(({ images = [] }) => images),
     leftOut: parts.flatMap(({ leftOut = [] }) => leftOut),
     problems: parts.flatMap(({ problems = [] }) => problems),
   };
 }
 
 /** The snapshots that must be kept as long as the backup. */
-export function snapshotsOf({ volumes }: Manifest): readonly string[] {
-  return [...new Set(volumes.map(({ snapshot }) => snapshot))];
+export function snapshotsOf({ volumes, images }: Manifest): readonly string[] {
+  return [...new Set([...volumes, ...images].map(({ snapshot }) => snapshot))];
 }
 
 export function claimKey({ namespace, name }: { readonly namespace: string; readonly name: string }): string {

@@ -15,7 +15,8 @@ declare module '../../admin/methods.ts' {
       /** With a password, that seals the keys of the API instead of the enrolment secret. */
       params: { password?: string };
       /**
-       * `claims` is their number in the cluster. It is missing without a quorum, and before version 0.3.0.
+       * `claims` counts the claims and loaded images. It is missing without a quorum, and before version
+       * 0.3.0.
        */
       result: { id: number; header: BackupHeader; claims?: number };
     };

@@ -9,6 +9,9 @@ import { messageOf } from '../../base/message-of.ts';
 import { savedVolumeSchema } from '../../cluster/backup/manifest.ts';
 import { fileRequestSchema, repositorySchema } from '../../cluster/backup/repository.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
+import { readImageOrders } from './images/image-order.ts';
+import { restoreImages } from './images/restore-images.ts';
+import { saveOwnImages } from './images/save-images.ts';
 import { backupPaths } from './paths.ts';
 import { removeVolumeContainer } from './restic/volume-container.ts';
 import { fillClaim } from './restore/fill-claim.ts';
@@ -33,6 +36,7 @@ export function start(context: ComponentContext): RunningComponent {
   const relays = new Relays();
   const inTurn = oneAtATime();
   let restores: Restores | null = null;
+  let imageWarnings: readonly string[] = [];
   inTurn(() => finishEarlierJob(site)).catch((error: unknown) =>
     site.log.warn({ error: messageOf(error) }, 'the remains of an earlier backup could not be removed'),
   );
@@ -41,6 +45,9 @@ export function start(context: ComponentContext): RunningComponent {
     lead: (term) => {
       restores = new Restores(site, term);
       void restores.run();
+      void restoreImages(site, term.signal, (warnings) => {
+        imageWarnings = warnings;
+      });
     },
     calls: {
       'backup.ping': async () => null,
@@ -52,11 +59,15 @@ export function start(context: ComponentContext): RunningComponent {
       },
       'backup.save': (job, caller) =>
         inTurn(() => withQuorum(site, caller, (signal) => saveGroup(site, job as SaveJob, signal))),
+      'backup.images': (to, caller) =>
+        inTurn(() =>
+          withQuorum(site, caller, (signal) => saveOwnImages(site, repositorySchema.parse(to), signal)),
+        ),
       'backup.fill': (order, caller) =>
         inTurn(() => withQuorum(site, caller, (signal) => fillClaim(site, order as Order, signal))),
     },
     methods: methodsOf(site, relays),
-    warnings: () => restores?.warnings() ?? [],
+    warnings: () => [...(restores?.warnings() ?? []), ...imageWarnings],
     clusterWarnings: async () => (await readOrders(site.client)).map(describeOrder),
   };
 }
@@ -118,7 +129,10 @@ async function finishEarlierJob({ config, use, clock, log, signal }: Site): Prom
 }
 
 async function sweepUploads({ config, client, clock, log, signal }: Site): Promise<void> {
-  const readUsed = async () => (await readOrders(client)).map(({ address }) => address.split(':')[1] ?? '');
+  const readUsed = async () =>
+    [...(await readOrders(client)), ...(await readImageOrders(client))].map(
+      ({ address }) => address.split(':')[1] ?? '',
+    );
   while (!signal.aborted) {
     await removeUploads(config(), readUsed).catch((error: unknown) =>
       log.debug({ error: messageOf(error) }, 'uploaded backups could not be removed yet'),

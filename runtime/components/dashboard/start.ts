@@ -1,22 +1,14 @@
-/** Starts the addon `dashboard`. Every node serves the page by itself. */
-import { isIP } from 'node:net';
-import path from 'node:path';
 import type { DashboardLinks } from '../../admin/dashboard.ts';
 import { AdminRefusal } from '../../admin/server.ts';
-import { JobThread } from '../../base/threads/job-thread.ts';
 import { addonSettings } from '../../config/addons/list.ts';
 import { jsonAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
-import { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
 import { readMachineLoad } from '../../kubernetes/node/stats/machine-load.ts';
-import { parseEndpoint } from '../../peers/address-book.ts';
-import type * as signing from '../certificates/signing.ts';
-import { exportAuthority, isClockSet } from '../certificates/start.ts';
+import { openAddonPort } from '../addons/https/open-port.ts';
+import type { AddonPort } from '../addons/https/port.ts';
+import { exportAuthority } from '../certificates/start.ts';
 import type { ComponentContext, RunningComponent } from '../component.ts';
-import { isCopyWanted } from '../containers/start.ts';
-import { CertificateSource } from './certificate.ts';
 import { linkUser } from './link-user.ts';
-import { PagePort } from './port.ts';
 import { serveDashboard } from './serve.ts';
 import { LoadHistory } from './site/load-history.ts';
 import { Observer } from './site/observer.ts';
@@ -44,7 +36,6 @@ export function start(context: ComponentContext): Dashboard {
   const load = new LoadHistory(() => readMachineLoad(config().dataDirectory), context);
   const observer = new Observer(context, client, load);
   const links = new Tokens(clock);
-  const { source, close } = openCertificate(context, client);
   const handle = serveDashboard({
     links,
     sessions: new Tokens(clock),
@@ -54,15 +45,13 @@ export function start(context: ComponentContext): Dashboard {
     readFiles: async () => (await import('./page-files.ts')).files,
     log: context.log,
   });
-  const port = new PagePort(context, source, handle);
-  const closed = Promise.withResolvers<void>();
-  void port.run().finally(closed.resolve);
+  const { port, warnings, stop } = openAddonPort('dashboard', context, client, handle);
   const issue = (grant: Grant) => issueLinks(context, port, links, grant);
   return {
     issue,
     onConfig: () => port.wake(),
     waitsFor: () => (port.open === null && port.problem === null ? starting : null),
-    warnings: () => [port.problem ?? [], source.problems].flat(),
+    warnings,
     details: () => ['to open it: trivet dashboard'],
     methods: {
       'certificates.ca': () => exportAuthority(client),
@@ -75,16 +64,13 @@ export function start(context: ComponentContext): Dashboard {
       dashboard: async (name) =>
         jsonAnswer(200, name === 'history' ? load.samples() : await observer.ownStatus()),
     },
-    stop: async (reason) => {
-      await closed.promise;
-      await close(reason === 'disabled');
-    },
+    stop,
   };
 }
 
 async function issueLinks(
   { config, store, members, credentials, nodeName }: ComponentContext,
-  { open, problem }: PagePort,
+  { open, problem }: AddonPort,
   links: Tokens,
   grant: Grant,
 ): Promise<DashboardLinks> {
@@ -105,42 +91,4 @@ async function issueLinks(
     fingerprint: open.certificate.fingerprint,
     issuer: open.certificate.issuer,
   };
-}
-
-function openCertificate(context: ComponentContext, client: ReturnType<typeof clientAs>) {
-  const { config, credentials, members, clock } = context;
-  const { clusterId, privateKey } = credentials();
-  const files = new CopyFiles(path.join(config().dataDirectory, 'dashboard'), `${clusterId} ${privateKey}`);
-  const thread = new JobThread<typeof signing>({
-    title: 'the thread that signs the dashboard’s certificate',
-    start: () => context.startThread('siteCertificates'),
-    restMilliseconds: 5_000,
-  });
-  const source = new CertificateSource({
-    client,
-    thread,
-    files,
-    clock,
-    isClockSet,
-    clusterName: config().cluster.name,
-    hosts: () => hostsOf(context),
-    secretName: () => addonSettings(config(), 'dashboard').tlsSecret,
-    maySaveSecrets: () => isCopyWanted(config().localCopy, members.ownRole()) === true,
-  });
-  return { source, close: (isErased: boolean) => Promise.all([thread.close(), isErased && files.erase()]) };
-}
-
-async function hostsOf({
-  config,
-  store,
-  members,
-  credentials,
-}: ComponentContext): Promise<readonly string[]> {
-  const { api, cluster } = config();
-  const { name = cluster.name, addresses = [] } = members.member(credentials().nodeId) ?? {};
-  const published = parseEndpoint(await readPublishedAddress(store, name), 0)?.host ?? [];
-  const floating = cluster.address === undefined ? [] : [cluster.address, `${cluster.name}.local`];
-  const bound = ['::', '0.0.0.0'].includes(api.address) ? [] : api.address;
-  const all = [name, `${name}.local`, published, floating, bound, api.names, addresses.slice(0, 20)].flat();
-  return [...new Set(all)].filter((host) => (isIP(host) ? !host.includes('%') : /^[\w.-]+$/.test(host)));
 }

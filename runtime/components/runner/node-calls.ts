@@ -2,23 +2,55 @@
  * Lets a component call itself on another node, as a POST to `nodes/NAME/proxy/calls/CALL`. Unlike pages,
  * calls are only for the API server's own user.
  */
+import { once } from 'node:events';
+import { PassThrough } from 'node:stream';
 import { messageOf } from '../../base/message-of.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
-import type { HttpAnswer, HttpRequest } from '../../kubernetes/apiserver/http/exchange.ts';
+import type { HttpAnswer, HttpRequest, Stream } from '../../kubernetes/apiserver/http/exchange.ts';
 import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import { masterUser } from '../../kubernetes/client/open-context.ts';
 import type { NodeCall, NodeServices } from '../component.ts';
 
 const lookMilliseconds = 5_000;
 
+type Services = Pick<NodeServices, 'server' | 'members'>;
+type Call = [services: Services, node: string, call: string, params: object, signal: AbortSignal];
+
+const bytesType = 'application/octet-stream';
+
+/** The node's version has no calls. */
+export class EarlierVersionError extends Error {}
+
 /** A call has no time limit, but ends when the node goes offline. Rejects with a full sentence. */
-export async function callNode<Result>(
-  { server, members }: Pick<NodeServices, 'server' | 'members'>,
-  node: string,
-  call: string,
-  params: object,
-  caller: AbortSignal,
-): Promise<Result> {
+export function callNode<Result>(...call: Call): Promise<Result> {
+  return send(null, ...call);
+}
+
+/** Like `callNode`, for a call whose result is a `Stream`. The reader sets the pace. */
+export async function* streamFromNode(
+  ...[services, node, call, params, caller]: Call
+): AsyncGenerator<Buffer> {
+  const left = new AbortController();
+  const signal = AbortSignal.any([caller, left.signal]);
+  const pieces = new PassThrough();
+  const sink = async (bytes: Uint8Array): Promise<void> => {
+    if (!pieces.write(bytes)) await once(pieces, 'drain', { signal });
+  };
+  send(sink, services, node, call, params, signal).then(
+    () => pieces.end(),
+    (error: Error) => pieces.destroy(signal.reason ?? error),
+  );
+  try {
+    yield* pieces;
+  } finally {
+    left.abort();
+  }
+}
+
+async function send(
+  sink: Parameters<Stream>[0] | null,
+  ...[{ server, members }, node, call, params, caller]: Call
+) {
   const offline = new AbortController();
   const look = () => members.isOnline(node) || offline.abort(new Error(`${node} is offline.`));
   const signal = AbortSignal.any([caller, offline.signal]);
@@ -26,7 +58,11 @@ export async function callNode<Result>(
   signal.throwIfAborted();
   using _looking = setInterval(look, lookMilliseconds);
   const headers = { 'content-type': 'application/json' };
-  const { code, body } = await server.handleAs(masterUser, {
+  const {
+    code,
+    body,
+    headers: answered,
+  } = await server.handleAs(masterUser, {
     method: 'POST',
     path: `/api/v1/nodes/${encodeURIComponent(node)}/proxy/calls/${call}`,
     query: new URLSearchParams(),
@@ -37,10 +73,14 @@ export async function callNode<Result>(
     signal,
   });
   signal.throwIfAborted();
+  if (sink && typeof body === 'function' && answered['content-type'] === bytesType)
+    return await body(sink, signal);
   const pieces = typeof body === 'function' ? [] : [...body];
   if (typeof body === 'function') await body((bytes) => void pieces.push(bytes), signal);
   const text = Buffer.concat(pieces).toString();
-  if (code === 405) throw new Error(`${node} runs an earlier version: update it.`);
+  // Version 0.2.0 has only pages, and version 0.1.0 has no proxy at all.
+  if (code === 405 || (code === 503 && text.includes('this version of Trivet runs no containers yet')))
+    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const { result, error, message = text.trim() } = text.startsWith('{') ? JSON.parse(text) : ({} as never);
   if (code !== 200) throw new Error(`${node} has not answered (${message}).`);
   if (error !== undefined) throw new Error(error);
@@ -58,7 +98,9 @@ export async function answerCall(
   if (call === null) return textAnswer(503, 'the component does not run\n');
   try {
     const params = JSON.parse(Buffer.from(await request.readBody()).toString());
-    return jsonAnswer(200, { result: (await call(params, request.signal)) ?? null });
+    const result = (await call(params, request.signal)) ?? null;
+    if (typeof result !== 'function') return jsonAnswer(200, { result });
+    return { code: 200, headers: { 'content-type': bytesType }, body: result as Stream };
   } catch (error) {
     return jsonAnswer(200, { error: messageOf(error) });
   }

@@ -8,6 +8,7 @@ import type { AddonDescription, SettingsOf } from './description.ts';
 import { ingress } from './ingress.ts';
 import { loadBalancer } from './load-balancer.ts';
 import { monitoring } from './monitoring.ts';
+import { registry } from './registry.ts';
 import { storage } from './storage.ts';
 
 const all = {
@@ -19,6 +20,7 @@ const all = {
   dashboard,
   storage,
   backup,
+  registry,
 };
 
 export type AddonName = keyof typeof all;

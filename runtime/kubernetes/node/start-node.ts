@@ -26,6 +26,7 @@ import { makeKubeletDirectories } from './devices/kubelet-directories.ts';
 import { NodeDevices } from './devices/node-devices.ts';
 import { type CriClient, openCriClient } from './engine/cri-client.ts';
 import { followEngineHealth } from './engine-health.ts';
+import type { SiteSource } from './images/site-source.ts';
 import { followObjects } from './local-copy/follow-objects.ts';
 import { type KeepCopyOptions, keepCopy } from './local-copy/keep-copy.ts';
 import type { LocalCopy } from './local-copy/local-copy.ts';
@@ -118,6 +119,7 @@ export interface RunningNode {
   readonly use: () => RunningPods['use'] | null;
   readonly stats: () => RunningPods['stats'] | null;
   readonly freezer: PodFreezer;
+  readonly useSiteSource: (source: SiteSource) => void;
   readonly localPods: () => LocalPods;
   readonly volumeDrivers: VolumeDrivers;
   /**
@@ -137,6 +139,7 @@ interface NodeState {
   readonly guard: EngineGuard;
   readonly volumeDrivers: VolumeDrivers;
   devices: NodeDevices | null;
+  site: SiteSource | null;
   connected: Awaited<ReturnType<typeof connect>> | null;
 }
 
@@ -181,6 +184,7 @@ export function startNode(options: NodeOptions): RunningNode {
     volumeDrivers: new VolumeDrivers(),
     freezer: new PodFreezer(paths.helper, clock.now),
     devices: null,
+    site: null,
     connected: null,
   };
   let pods: RunningPods | null = null;
@@ -228,6 +232,9 @@ export function startNode(options: NodeOptions): RunningNode {
     use: () => pods?.use ?? null,
     stats: () => pods?.stats ?? null,
     freezer: state.freezer,
+    useSiteSource: (source) => {
+      state.site = source;
+    },
     localPods: () => ({
       engine,
       directories: { pods: paths.pods, logs: paths.logs, kubelet: paths.kubelet },
@@ -296,7 +303,13 @@ async function start(
     grantDevices: state.devices.grant,
     allowedSysctls: options.allowedSysctls,
     tokenKeyIds: options.tokenKeyIds,
-    pulls: { socket: paths.engine, directory: paths.registries, registries, logins: master },
+    pulls: {
+      socket: paths.engine,
+      directory: paths.registries,
+      registries,
+      logins: master,
+      site: () => state.site,
+    },
     node: () => {
       if (clock.now() - observed.atMilliseconds > maxObservationMilliseconds)
         observed = { node: observe() ?? own, atMilliseconds: clock.now() };

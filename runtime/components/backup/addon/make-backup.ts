@@ -9,6 +9,7 @@ import { claimKey, type Manifest } from '../../../cluster/backup/manifest.ts';
 import type { StoredBackup } from '../../../cluster/backup/repository.ts';
 import { saveState } from '../../../cluster/backup/transfer-state.ts';
 import { addonSettings } from '../../../config/addons/list.ts';
+import { readImageOrders } from '../images/image-order.ts';
 import { backupPaths } from '../paths.ts';
 import {
   backupsIn,
@@ -97,7 +98,8 @@ export async function removeBackups(
   const backups = backupsIn(snapshots);
   const removed =
     choose?.(backups) ?? expiredBackups(backups, clusterId, addonSettings(site.config(), 'backup'));
-  const restoring = (await readOrders(site.client)).map(({ source }) => source.snapshot);
+  const orders = [...(await readOrders(site.client)), ...(await readImageOrders(site.client))];
+  const restoring = orders.map(({ source }) => source.snapshot);
   const unused = unusedSnapshots(snapshots, removed, clusterId, restoring);
   if (unused.length === 0) return;
   await unlock(site, session);

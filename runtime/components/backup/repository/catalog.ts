@@ -44,7 +44,7 @@ export function tagsOf(number: number, madeAt: string, manifest: Manifest): read
     `made=${madeAt}`,
     `complete=${faultsOf(manifest).length === 0}`,
     `claims=${manifest.volumes.length}`,
-    `bytes=${manifest.volumes.reduce((sum, { bytes }) => sum + bytes, 0)}`,
+    `bytes=${[...manifest.volumes, ...manifest.images].reduce((sum, { bytes }) => sum + bytes, 0)}`,
     ...snapshotsOf(manifest).map((id) => `uses=${id}`),
   ];
 }

@@ -66,7 +66,12 @@ t.test('planSite gives new volumes only to claims that are saved or may be empty
   const { removed, written } = planSite(
     { claims, volumes, pods, nodes: [object('Node', 'old'), object('Node', 'self')] },
     {
-      manifest: { volumes: [{ uid: 'data', bytes: 2 ** 21 } as SavedVolume], leftOut, problems: [] },
+      manifest: {
+        images: [],
+        volumes: [{ uid: 'data', bytes: 2 ** 21 } as SavedVolume],
+        leftOut,
+        problems: [],
+      },
       repository: repositorySchema.parse({ address: 'bucket', password: 'sesame' }),
       self: 'self',
       expectedNodes: 3,

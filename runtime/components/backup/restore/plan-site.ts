@@ -12,6 +12,7 @@ import {
   awaitedNodesAnnotation,
   restoreAnnotation,
 } from '../../../kubernetes/controllers/volumes/restore-marks.ts';
+import { imageOrderObject } from '../images/image-order.ts';
 import { hasController, hasEnded, isManaged } from '../volumes/plan-volumes.ts';
 import { accessObject, orderObject } from './orders.ts';
 
@@ -29,7 +30,7 @@ export type StoredObjects = Readonly<Record<'claims' | 'volumes' | 'pods' | 'nod
 export function planSite({ claims, volumes, pods, nodes }: StoredObjects, restore: SiteRestore) {
   const { manifest, repository, newUid } = restore;
   const removed = nodes.filter(({ metadata }) => metadata.name !== restore.self);
-  const written: ApiObject[] = [];
+  const written = manifest.images.map((source) => imageOrderObject({ ...repository, source }));
   const awaited = Math.min(restore.expectedNodes, nodes.length);
   const waiting = awaited > 1 ? { [awaitedNodesAnnotation]: String(awaited) } : {};
   for (const claim of claims) {

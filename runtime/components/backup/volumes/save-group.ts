@@ -86,7 +86,7 @@ export async function saveGroup(
       bytes: measured?.bytes ?? 0,
     });
   }
-  return { volumes, leftOut: [], problems };
+  return { volumes, images: [], leftOut: [], problems };
 }
 
 /** The name is unique in the cluster, because restic finds the previous snapshot by its paths. */

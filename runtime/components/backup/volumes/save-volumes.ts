@@ -1,9 +1,13 @@
-/** Has the nodes back up their volumes. If one group fails, the others are still saved. */
+/**
+ * Has the nodes back up their volumes and the loaded images. If one group fails, the others are still saved.
+ */
+
 import { messageOf } from '../../../base/message-of.ts';
 import { joinManifests, type Manifest } from '../../../cluster/backup/manifest.ts';
 import type { Repository } from '../../../cluster/backup/repository.ts';
 import { keyOf, resources } from '../../../kubernetes/client/object-ref.ts';
 import { callNode } from '../../runner/node-calls.ts';
+import { saveImages } from '../images/save-images.ts';
 import { requireQuorum, type Site } from '../site.ts';
 import { omit, planVolumes } from './plan-volumes.ts';
 import type { SaveJob } from './save-group.ts';
@@ -40,5 +44,6 @@ export async function saveVolumes(
       parts.push({ leftOut: claims.map((claim) => omit(claim, 'failed', messageOf(error))) });
     }
   }
+  parts.push(await saveImages(site, repositoryOf(groups.length), signal, () => onGroup('images')));
   return joinManifests(parts);
 }

@@ -28,7 +28,7 @@ const methods = {
   commitSnapshot: method('snapshots.v1.Snapshots/Commit', 'CommitSnapshotRequest', 'Empty'),
   removeSnapshot: method('snapshots.v1.Snapshots/Remove', 'SnapshotKey', 'Empty'),
   statSnapshot: method('snapshots.v1.Snapshots/Stat', 'SnapshotKey', 'StatSnapshotResponse'),
-  applyDiff: method('diff.v1.Diff/Apply', 'ApplyRequest', 'Empty'),
+  applyDiff: method('diff.v1.Diff/Apply', 'ApplyRequest', 'ApplyResponse'),
   createLease: method('leases.v1.Leases/Create', 'CreateLeaseRequest', 'Empty'),
   deleteLease: method('leases.v1.Leases/Delete', 'DeleteLeaseRequest', 'Empty'),
   listLeases: method('leases.v1.Leases/List', 'Empty', 'ListLeasesResponse'),
@@ -38,6 +38,7 @@ const methods = {
     'ListResourcesResponse',
   ),
   contentInfo: method('content.v1.Content/Info', 'InfoRequest', 'InfoResponse'),
+  updateContent: method('content.v1.Content/Update', 'UpdateContentRequest', 'Empty'),
   writeStatus: method('content.v1.Content/Status', 'StatusRequest', 'StatusResponse'),
 } as const;
 

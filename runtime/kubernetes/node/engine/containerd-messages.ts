@@ -26,7 +26,9 @@ const table = {
   WriteContentResponse: { action: 'int32 1', digest: 'string 6' },
   InfoRequest: { digest: 'string 1' },
   InfoResponse: { info: 'ContentInfo 1' },
-  ContentInfo: { size: 'int64 2', labels: 'map<string,string> 5' },
+  UpdateContentRequest: { info: 'ContentInfo 1', updateMask: 'FieldMask 2' },
+  FieldMask: { paths: 'repeated string 1' },
+  ContentInfo: { digest: 'string 1', size: 'int64 2', labels: 'map<string,string> 5' },
   StatusRequest: { ref: 'string 1' },
   StatusResponse: { status: 'WriteStatus 1' },
   WriteStatus: { offset: 'int64 4' },
@@ -35,6 +37,7 @@ const table = {
   PrepareSnapshotResponse: { mounts: 'repeated SnapshotMount 1' },
   SnapshotMount: { type: 'string 1', source: 'string 2', options: 'repeated string 4' },
   ApplyRequest: { diff: 'Descriptor 1', mounts: 'repeated SnapshotMount 2', syncFs: 'bool 4' },
+  ApplyResponse: { applied: 'Descriptor 1' },
   CommitSnapshotRequest: {
     snapshotter: 'string 1',
     name: 'string 2',

@@ -12,7 +12,8 @@ export interface PullProgress {
   readonly isDownloading: boolean;
 }
 
-const sourceLabel = 'containerd.io/distribution.source.';
+/** With a registry's host name, the label of the blobs that have come from it. */
+export const sourceLabel = 'containerd.io/distribution.source.';
 
 /**
  * @param sinceMilliseconds the start of the pull, by this machine's wall clock
@@ -30,7 +31,7 @@ export async function measurePull(
         id,
         atMilliseconds: (createdAt?.seconds ?? 0) * 1e3 + (createdAt?.nanos ?? 0) / 1e6,
       }))
-      .filter(({ atMilliseconds }) => atMilliseconds >= sinceMilliseconds)
+      .filter(({ id, atMilliseconds }) => atMilliseconds >= sinceMilliseconds && !id.startsWith('trivet-'))
       .toSorted((a, b) => a.atMilliseconds - b.atMilliseconds);
     for (const { id } of leases) {
       const progress = await measureLease(api, id, repository);

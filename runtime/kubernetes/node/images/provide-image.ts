@@ -20,6 +20,7 @@ import { isOutage } from '../status/status-writer.ts';
 import { explainPull, isRefusal } from './explain-pull.ts';
 import type { LastImages } from './last-images.ts';
 import { PullQueue, type PullTicket } from './pull-queue.ts';
+import type { OfferedImage, PreparedPull, SiteSource } from './site-source.ts';
 import { untilDiskFull } from './until-disk-full.ts';
 import { isSilent, patienceSeconds, watchPull } from './watch-pull.ts';
 
@@ -49,6 +50,8 @@ export interface PullSupport {
   readonly registries: () => readonly Registry[];
   /** A client that may read the Secrets of `kube-system`. */
   readonly logins: Pick<ApiClient, 'get'>;
+  /** Default, and while it returns null: no shared images. */
+  readonly site?: () => SiteSource | null;
 }
 
 interface Pull {
@@ -60,6 +63,9 @@ interface Pull {
   readonly ending: AbortController;
   /** Whether a Secret with credentials could not be read, because the API did not answer. */
   lacksLogin?: boolean;
+  /** Set from the registry's first answer until the layers of other nodes have arrived. */
+  isSharing?: boolean;
+  prepared?: PreparedPull | undefined;
   /** Set while the pull waits for its turn, and could use a last image instead. */
   onSilentRegistry?: (() => void) | undefined;
 }
@@ -105,9 +111,21 @@ export class Images {
   ): Promise<Image> {
     const { name, image = '', imagePullPolicy } = container;
     const tell = (event: PodEvent): void => this.#options.tell(pod, { ...event, container: name });
-    const present = await this.#findUsable(container, tell);
+    const site = this.#options.pulls?.site?.();
+    const found = await this.#find(image);
+    const loaded = (!found?.pinned && (await site?.findLoaded(image))) || null;
+    const usable = (one: Image | null): Image | null => {
+      if (one === null || !isUsable(one, container, loaded)) return null;
+      tell({
+        type: 'Normal',
+        reason: 'Pulled',
+        message: `Container image "${image}" already present on machine`,
+      });
+      return one;
+    };
+    const present = usable(found);
     if (present !== null) return present;
-    if (imagePullPolicy === 'Never') {
+    if (imagePullPolicy === 'Never' && loaded === null) {
       const message = `Container image "${image}" is not present with pull policy of Never`;
       tell({ type: 'Warning', reason: 'ErrImageNeverPull', message });
       throw new StartError('ErrImageNeverPull', message);
@@ -119,11 +137,20 @@ export class Images {
     const pull = { pod, image, tell, ticket: this.#queue.enter(image), ending: new AbortController() };
     this.#pulls.add(pull);
     try {
+      if (loaded !== null) {
+        pull.ticket.leave();
+        return await this.#unpack(pull, loaded).catch((error: unknown) => own ?? Promise.reject(error));
+      }
       const pulled = this.#waitForTurn(pull).then(
         // Another pod may have pulled the image meanwhile.
-        async () => (await this.#findUsable(container, tell)) ?? (await this.#pull(pull)),
+        async () => usable(await this.#find(image)) ?? (await this.#pull(pull)),
       );
-      return await (last === null ? pulled : this.#orLast(pull, pulled, last, own !== null));
+      const shared = (own === null && site?.findPulled(pod.metadata?.namespace ?? '', image)) || null;
+      const findLast = async () =>
+        shared === null || hasDigest(last, shared.digest)
+          ? last
+          : await this.#unpack(pull, shared).catch(() => last);
+      return await ((last ?? shared) === null ? pulled : this.#orLast(pull, pulled, findLast, own !== null));
     } finally {
       pull.ticket.leave();
       this.#pulls.delete(pull);
@@ -140,20 +167,27 @@ export class Images {
   }
 
   /** Returns the pulled image, or the last one if the registry is unreachable. */
-  async #orLast(pull: Pull, pulled: Promise<Image>, last: Image, isRestart: boolean): Promise<Image> {
+  async #orLast(
+    pull: Pull,
+    pulled: Promise<Image>,
+    findLast: () => Promise<Image | null>,
+    isRestart: boolean,
+  ): Promise<Image> {
     const { image, ending, tell } = pull;
     const done = new AbortController();
     const silent = this.#isSilent(pull, isRestart, done.signal);
     try {
       const first = await Promise.race([pulled, silent]);
       if (typeof first !== 'boolean') return first;
-      ending.abort(`no data for ${patienceSeconds}s`);
     } catch (error) {
       const isRefused = isRefusal(messageOf(error)) && pull.lacksLogin !== true;
       if (!(error instanceof StartError) || ending.signal.aborted || isRefused) throw error;
     } finally {
       done.abort();
     }
+    const last = await findLast();
+    if (last === null) return await pulled;
+    ending.abort(`no data for ${patienceSeconds}s`);
     const message = `Image "${image}" cannot be pulled now. The container ${isRestart ? 'restarts' : 'starts'} from its last image, ${last.repoDigests[0] ?? last.id}`;
     tell({ type: 'Warning', reason: 'UsingLastImage', message, outlastsOutage: true });
     return last;
@@ -167,7 +201,10 @@ export class Images {
       pull.onSilentRegistry = undefined;
     });
     if (!isRestart && (await Promise.race([turn, reported]))) return true;
-    const silent = await isSilent({ measure: this.#meter(pull.image), clock: this.#options.clock, signal });
+    const meter = this.#meter(pull.image);
+    // While layers come from other nodes, the registry has no reason to send anything.
+    const measure = async () => (pull.isSharing ? { bytes: 1, isDownloading: false } : await meter());
+    const silent = await isSilent({ measure, clock: this.#options.clock, signal });
     if (silent && pull.onSilentRegistry === undefined) this.#reportSilence(pull.image);
     return silent;
   }
@@ -190,16 +227,29 @@ export class Images {
     return (await this.#options.engine.imageStatus({ image: { image } })).image;
   }
 
-  async #findUsable({ image = '', imagePullPolicy }: Container, tell: Pull['tell']): Promise<Image | null> {
-    const present = await this.#find(image);
-    // Pinned images belong to the root file system. They cannot be pulled, even if the policy is `Always`.
-    if (present === null || (imagePullPolicy === 'Always' && !present.pinned)) return null;
-    tell({
-      type: 'Normal',
-      reason: 'Pulled',
-      message: `Container image "${image}" already present on machine`,
-    });
-    return present;
+  /** @throws StartError */
+  async #unpack({ image, tell, ending }: Pull, offered: OfferedImage): Promise<Image> {
+    const { clock, onPulled, isDiskFull = () => false } = this.#options;
+    const done = new AbortController();
+    const signal = AbortSignal.any([ending.signal, untilDiskFull(isDiskFull, clock, done.signal)]);
+    try {
+      await offered.unpack(signal);
+      await onPulled?.();
+      const unpacked = await this.#find(image);
+      if (unpacked === null) throw new Error('It disappeared after it was unpacked.');
+      tell({
+        type: 'Normal',
+        reason: 'Pulled',
+        message: `Container image "${image}" was taken from the site`,
+      });
+      return unpacked;
+    } catch (error) {
+      const message = `Failed to take image "${image}" from the site: ${signal.reason ?? messageOf(error)}`;
+      tell({ type: 'Warning', reason: 'Failed', message });
+      throw new StartError('ErrImagePull', message);
+    } finally {
+      done.abort();
+    }
   }
 
   async #waitForTurn({ image, ticket, tell, ending }: Pull): Promise<void> {
@@ -243,6 +293,12 @@ export class Images {
     };
     const sources = { api, logins: pulls?.logins ?? api, registries, warn };
     const credentials = await pullCredentials(sources, pull.pod, pull.image);
+    const onAnswer = (): void => {
+      pull.isSharing = true;
+    };
+    const request = { image: pull.image, tell: pull.tell, credentials, onAnswer, signal: pull.ending.signal };
+    await using prepared = await pulls?.site?.()?.preparePull(request);
+    [pull.isSharing, pull.prepared] = [false, prepared];
     const errors = new Set<string>();
     for (const auth of credentials.length === 0 ? [undefined] : credentials) {
       const done = new AbortController();
@@ -263,16 +319,31 @@ export class Images {
   }
 
   /** @param registries the setting with which the pull has begun */
-  #watch({ image, tell, ticket, ending }: Pull, registries: readonly Registry[], signal: AbortSignal): void {
+  #watch(
+    { image, tell, ticket, ending, prepared }: Pull,
+    registries: readonly Registry[],
+    signal: AbortSignal,
+  ): void {
     const { pulls, clock } = this.#options;
     if (pulls === undefined) return;
     const measure = this.#meter(image);
     const onStall = ({ isDownloading }: PullProgress): void => {
       if (isDownloading) this.#reportSilence(image);
       ticket.giveUpTurn();
+      prepared?.onStall();
       if (isDownloading && !isDeepStrictEqual(registries, pulls.registries()))
         ending.abort('the pull has stalled, and is repeated with the changed setting "registries"');
     };
     void watchPull({ image, tell, measure, onStall, clock, signal });
   }
+}
+
+/** Whether a container can start from an image that the node has. */
+function isUsable(image: Image, { imagePullPolicy }: Container, loaded: OfferedImage | null): boolean {
+  // Pinned images belong to the root file system. They cannot be pulled, even if the policy is `Always`.
+  return image.pinned || (loaded?.digest ? hasDigest(image, loaded.digest) : imagePullPolicy !== 'Always');
+}
+
+function hasDigest(image: Image | null, digest: string | null): boolean {
+  return image?.repoDigests.some((name) => name.endsWith(`@${digest}`)) ?? false;
 }

@@ -55,6 +55,7 @@ export function send(
   url: URL,
   headers: Headers,
   body?: string,
+  method = body === undefined ? 'GET' : 'POST',
 ): Promise<IncomingMessage> {
   const proxies = ['HTTPS_PROXY', 'HTTP_PROXY', 'NO_PROXY'].map((name) => [
     name,
@@ -63,7 +64,7 @@ export function send(
   const isSecure = url.protocol === 'https:';
   return new Promise((resolve, reject) => {
     const options = {
-      method: body === undefined ? 'GET' : 'POST',
+      method,
       headers: { 'user-agent': `trivet/${version}`, ...headers },
       agent: agentForUrl(url, Object.fromEntries(proxies)),
       signal,

@@ -58,14 +58,22 @@ export async function readImageParts(
   if (typeof config === 'string') return config;
   const diffIds = config.value.rootfs.diff_ids;
   if (diffIds.length === 0 || diffIds.length !== top.value.layers.length) return 'unsupported';
+  return { documents: [top.document, config.document], layers: chainLayers(top.value.layers, diffIds) };
+}
+
+export function chainLayers(blobs: readonly Descriptor[], diffIds: readonly string[]): ImageRecord['layers'] {
   let chainId = '';
-  const layers = top.value.layers.map((blob, index) => {
-    const diffId = diffIds[index]!;
-    chainId =
-      index === 0 ? diffId : `sha256:${createHash('sha256').update(`${chainId} ${diffId}`).digest('hex')}`;
+  return blobs.map((blob, index) => {
+    chainId = chainIdOf(chainId, diffIds[index]!);
     return { blob, chainId };
   });
-  return { documents: [top.document, config.document], layers };
+}
+
+/** @param parent '' for the bottom layer */
+export function chainIdOf(parent: string, diffId: string): string {
+  return parent === ''
+    ? diffId
+    : `sha256:${createHash('sha256').update(`${parent} ${diffId}`).digest('hex')}`;
 }
 
 async function readDocument<Value>(engine: OwnEngine, digest: string, schema: z.ZodType<Value>) {

@@ -1,12 +1,27 @@
-/** Takes images out of containerd, and imports them again from their verified blobs. No blob is copied. */
+/** Takes images out of containerd, and imports images from verified blobs. */
+
 import { existsSync, linkSync, mkdirSync, rmSync } from 'node:fs';
+import { constants, copyFile, open, rename, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { readDiskSpace } from '../../../base/files/disk-space.ts';
 import { syncDirectory } from '../../../base/files/durable.ts';
 import { type ContainerdApi, snapshotter } from '../engine/containerd-api.ts';
 import type { CriClient } from '../engine/cri-client.ts';
 import { unless } from '../engine/cri-error.ts';
+import { Semaphore } from '../pods/semaphore.ts';
 import { blobFile, keptBlobFile, type OwnEngine } from './engine-files.ts';
-import { type Descriptor, hasDigest, type ImageRecord } from './image-record.ts';
+import { chainIdOf, type Descriptor, hasDigest, type ImageRecord } from './image-record.ts';
+
+type ImageToImport = Pick<ImageRecord, 'target' | 'names' | 'documents' | 'layers'>;
+
+interface ImportOptions {
+  /** If false, containerd deletes the blobs of the layers after it has unpacked them. Default: true. */
+  readonly keepsBlobs?: boolean;
+  readonly signal?: AbortSignal;
+}
+
+/** Copies share one temporary file, so that power cuts leave at most one. */
+const copying = new Semaphore(1);
 
 /** Removes an image and its containers, but keeps its blobs. */
 export async function dropImage(
@@ -35,51 +50,86 @@ export async function isUnpacked(api: ContainerdApi, chainId: string): Promise<b
 export async function importImage(
   api: ContainerdApi,
   engine: OwnEngine,
-  image: ImageRecord,
+  image: ImageToImport,
+  { keepsBlobs = true, signal }: ImportOptions = {},
 ): Promise<boolean> {
   let parent = '';
   for (const { blob, chainId } of image.layers) {
-    const hasBlob = await importBlob(api, engine, blob);
-    if (!(await isUnpacked(api, chainId))) {
+    const isNew = !(await isUnpacked(api, chainId));
+    const hasBlob = (isNew || keepsBlobs) && (await importBlob(api, engine, blob));
+    if (isNew) {
       if (!hasBlob) return false;
       const key = `import-${crypto.randomUUID()}`;
       const { mounts } = await api.call('prepareSnapshot', { snapshotter, key, parent });
-      await api.call('applyDiff', { diff: blob, mounts, syncFs: true }, { limitMilliseconds: null });
+      const request = { diff: blob, mounts, syncFs: true };
+      const { applied } = await api.call('applyDiff', request, { limitMilliseconds: null, signal });
+      // Images share snapshots by this ID, so a wrong one would change the files of other images.
+      if (chainIdOf(parent, applied?.digest ?? '') !== chainId)
+        throw new Error(`The layer ${blob.digest} does not match rootfs.diff_ids: export the image again.`);
       await unless('alreadyExists', api.call('commitSnapshot', { snapshotter, name: chainId, key }));
     }
     parent = chainId;
   }
-  for (const [index, { digest, base64 }] of image.documents.entries())
-    await unless('alreadyExists', api.write(digest, Buffer.from(base64, 'base64'), references(image, index)));
+  for (const [index, { digest, base64 }] of image.documents.entries()) {
+    const labels = references(image, index, keepsBlobs);
+    const updateMask = { paths: Object.keys(labels).map((key) => `labels.${key}`) };
+    // An unfinished pull may have left the document without its labels.
+    if ((await unless('alreadyExists', api.write(digest, Buffer.from(base64, 'base64'), labels))) === null)
+      await api.call('updateContent', { info: { digest, labels }, updateMask });
+  }
   // An existing name belongs to an image that was pulled meanwhile.
   for (const name of image.names)
     await unless('alreadyExists', api.call('createImage', { image: { ...name, target: image.target } }));
   return true;
 }
 
-async function importBlob(
+/** Returns false if neither containerd nor `engine.keptBlobs` has the undamaged blob. */
+export async function importBlob(
   api: ContainerdApi,
   engine: OwnEngine,
-  { digest, size }: Descriptor,
+  { digest, size }: Pick<Descriptor, 'digest' | 'size'>,
 ): Promise<boolean> {
   const [file, kept] = [blobFile(engine, digest), keptBlobFile(engine, digest)];
   if (!(await hasDigest(file, digest))) {
     if (!(await hasDigest(kept, digest))) return false;
     mkdirSync(path.dirname(file), { recursive: true });
     rmSync(file, { force: true });
-    linkSync(kept, file);
+    try {
+      linkSync(kept, file);
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error;
+      await copying.take(() => copyBlob(engine, kept, file, size));
+    }
     syncDirectory(path.dirname(file));
   }
   await unless('alreadyExists', api.adopt(digest, size));
   return true;
 }
 
+async function copyBlob({ root }: OwnEngine, from: string, to: string, size: number): Promise<void> {
+  const temporary = path.join(root, 'trivet-copy');
+  try {
+    const { freeBytes, reservedBytes } = readDiskSpace(root);
+    if (freeBytes - reservedBytes < size) throw new Error('The node’s disk is too full: free some space.');
+    await copyFile(from, temporary, constants.COPYFILE_FICLONE);
+    await using handle = await open(temporary);
+    await handle.sync();
+    await rename(temporary, to);
+  } finally {
+    await rm(temporary, { force: true });
+  }
+}
+
 /** Returns the labels that keep containerd's garbage collector from the parts that a document needs. */
-function references({ documents, layers }: ImageRecord, index: number): Record<string, string> {
+function references(
+  { documents, layers }: ImageToImport,
+  index: number,
+  keepsBlobs: boolean,
+): Record<string, string> {
   const next = documents[index + 1];
   if (next === undefined)
     return { [`containerd.io/gc.ref.snapshot.${snapshotter}`]: layers.at(-1)?.chainId ?? '' };
-  const blobs = index === documents.length - 2 ? layers.map(({ blob }) => blob) : [];
+  const blobs = keepsBlobs && index === documents.length - 2 ? layers.map(({ blob }) => blob) : [];
   return Object.fromEntries(
     [next, ...blobs].map(({ digest }, number) => [`containerd.io/gc.ref.content.${number}`, digest]),
   );

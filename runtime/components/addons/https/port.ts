@@ -1,14 +1,15 @@
-/** Keeps the page's port open with the current certificate, and says why if it cannot. */
-import { pause } from '../../base/clock.ts';
-import { messageOf } from '../../base/message-of.ts';
-import { within } from '../../base/within.ts';
-import { addonSettings } from '../../config/addons/list.ts';
-import type { HttpHandler } from '../../kubernetes/apiserver/http/exchange.ts';
-import { type Listener, openListener } from '../../kubernetes/apiserver/http/listener.ts';
-import type { ComponentContext } from '../component.ts';
-import type { CertificateSource, PageCertificate } from './certificate.ts';
+/** Keeps an addon's HTTPS port open with the current certificate, and says why if it cannot. */
+import { pause } from '../../../base/clock.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { within } from '../../../base/within.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import type { HttpHandler } from '../../../kubernetes/apiserver/http/exchange.ts';
+import { type Listener, openListener } from '../../../kubernetes/apiserver/http/listener.ts';
+import type { ComponentContext } from '../../component.ts';
+import type { CertificateOptions, CertificateSource, PortCertificate } from './certificate.ts';
 
-type Context = Pick<ComponentContext, 'config' | 'serving' | 'members' | 'nodeName' | 'clock' | 'signal'>;
+type Context = Pick<ComponentContext, 'config' | 'serving' | 'members' | 'nodeName' | 'clock' | 'signal'> &
+  Pick<CertificateOptions, 'addon'>;
 
 /** The memory of all connections. Above it, those of the client that holds the most are closed. */
 const budgetBytes = 16 * 1024 * 1024;
@@ -17,7 +18,7 @@ const retryMilliseconds = 3_000;
 /** A node without a certificate waits this long for the CA of the site, and then uses a temporary one. */
 const patienceMilliseconds = 20_000;
 
-export class PagePort {
+export class AddonPort {
   readonly #context: Context;
   readonly #source: CertificateSource;
   readonly #handle: HttpHandler;
@@ -25,7 +26,7 @@ export class PagePort {
   #renewal: Promise<boolean> | null = null;
   #wake = new AbortController();
   /** Null while the port is closed. */
-  open: { readonly port: number; readonly certificate: PageCertificate } | null = null;
+  open: { readonly port: number; readonly certificate: PortCertificate } | null = null;
   problem: string | null = null;
 
   constructor(context: Context, source: CertificateSource, handle: HttpHandler) {
@@ -68,13 +69,14 @@ export class PagePort {
     return await this.#renewal;
   }
 
-  async #listen(current: PageCertificate): Promise<void> {
+  async #listen(current: PortCertificate): Promise<void> {
     const config = this.#context.config();
-    const { port } = addonSettings(config, 'dashboard');
+    const { addon } = this.#context;
+    const { port } = addonSettings(config, addon);
     const certificate = { privateKey: current.key, certificate: current.chain, caCertificate: '' };
     if (this.#listener?.wanted !== port) this.#close();
     try {
-      // The dashboard could open such a port first after a restart, and so keep the node from working.
+      // The addon could open such a port first after a restart, and so keep the node from working.
       if (port !== 0 && [config.api.port, config.peers.port, config.api.metricsPort].includes(port))
         throw new Error('the node needs it');
       if (this.open?.certificate.chain !== current.chain) this.#listener?.renew(certificate);
@@ -85,7 +87,7 @@ export class PagePort {
     } catch (error) {
       const cause =
         (error as NodeJS.ErrnoException).code === 'EADDRINUSE' ? 'it is in use' : messageOf(error);
-      this.problem = `The dashboard cannot listen on port ${port} (${cause}). Choose another port: trivet enable dashboard --set port=${port === 8444 ? 8445 : 8444}`;
+      this.problem = `The ${addon} cannot listen on port ${port} (${cause}). Choose another port: trivet enable ${addon} --set port=${port === 8444 ? 8445 : 8444}`;
     }
   }
 

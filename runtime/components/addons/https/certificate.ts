@@ -1,19 +1,19 @@
 /**
- * Keeps the certificate of this node's page: the user's own, or one from the CA of the site. It is saved
- * encrypted, so that the page has it after a restart without a quorum.
+ * Keeps the certificate of an addon's port on this node: the user's own, or one from the CA of the site. It
+ * is saved encrypted, so that the port has it after a restart without a quorum.
  */
 import { X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import type { DashboardLinks } from '../../admin/dashboard.ts';
-import { messageOf } from '../../base/message-of.ts';
-import { addonSettings } from '../../config/addons/list.ts';
-import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
-import type { CopyFiles } from '../../kubernetes/node/local-copy/copy-files.ts';
-import { type IssuerContext, provideAuthority } from '../certificates/issuers.ts';
-import { describeExpiry, planCertificate } from '../certificates/plan-certificate.ts';
-import { type KeyPair, pairIn, readPair, siteIssuer } from '../certificates/tls-secret.ts';
+import type { DashboardLinks } from '../../../admin/dashboard.ts';
+import { messageOf } from '../../../base/message-of.ts';
+import { addonSettings } from '../../../config/addons/list.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import type { CopyFiles } from '../../../kubernetes/node/local-copy/copy-files.ts';
+import { type IssuerContext, provideAuthority } from '../../certificates/issuers.ts';
+import { describeExpiry, planCertificate } from '../../certificates/plan-certificate.ts';
+import { type KeyPair, pairIn, readPair, siteIssuer } from '../../certificates/tls-secret.ts';
 
-export interface PageCertificate extends KeyPair, Pick<DashboardLinks, 'issuer' | 'fingerprint'> {
+export interface PortCertificate extends KeyPair, Pick<DashboardLinks, 'issuer' | 'fingerprint'> {
   /** The result of `siteIssuer`; '' for other issuers. */
   readonly authority: string;
   readonly hosts: readonly string[];
@@ -21,6 +21,7 @@ export interface PageCertificate extends KeyPair, Pick<DashboardLinks, 'issuer' 
 
 export interface CertificateOptions
   extends Pick<IssuerContext, 'client' | 'thread' | 'clusterName' | 'clock'> {
+  readonly addon: 'dashboard' | 'registry';
   readonly files: Pick<CopyFiles, 'load' | 'save'>;
   readonly hosts: () => Promise<readonly string[]>;
   readonly secretName: () => string;
@@ -36,13 +37,13 @@ const record = 'certificate';
 export class CertificateSource {
   readonly #options: CertificateOptions;
   #failures = 0;
-  current: PageCertificate | null;
+  current: PortCertificate | null;
   /** Full sentences. */
   problems: readonly string[] = [];
 
   constructor(options: CertificateOptions) {
     this.#options = options;
-    this.current = (options.files.load().get(record) as PageCertificate | undefined) ?? null;
+    this.current = (options.files.load().get(record) as PortCertificate | undefined) ?? null;
   }
 
   /** Resolves with false after a failure. Await it before the next call. */
@@ -53,7 +54,9 @@ export class CertificateSource {
     } catch (error) {
       this.#failures += 1;
       if (this.#failures > maxQuietFailures)
-        this.problems = [`The dashboard cannot get its certificate (${messageOf(error)}). It keeps trying.`];
+        this.problems = [
+          `The ${this.#options.addon} cannot get its certificate (${messageOf(error)}). It keeps trying.`,
+        ];
     }
     return this.#failures === 0;
   }
@@ -67,27 +70,27 @@ export class CertificateSource {
       .save(new Map(isSaved ? [[record, this.current]] : []), () => false)
       .catch((error: unknown) =>
         problems.push(
-          `The dashboard cannot save its certificate (${messageOf(error)}). Check this machine’s disk.`,
+          `The ${this.#options.addon} cannot save its certificate (${messageOf(error)}). Check this machine’s disk.`,
         ),
       );
     this.problems = problems;
   }
 
   /** Returns the current certificate, or else one that nobody trusts. */
-  async provide(): Promise<PageCertificate> {
+  async provide(): Promise<PortCertificate> {
     if (this.current !== null) return this.current;
     const { thread, clusterName } = this.#options;
     const signed = await this.#sign(await thread.run('createAuthority', clusterName), null);
-    this.current ??= { ...(signed as PageCertificate), issuer: 'temporary' };
+    this.current ??= { ...(signed as PortCertificate), issuer: 'temporary' };
     return this.current;
   }
 
-  async #ofUser(problems: string[]): Promise<PageCertificate | null> {
+  async #ofUser(problems: string[]): Promise<PortCertificate | null> {
     const { client, secretName, clock } = this.#options;
     const name = secretName();
     if (name === '') return null;
     const secret = await client.find(refIn(resources.secrets, { namespace: 'kube-system', name }));
-    const [pair, subject] = [pairIn(secret), `The dashboard’s Secret kube-system/${name}`];
+    const [pair, subject] = [pairIn(secret), `The ${this.#options.addon}’s Secret kube-system/${name}`];
     const facts = readPair(pair);
     if (facts === null || !isUsable(pair)) {
       const fault = secret === null ? 'does not exist' : 'has no usable certificate with its key';
@@ -101,18 +104,18 @@ export class CertificateSource {
     return { ...withFingerprint(pair), issuer: 'user', authority: '', hosts: [] };
   }
 
-  async #ofSite(problems: string[]): Promise<PageCertificate | null> {
+  async #ofSite(problems: string[]): Promise<PortCertificate | null> {
     const authority = pairIn(await provideAuthority(this.#options));
     if (readPair(authority)?.isCa)
       return await this.#sign(authority, this.current?.issuer === 'site' ? this.current : null);
     problems.push(
-      'The dashboard gets no certificate, because the CA of the site is damaged. To get a new CA: kubectl -n kube-system delete secret trivet-site-ca',
+      `The ${this.#options.addon} gets no certificate, because the CA of the site is damaged. To get a new CA: kubectl -n kube-system delete secret trivet-site-ca`,
     );
     return null;
   }
 
   /** Returns `before` if it is still good. */
-  async #sign(authority: KeyPair, before: PageCertificate | null): Promise<PageCertificate | null> {
+  async #sign(authority: KeyPair, before: PortCertificate | null): Promise<PortCertificate | null> {
     const { thread, clock, isClockSet } = this.#options;
     const hosts = await this.#options.hosts();
     const facts = before && readPair(before);

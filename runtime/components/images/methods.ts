@@ -1,0 +1,152 @@
+/** Answers `trivet image`. */
+import { zstdDecompressSync } from 'node:zlib';
+import * as z from 'zod';
+import { checkParams } from '../../admin/check-params.ts';
+import type { AdminHandlers } from '../../admin/server.ts';
+import { messageOf } from '../../base/message-of.ts';
+import { keyOf, resources } from '../../kubernetes/client/object-ref.ts';
+import { readRootImages } from '../../kubernetes/node/engine/root-images.ts';
+import { isReference, parseReference } from '../../kubernetes/node/registries/reference.ts';
+import { ImageError } from './image-error.ts';
+import { blobSchema, digestSchema, totalBytes } from './manifest.ts';
+import { askNode, fetchBlob, findHolders } from './peers/fetch-blobs.ts';
+import { type ImageList, maxPieceBytes } from './protocol.ts';
+import { type ImageSite, memberNames, requireQuorum } from './site.ts';
+import { hexOf } from './store/blob-store.ts';
+import { publish } from './store/publish.ts';
+import { canonicalName, findLoaded } from './store/record.ts';
+
+const named = z.object({
+  name: z
+    .string()
+    .max(512)
+    .refine(isReference, 'must be the name of an image, such as shop:2.1')
+    .transform(canonicalName),
+  force: z.boolean(),
+});
+const beginParams = z.object({
+  blobs: z.array(blobSchema),
+  platforms: z.array(z.string()),
+  force: z.boolean(),
+});
+const pieceParams = z.object({
+  digest: digestSchema,
+  offset: z.int().min(0),
+  data: z.string(),
+  isZstd: z.boolean(),
+});
+
+export function imageMethods(site: ImageSite): AdminHandlers {
+  const { blobs } = site;
+  return {
+    'images.begin': (params, { signal }) => begin(site, checkParams(beginParams, params), signal),
+    'images.piece': (params) => {
+      const { digest, offset, data, isZstd } = checkParams(pieceParams, params);
+      const bytes = Buffer.from(data, 'base64');
+      const plain = isZstd ? zstdDecompressSync(bytes, { maxOutputLength: maxPieceBytes }) : bytes;
+      return blobs.append(hexOf(digest), offset, [plain]);
+    },
+    'images.commit': async (params) => {
+      const blob = checkParams(blobSchema, params);
+      if (!blobs.has(blob)) await blobs.commit(hexOf(blob.digest), blob.digest);
+      return null;
+    },
+    'images.publish': async (params, { signal }) => {
+      const wanted = checkParams(named.extend({ digest: digestSchema }), params);
+      const { name, digest } = wanted;
+      if ((parseReference(name).digest ?? digest) !== digest)
+        throw new ImageError('invalid', `The image has the digest ${digest}: give it a tag with --name.`);
+      if (
+        site.runningNode() &&
+        readRootImages(site.config().containers.images).images.some((one) => one.name === name)
+      )
+        throw new ImageError(
+          'invalid',
+          `${name} is part of the system image: choose another tag with --name.`,
+        );
+      await publish(site, wanted, signal);
+      return null;
+    },
+    'images.list': () => list(site),
+    'images.remove': (params) => remove(site, checkParams(named, params)),
+  };
+}
+
+async function begin(site: ImageSite, params: z.infer<typeof beginParams>, signal: AbortSignal) {
+  const { blobs } = site;
+  requireQuorum(site);
+  if (!params.force) await requirePlatform(site, params.platforms);
+  for (const { digest } of params.blobs) blobs.hold(digest);
+  const missing = params.blobs
+    .filter((blob) => !blobs.has(blob))
+    .map((blob) => ({ ...blob, offset: blobs.received(hexOf(blob.digest)) ?? 0 }));
+  blobs.requireRoom(missing.reduce((sum, { size, offset }) => sum + size - offset, 0));
+  // Layers that the site has need not cross its line again.
+  const holdersOf = await findHolders(
+    site,
+    missing.map(({ digest }) => digest),
+  );
+  for (const blob of missing) await fetchBlob(site, blob, holdersOf(blob.digest), signal).catch(() => {});
+  return missing.filter((blob) => !blobs.has(blob));
+}
+
+async function requirePlatform({ client }: ImageSite, platforms: readonly string[]): Promise<void> {
+  const { items } = await client.list({ ...resources.nodes, namespace: '' });
+  const needed = [...new Set(items.flatMap(({ status }) => status?.nodeInfo?.architecture || []))].map(
+    (name) => `linux/${name}`,
+  );
+  if (needed.length > 0 && !needed.some((platform) => platforms.includes(platform)))
+    throw new ImageError(
+      'invalid',
+      `The image is for ${platforms.join(', ')}, which no node runs: build it with --platform ${needed.join()}, or add --force.`,
+    );
+}
+
+async function list(site: ImageSite): Promise<ImageList> {
+  const members = memberNames(site);
+  const isAlone = members.length === 0;
+  const loaded = isAlone
+    ? site.catalog.known().filter(({ pulled }) => !pulled)
+    : await site.catalog.readLoaded();
+  const warnings = isAlone ? ['This node reaches no quorum, so the list shows only what it knows.'] : [];
+  const ask = (node: string) =>
+    askNode<string[]>(site, node, 'images.complete', {}).catch((error: unknown) => {
+      warnings.push(messageOf(error).startsWith(node) ? messageOf(error) : `${node} has not answered.`);
+    });
+  const answers = loaded.length === 0 ? [] : await Promise.all(members.map(ask));
+  const images = loaded.map(({ name, manifests, blobs, platforms }) => ({
+    name,
+    digest: manifests[0]!,
+    sizeBytes: totalBytes(blobs),
+    platforms,
+    nodes:
+      isAlone && blobs.every((blob) => site.blobs.has(blob))
+        ? [site.nodeName() ?? 'this node']
+        : members.filter((_, index) => answers[index]?.includes(name)),
+  }));
+  return { images, warnings: warnings.sort() };
+}
+
+async function remove(site: ImageSite, { name, force }: z.infer<typeof named>) {
+  requireQuorum(site);
+  const loaded = await site.catalog.readLoaded();
+  const image = loaded.find((one) => one.name === name);
+  if (image === undefined)
+    throw new ImageError('missing', `The site has no image ${name}: "trivet image list" shows the names.`);
+  const others = loaded.filter((one) => one !== image);
+  const { items } = await site.client.list({ ...resources.pods, namespace: '' });
+  const user = items.find(
+    ({ spec, status }) =>
+      !['Succeeded', 'Failed'].includes(status?.phase ?? '') &&
+      [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])].some(
+        ({ image: reference = '' }) => findLoaded([image], reference) && !findLoaded(others, reference),
+      ),
+  );
+  if (user !== undefined && !force)
+    throw new ImageError(
+      'inUse',
+      `The pod ${keyOf(user)} uses ${name}: remove its workload first, or add --force.`,
+    );
+  await site.catalog.remove(image);
+  return { name };
+}

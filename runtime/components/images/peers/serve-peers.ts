@@ -1,0 +1,120 @@
+/** Answers the calls of other nodes. Blobs come from this node's store, or from its containerd. */
+import { createReadStream, existsSync } from 'node:fs';
+import * as z from 'zod';
+import type { Stream } from '../../../kubernetes/apiserver/http/exchange.ts';
+import { withClient } from '../../../kubernetes/node/engine/containerd-api.ts';
+import { sourceLabel } from '../../../kubernetes/node/engine/pull-progress.ts';
+import { rootImageLabel } from '../../../kubernetes/node/engine/register-images.ts';
+import { blobFile } from '../../../kubernetes/node/repair/engine-files.ts';
+import type { NodeCall } from '../../component.ts';
+import {
+  blobOf,
+  blobSchema,
+  chooseManifest,
+  digestSchema,
+  distinct,
+  ownArchitecture,
+  totalBytes,
+} from '../manifest.ts';
+import type { ImageSite } from '../site.ts';
+import { readDocumentFile, sizeOfFile } from '../store/blob-store.ts';
+import { spareMargins } from '../store/keep-copies.ts';
+import type { ImageParts } from '../store/record.ts';
+import { Claims } from './claims.ts';
+import { fetchBlobs } from './fetch-blobs.ts';
+import { openThrottle } from './throttle.ts';
+
+const defaultMegabitsPerSecond = 200;
+const ofBlobs = z.object({ blobs: z.array(blobSchema) });
+const ofDigest = z.object({ digest: digestSchema, offset: z.int().min(0).default(0) });
+const findParams = z.object({ digests: z.array(digestSchema), host: z.string().optional() });
+const claimParams = z.object({ pull: z.string(), keys: z.array(z.string()) });
+
+export function servePeers(site: ImageSite): Readonly<Record<string, NodeCall>> {
+  const { blobs, catalog, config, clock } = site;
+  const claims = new Claims();
+  const throttle = openThrottle(
+    clock,
+    () => config().cluster.imageMegabitsPerSecond ?? defaultMegabitsPerSecond,
+  );
+  return {
+    'images.find': async (params) => {
+      const { digests, host } = findParams.parse(params);
+      const present = digests.filter((digest) => locate(site, digest) !== null);
+      return host === undefined ? present : await comeFrom(site, host, present);
+    },
+    'images.read': async (params): Promise<Stream> => {
+      const { digest, offset } = ofDigest.parse(params);
+      const file = locate(site, digest);
+      if (file === null) throw new Error(`it no longer has ${digest}`);
+      return async (sink, signal) => {
+        for await (const piece of createReadStream(file, { start: offset, signal })) {
+          await throttle(piece.length, signal);
+          await sink(piece);
+        }
+      };
+    },
+    'images.verify': (params) => blobs.verify(ofDigest.parse(params).digest),
+    'images.claim': async (params) => {
+      const { pull, keys } = claimParams.parse(params);
+      return claims.claim(pull, keys, clock.now());
+    },
+    'images.keep': async (params, signal) => {
+      const wanted = ofBlobs.parse(params).blobs;
+      for (const { digest } of wanted) blobs.hold(digest);
+      await fetchBlobs(site, wanted, signal);
+    },
+    'images.keepSpare': async (params, signal) => {
+      if (site.runningNode() === null) throw new Error('it runs no containers');
+      const missing = ofBlobs.parse(params).blobs.filter(({ digest }) => locate(site, digest) === null);
+      blobs.requireRoom(totalBytes(missing), spareMargins.take);
+      await fetchBlobs(site, missing, signal);
+    },
+    'images.describe': (params) => describePulled(site, z.object({ id: z.string() }).parse(params).id),
+    'images.complete': async () =>
+      (await catalog.readLoaded())
+        .filter((image) => image.blobs.every((blob) => blobs.has(blob)))
+        .map(({ name }) => name),
+  };
+}
+
+function locate({ blobs, engine }: ImageSite, digest: string): string | null {
+  const own = engine();
+  return (
+    [blobs.fileOf(digest), ...(own ? [blobFile(own, digest)] : [])].find((file) => existsSync(file)) ?? null
+  );
+}
+
+/**
+ * Returns the digests that a pull from this host may get. Anyone can run a registry whose manifests name the
+ * private layers of another registry. Loaded images are open to all pods anyway.
+ */
+async function comeFrom({ catalog, engine }: ImageSite, host: string, digests: readonly string[]) {
+  const images = catalog.known().filter(({ name, pulled }) => !pulled || name.startsWith(`${host}/`));
+  const allowed = new Set(images.flatMap(({ blobs }) => blobs.map(({ digest }) => digest)));
+  const label = sourceLabel + host.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
+  const socket = engine()?.socket;
+  if (socket !== undefined)
+    await withClient(socket, async (api) => {
+      for (const digest of digests.filter((one) => !allowed.has(one))) {
+        const found = await api.call('contentInfo', { digest }).catch(() => null);
+        if (found?.info?.labels[label] !== undefined) allowed.add(digest);
+      }
+    });
+  return digests.filter((digest) => allowed.has(digest));
+}
+
+/** Returns null if containerd lacks a part, as it does for the images of the root file system. */
+async function describePulled(site: ImageSite, id: string): Promise<ImageParts | null> {
+  const engine = site.engine();
+  if (engine === null) return null;
+  const { images } = await withClient(engine.socket, (api) => api.call('listImages', {}));
+  const { target } = images.find(({ name, labels }) => name === id && !labels[rootImageLabel]) ?? {};
+  const read = (digest: string) => readDocumentFile(blobFile(engine, digest));
+  const chosen = target && (await chooseManifest(read, await read(target.digest)));
+  if (!chosen) return null;
+  const manifests = chosen.documents.map(blobOf);
+  const blobs = distinct([...manifests, chosen.config, ...chosen.layers]);
+  if (blobs.some(({ digest, size }) => sizeOfFile(blobFile(engine, digest)) !== size)) return null;
+  return { manifests: manifests.map(({ digest }) => digest), blobs, platforms: [`linux/${ownArchitecture}`] };
+}

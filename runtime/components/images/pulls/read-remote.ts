@@ -1,0 +1,85 @@
+/** Reads an image's manifest from its registry with the pod's credentials, to learn which layers it needs. */
+import type { Registry } from '../../../config/registries-schema.ts';
+import { isReachedDirectly } from '../../../kubernetes/apiserver/outgoing/proxy-agent.ts';
+import type { Credential } from '../../../kubernetes/node/images/credentials.ts';
+import { authorize, type Login } from '../../../kubernetes/node/registries/authorize.ts';
+import { type Endpoint, endpointsOf } from '../../../kubernetes/node/registries/endpoints.ts';
+import { StatusError } from '../../../kubernetes/node/registries/errors.ts';
+import { parseReference } from '../../../kubernetes/node/registries/reference.ts';
+import { get, readAnswer, send } from '../../../kubernetes/node/registries/send.ts';
+import { blobOf, chooseManifest, digestSchema, mediaTypes, type ReadDocument } from '../manifest.ts';
+
+export interface RemoteImage {
+  readonly image: string;
+  readonly credentials: readonly Credential[];
+  readonly registries: readonly Registry[];
+  /** The documents that this node has. Docker Hub counts each download of a manifest against its limit. */
+  readonly readLocal: ReadDocument;
+  readonly signal: AbortSignal;
+}
+
+/** Rejects with the last failure if no server gives the manifest. */
+export async function readRemoteManifest(remote: RemoteImage) {
+  let failure: unknown;
+  for (const endpoint of endpointsOf(remote.registries, parseReference(remote.image).host).flatMap(
+    withLoopback,
+  )) {
+    const own = remote.credentials.filter(
+      ({ serverAddress }) => !serverAddress || serverAddress === endpoint.origin,
+    );
+    for (const login of own.length === 0 ? [null] : own.map(loginOf)) {
+      try {
+        return await readFrom(remote, endpoint, login);
+      } catch (error) {
+        remote.signal.throwIfAborted();
+        failure = error;
+      }
+    }
+  }
+  throw failure;
+}
+
+/** As for containerd, a registry on this machine needs no TLS. */
+function withLoopback(endpoint: Endpoint): readonly Endpoint[] {
+  const { protocol, hostname, host } = new URL(endpoint.origin);
+  const isLocal = protocol === 'https:' && endpoint.ca === undefined && isReachedDirectly(hostname, '');
+  return isLocal ? [endpoint, { ...endpoint, origin: `http://${host}` }] : [endpoint];
+}
+
+function loginOf({ username, password, identityToken, registryToken }: Credential): Login {
+  if (identityToken) return { kind: 'identity', token: identityToken };
+  if (registryToken) return { kind: 'access', token: registryToken };
+  return { kind: 'password', basic: `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}` };
+}
+
+async function readFrom({ image, readLocal, signal }: RemoteImage, endpoint: Endpoint, login: Login | null) {
+  const { host, repository, tag, digest } = parseReference(image);
+  const connection = { certificates: [endpoint.ca ?? []].flat(), environment: process.env, signal };
+  const path = `${endpoint.prefix}/${repository}`;
+  const urlOf = (reference: string) =>
+    new URL(
+      `${endpoint.origin}/v2${path}/manifests/${reference}${endpoint.host === host ? '' : `?ns=${host}`}`,
+    );
+  const headers: Record<string, string> = { accept: Object.values(mediaTypes).join(', ') };
+  const url = urlOf(digest ?? tag!);
+  const head = async () => (await send(connection, url, headers, undefined, 'HEAD')).resume();
+  let response = await head();
+  if (response.statusCode === 401) {
+    headers.authorization = await authorize(connection, { url, response }, path.slice(1), login);
+    response = await head();
+  }
+  if (response.statusCode! >= 400) throw new StatusError(response);
+  const download = async (from: URL): Promise<Buffer> => {
+    const answer = (await get(connection, from, headers)).response;
+    const bytes = await readAnswer(answer);
+    if (answer.statusCode !== 200) throw new StatusError(answer);
+    return bytes;
+  };
+  const read: ReadDocument = async (wanted) => {
+    const bytes = (await readLocal(wanted)) ?? (await download(urlOf(wanted)));
+    return blobOf(bytes).digest === wanted ? bytes : null;
+  };
+  const named =
+    response.statusCode === 200 && digestSchema.safeParse(response.headers['docker-content-digest']).data;
+  return await chooseManifest(read, await (named ? read(named) : download(url)));
+}

@@ -1,0 +1,87 @@
+/** The record of an image, which is a ConfigMap in `kube-system`. Pure. */
+import { hash } from 'node:crypto';
+import * as z from 'zod';
+import type { ApiObject } from '../../../kubernetes/api/objects/object-bytes.ts';
+import { stringAt } from '../../../kubernetes/api/objects/read-path.ts';
+import { refIn, resources } from '../../../kubernetes/client/object-ref.ts';
+import {
+  completeName,
+  isReference,
+  nameWithDigest,
+  parseReference,
+} from '../../../kubernetes/node/registries/reference.ts';
+import { blobSchema, digestSchema, parseJson } from '../manifest.ts';
+
+export const recordSchema = z.object({
+  /** The result of `canonicalName`. */
+  name: z.string().refine(isReference),
+  /** The first one is the image's digest. */
+  manifests: z.array(digestSchema).min(1),
+  /** All parts, including the manifests. */
+  blobs: z.array(blobSchema),
+  platforms: z.array(z.string()),
+  /** Set for an image that a pod has pulled. Missing for loaded and pushed images. */
+  pulled: z
+    .object({
+      namespace: z.string(),
+      architecture: z.string(),
+      /** As in the status of the pod. */
+      imageId: z.string(),
+      /** Days since 1970. */
+      usedOnDay: z.int(),
+      /** The nodes that keep a copy. */
+      keepers: z.array(z.string()),
+    })
+    .optional(),
+});
+export type SiteImage = z.infer<typeof recordSchema>;
+export type ImageParts = Pick<SiteImage, 'manifests' | 'blobs' | 'platforms'>;
+
+interface RecordKey {
+  readonly name: string;
+  readonly pulled?: { readonly namespace: string; readonly architecture: string } | undefined;
+}
+
+const [namespace, label] = ['kube-system', 'trivet/image'];
+export const allRecords = { ...resources.configMaps, namespace, labelSelector: label };
+export const loadedRecords = { ...allRecords, labelSelector: `${label}=loaded` };
+export const loadedPrefix = 'trivet-image-';
+/** Pods name pushed images with this host. No request is ever sent to it. */
+export const registryHost = 'registry.trivet.local';
+
+/** The complete name. As in containerd, a digest replaces the tag. */
+export function canonicalName(image: string): string {
+  const { digest } = parseReference(image);
+  return digest === null ? completeName(image) : nameWithDigest(image, digest);
+}
+
+export function recordRef({ name, pulled }: RecordKey) {
+  const key = hash('sha256', [name, pulled?.namespace, pulled?.architecture].join(' ')).slice(0, 40);
+  return refIn(resources.configMaps, {
+    namespace,
+    name: `${pulled ? 'trivet-pulled-' : loadedPrefix}${key}`,
+  });
+}
+
+export function recordObject(image: SiteImage): ApiObject {
+  const labels = { [label]: image.pulled ? 'pulled' : 'loaded' };
+  const metadata = { namespace, name: recordRef(image).name, labels };
+  return { kind: 'ConfigMap', apiVersion: 'v1', metadata, data: { image: JSON.stringify(image) } };
+}
+
+/** Returns null if the object is damaged. */
+export function recordIn(object: ApiObject | null): SiteImage | null {
+  return parseJson(stringAt(object, 'data', 'image'), recordSchema);
+}
+
+/** Finds a loaded image by its tag, or by the digest of one of its manifests. */
+export function findLoaded(images: readonly SiteImage[], reference: string): SiteImage | undefined {
+  const [wanted, { digest }] = [canonicalName(reference), parseReference(reference)];
+  return images.find(
+    ({ name, manifests, pulled }) =>
+      !pulled &&
+      (digest === null
+        ? name === wanted
+        : manifests.includes(digest) && nameWithDigest(name, digest) === wanted),
+  );
+}

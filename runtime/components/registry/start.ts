@@ -1,0 +1,59 @@
+/** Starts the addon `registry`. Every node serves it, and stores into the site's images. */
+import { pause } from '../../base/clock.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { perform } from '../../kubernetes/client/writes.ts';
+import { formatEndpoint } from '../../peers/endpoint.ts';
+import { openAddonPort } from '../addons/https/open-port.ts';
+import { exportAuthority } from '../certificates/start.ts';
+import type { ComponentContext, ComponentModule, RunningComponent } from '../component.ts';
+import { allRecords, recordIn, recordRef, registryHost } from '../images/store/record.ts';
+import { Login, loginRef } from './login.ts';
+import { serveRegistry } from './serve.ts';
+
+export async function start(context: ComponentContext): Promise<RunningComponent> {
+  const { config, members, credentials } = context;
+  const { site } = await context.use('images');
+  const login = new Login(site.client);
+  const { port, warnings, stop } = openAddonPort(
+    'registry',
+    context,
+    site.client,
+    serveRegistry(site, login),
+  );
+  void keepLogin(context, login);
+  return {
+    onConfig: () => port.wake(),
+    waitsFor: () =>
+      (port.open ?? port.problem) === null || login.username === null
+        ? 'The registry waits for its certificate and its password.'
+        : null,
+    warnings: () => [warnings(), login.problem ?? []].flat(),
+    details: () => {
+      const host = config().cluster.address ?? members.member(credentials().nodeId)?.addresses[0];
+      if (port.open === null || host === undefined) return [];
+      return [
+        `push to ${formatEndpoint({ host, port: port.open.port })}/NAME:TAG`,
+        `pods use ${registryHost}/NAME:TAG`,
+        `user ${login.username}, password: kubectl -n kube-system get secret ${loginRef.name} -o jsonpath={.data.password} | base64 -d`,
+      ];
+    },
+    methods: { 'certificates.ca': () => exportAuthority(site.client) },
+    stop,
+  };
+}
+
+/** Creates the Secret before the first request, and again after the user has deleted it. */
+async function keepLogin({ serving, clock, signal }: ComponentContext, login: Login): Promise<void> {
+  while (!signal.aborted) {
+    if (serving.obstacle === null) await login.provide().catch(() => {});
+    await pause(clock, login.username === null ? 2_000 : 30_000, signal);
+  }
+}
+
+export const cleanUp: NonNullable<ComponentModule['cleanUp']> = async ({ server }, { deleteData }) => {
+  if (!deleteData) return;
+  const client = clientAs({ server }, masterUser);
+  const images = (await client.list(allRecords)).items.flatMap((item) => recordIn(item) ?? []);
+  const pushed = images.filter(({ name }) => name.startsWith(`${registryHost}/`));
+  for (const ref of [...pushed.map(recordRef), loginRef]) await perform(client, { kind: 'remove', ref });
+};

@@ -1,0 +1,33 @@
+/** The node agent's interface to the site's shared images (`components/images`). */
+import type { PodEvent } from '../events.ts';
+import type { Credential } from './credentials.ts';
+
+export interface SiteSource {
+  /** Returns the loaded or pushed image with this name. No registry is asked for such a name. */
+  readonly findLoaded: (image: string) => Promise<OfferedImage | null>;
+  /** Returns the image that pods of this namespace last used under this name, on any node. */
+  readonly findPulled: (namespace: string, image: string) => OfferedImage | null;
+  /** Gives containerd the layers that other nodes have. Never rejects. */
+  readonly preparePull: (request: PullRequest) => Promise<PreparedPull>;
+}
+
+export interface OfferedImage {
+  /** Null if the name belongs to the site's own registry, which lacks the image. */
+  readonly digest: string | null;
+  /** Afterwards, containerd has the image under its name. Rejects with full sentences. */
+  readonly unpack: (signal: AbortSignal) => Promise<void>;
+}
+
+export interface PullRequest {
+  readonly image: string;
+  readonly credentials: readonly Credential[];
+  readonly tell: (event: PodEvent) => void;
+  /** Called when the registry has sent the manifest. */
+  readonly onAnswer: () => void;
+  readonly signal: AbortSignal;
+}
+
+/** Other nodes wait for the layers of this pull, until it stalls or is disposed. */
+export interface PreparedPull extends AsyncDisposable {
+  readonly onStall: () => void;
+}
