@@ -66,6 +66,7 @@ await t.test('strict mode accepts what kubectl reads', async (t) => {
     [`${json('a')}\n${json('b')}${json('c')}`, [{}, {}, {}]],
     [`${map}data: { a: b, a: c }`, [{ data: { a: 'c' } }], /line 4: the key "a" is repeated/],
     [`${map}data: { a: “b” }`, [{ data: { a: '“b”' } }], /word processor/],
+    [`${thing}batch: 2024_01\ncommit: 0b11`, [{ batch: '2024_01', commit: '0b11' }], /put it in quotes/],
     [`${map}data: { a: 1_0 }`, [{ data: { a: '1_0' } }], /put it in quotes/],
     [`${map}data:\n  a: !!binary aGk=\n  b: |+\n    c\n\n---\n`, [{ data: { a: 'hi', b: 'c\n\n' } }]],
     [

@@ -89,7 +89,7 @@ function read(
   if (errors.length > 0) throw refuseSyntax(file, errors, lines);
   if (faults.length > 0) throw refuseTraps(file, faults, lines);
   for (const doubt of doubts) warn?.(refuseTraps(file, [doubt], lines).message);
-  const value: unknown = document.toJS({ maxAliasCount: 100 });
+  const value: unknown = document.toJS({ maxAliasCount: 1000 });
   // This throws if a value contains itself.
   JSON.stringify(value);
   const source = { file, document, lines, schema: z.unknown() };
@@ -127,7 +127,10 @@ function interpret(document: Document, isRendered: boolean): Findings {
       if (isBlock(node)) found.blocks.push({ from: node.range?.[0] ?? 0, to: node.range?.[1] ?? 0 });
       if (node.value instanceof Uint8Array) node.value = Buffer.from(node.value).toString();
       if (node.type !== 'PLAIN' || key === 'key' || node.tag?.endsWith(':str')) return;
-      note(found.doubts, interpretNumber(node, path));
+      note(
+        found.doubts,
+        interpretNumber(node, (source) => !isRendered && meansText(source, path)),
+      );
       note(isRendered ? [] : found.faults, interpretWord(node));
     },
   });
@@ -147,11 +150,20 @@ function* repeatedKeys({ items }: YAMLMap): Generator<Trap> {
   }
 }
 
-/** The API takes only text in these fields. A `2024_01` there has been applied as text since 0.2.0. */
 const textFields =
-  /(^| )((data|stringData|labels|annotations|matchLabels|selector|nodeSelector|parameters) \S+|args|command|values?|key|path|subPath)$/;
+  /(^| )((data|stringData|labels|annotations|matchLabels|selector|nodeSelector|parameters|volumeAttributes) \S+|args|command|values?|key|path|subPath|name|tag|version)$/;
 
-function interpretNumber(scalar: Scalar, path: readonly unknown[]): Trap | null {
+/**
+ * 0.2.0 has applied `1_000`, `2024_01` and `0b11` as text, and a number would be refused where text has
+ * worked. This reader has no schemas, so only digits in groups of three are a number, and only outside of the
+ * usual fields for text.
+ */
+function meansText(source: string, path: readonly unknown[]): boolean {
+  const keys = path.filter(isPair).map(({ key }) => String(key));
+  return !/^[-+]?[1-9]\d{0,2}(_\d{3})+(\.\d+)?$/.test(source) || textFields.test(keys.join(' '));
+}
+
+function interpretNumber(scalar: Scalar, isText: (source: string) => boolean): Trap | null {
   const { source = '', range } = scalar;
   if (!/^[-+]?\d/.test(source)) return null;
   // File modes are written as octal numbers, such as 0644.
@@ -159,17 +171,10 @@ function interpretNumber(scalar: Scalar, path: readonly unknown[]): Trap | null 
   const value = Number(digits) * (source.startsWith('-') ? -1 : 1);
   if (!Number.isFinite(value)) return null;
   const wasText = typeof scalar.value === 'string';
-  const staysText =
-    wasText &&
-    textFields.test(
-      path
-        .filter(isPair)
-        .map(({ key }) => String(key))
-        .join(' '),
-    );
+  const staysText = wasText && isText(source);
   if (!staysText) scalar.value = value;
   const message = staysText
-    ? 'kubectl would read this text as a number: put it in quotes'
+    ? 'kubectl would read this text as a number: put it in quotes, or write plain digits'
     : 'this is read as a number, as by kubectl: write plain digits, or put text in quotes';
   return wasText ? { offset: range?.[0] ?? 0, message } : null;
 }
