@@ -36,10 +36,10 @@ const chartSchema = z
       .optional()
       .describe('A file with values relative to the recipe, a list of such files, or the values themselves.'),
     hooks: z
-      .enum(['refuse', 'skip', 'apply'])
-      .default('refuse')
+      .enum(['run', 'skip', 'apply'])
+      .default('run')
       .describe(
-        'What happens to install and upgrade hooks. `apply` makes them ordinary objects, without Helm’s order.',
+        'What happens to install and upgrade hooks. `run` keeps Helm’s order, `skip` leaves them out, and `apply` makes them ordinary objects.',
       ),
     omit: z
       .array(z.string().regex(/^\w+\/.+$/, 'must be a kind and a name, such as Secret/shop'))

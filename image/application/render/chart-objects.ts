@@ -1,9 +1,10 @@
 /** Does with rendered objects what Helm does when it installs them, or refuses them. Pure. */
+
+import { eventsOf } from '../../../runtime/components/manifests/hooks/annotations.ts';
 import type {
   Manifest,
   ParsedManifest,
 } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
-import { stringAt } from '../../../runtime/kubernetes/api/objects/read-path.ts';
 import { BuildError } from '../../build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { type ApiKind, findKind } from '../api-kinds.ts';
@@ -11,36 +12,21 @@ import { type ApiKind, findKind } from '../api-kinds.ts';
 const builtInNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
 const maxNamedFields = 10;
 
-const titleOf = ({ kind, metadata }: Manifest): string => `${kind}/${metadata.name}`;
-const hookOf = (object: Manifest): string => stringAt(object, 'metadata', 'annotations', 'helm.sh/hook');
-const runsAtInstall = (object: Manifest): boolean => /(pre|post)-(install|upgrade)/i.test(hookOf(object));
+export function titleOf({ kind, metadata }: Manifest): string {
+  return `${kind}/${metadata.name}`;
+}
+
+export function isLeftOutHook(object: Manifest): boolean {
+  const events = eventsOf(object);
+  return events.length > 0 && !events.some((event) => /^(pre|post)-(install|upgrade)$/.test(event));
+}
 
 /** Leaves out omitted objects, and the hooks for events that an appliance does not have. */
 export function keptObjects(
   all: readonly ParsedManifest[],
   { omit }: RecipeChart,
 ): readonly ParsedManifest[] {
-  return all.filter(
-    ({ object }) => !omit.includes(titleOf(object)) && (hookOf(object) === '' || runsAtInstall(object)),
-  );
-}
-
-export function checkHooks(
-  all: readonly ParsedManifest[],
-  chart: RecipeChart,
-  warn: (text: string) => void,
-): void {
-  const objects = all.map(({ object }) => object);
-  const hooks = objects.filter((one) => hookOf(one) !== '' && !chart.omit.includes(titleOf(one)));
-  const list = (some: readonly Manifest[]): string =>
-    some.map((one) => `${titleOf(one)} (${hookOf(one)})`).join(', ');
-  if (chart.hooks === 'refuse' && hooks.some(runsAtInstall))
-    throw new BuildError(
-      'recipe',
-      `the cluster cannot run these hooks in Helm’s order: ${list(hooks.filter(runsAtInstall))}. Switch them off in the values, or set "hooks: skip" to leave them out, or "hooks: apply" to create them together with the other objects.`,
-    );
-  const never = hooks.filter((one) => !runsAtInstall(one));
-  if (never.length > 0) warn(`these hooks never run, and are left out: ${list(never)}`);
+  return all.filter(({ object }) => !omit.includes(titleOf(object)) && !isLeftOutHook(object));
 }
 
 export function checkOmitted(all: readonly ParsedManifest[], { omit }: RecipeChart): void {

@@ -61,8 +61,13 @@ await t.test('a chart in a folder is rendered, or refused with a correction', op
   t.equal(await count('omit: [Secret/s]'), 1);
   await t.rejects(count('omit: [Secret/x]'), /has no Secret\/x/);
   secret('  annotations: { helm.sh/hook: pre-install }');
-  await t.rejects(count(''), /hooks .*Secret\/s \(pre-install\)/);
+  const member = { metadata: { annotations: { 'trivet/release': 'default/a' } } };
+  t.hasStrict(objectsOf(await resolve(recipe())), [member, member]);
   t.same([await count('hooks: skip'), await count('hooks: apply')], [1, 2]);
+  secret('  annotations: { helm.sh/hook: "pre-install,pre-upgrade" }\ntype: a{{ .Release.IsUpgrade }}');
+  await t.rejects(count(''), /line 4: .*several forms of each: Secret\/s/);
+  secret('  annotations: { helm.sh/hook: pre-upgrade }\ntype: a{{ .Release.IsUpgrade }}');
+  t.hasStrict(objectsOf(await resolve(recipe())), [member, { type: 'atrue' }]);
   secret('  annotations: { helm.sh/hook: pre-delete }');
   t.equal(await count('hooks: apply'), 1);
   write({ 'shop/Chart.yaml': `${description}kubeVersion: ">=1.99.0"` });

@@ -10,7 +10,8 @@ import type { ChartLock } from '../../packages/lock.ts';
 import { type RecipeChart, sourceOf } from '../../recipe/charts-schema.ts';
 import { kindsWith } from '../api-kinds.ts';
 import { type ApplicationContext, notLocked } from '../context.ts';
-import { checkHooks, checkOmitted, keptObjects, refuseRandom } from './chart-objects.ts';
+import { asRelease, warnOfLeftOutHooks, withUpgradeHooks } from './chart-hooks.ts';
+import { checkOmitted, keptObjects, refuseRandom } from './chart-objects.ts';
 import { findMisspelt, readValues } from './chart-values.ts';
 import { fetchChart } from './fetch-chart.ts';
 import { type Helm, openHelm } from './helm.ts';
@@ -77,17 +78,24 @@ async function renderChecked(
     timeZone?: string,
   ) => {
     const files = await valueWords([...values.map(({ text }) => text), ...more], helm);
-    return read(await helm.run([...templateWords(chart, file, known), ...files], timeZone).catch(addAdvice));
+    const words = [...templateWords(chart, file, known), ...files];
+    const ofInstall = read(await helm.run(words, timeZone).catch(addAdvice));
+    if (chart.hooks !== 'run') return ofInstall;
+    // Some charts refuse to render an upgrade, because `lookup` does not find their Secrets.
+    return withUpgradeHooks(
+      ofInstall,
+      await helm.run([...words, '--is-upgrade'], timeZone).then(read, () => ofInstall),
+    );
   };
   const first = await render(earlier);
   // Helm installs the folder crds/ before it renders the templates.
-  const own = first.filter(({ placeOf }) =>
-    /^(?!.*\/templates\/).*[ /]crds\//.test(placeOf().slice(place.length)),
-  );
+  const isInCrds = ({ placeOf }: ParsedManifest): boolean =>
+    /^(?!.*\/templates\/).*[ /]crds\//.test(placeOf().slice(place.length));
+  const own = first.filter(isInCrds);
   const known = [...earlier, ...own];
   const all = own.length === 0 ? first : await render(known);
   checkOmitted(all, chart);
-  checkHooks(all, chart, context.warn);
+  warnOfLeftOutHooks(all, chart, context.warn);
   const kept = keptObjects(all, chart);
   const hash = hashOfObjects(kept);
   const again = keptObjects(await render(known, [], otherTimeZone), chart);
@@ -102,7 +110,7 @@ async function renderChecked(
   if (values.length > 0)
     for (const sentence of await findMisspelt(values, await helm.run(['show', 'values', file]), hasEffect))
       context.fault(sentence);
-  return kept;
+  return asRelease(kept, chart, isInCrds);
 }
 
 function templateWords(

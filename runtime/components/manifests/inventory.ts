@@ -39,12 +39,23 @@ export interface Problem {
   readonly reason: string;
 }
 
+/** How far the cluster has come with a chart that has hooks (`hooks/plan-releases.ts`). */
+export interface ReleaseProgress {
+  /** A hash of the version and of the chart's objects. */
+  readonly run: string;
+  readonly action: 'install' | 'upgrade';
+  /** The number of finished steps. */
+  readonly done: number;
+  readonly total: number;
+}
+
 export interface InventoryContent {
   readonly origin: string;
   /** The keys of the objects that the controller is responsible for. */
   readonly keys: readonly string[];
   /** The last run that was started of each Job, by its key. */
   readonly runs: ReadonlyMap<string, string>;
+  readonly releases: ReadonlyMap<string, ReleaseProgress>;
   /** The number of objects in the manifests. */
   readonly count: number;
   /** Null while the objects are being applied. */
@@ -55,6 +66,9 @@ export function makeInventory(name: string, content: InventoryContent): ApiObjec
   const { origin, count, problems } = content;
   const keys = content.keys.toSorted();
   const runs = keys.filter((key) => content.runs.has(key)).map((key) => `${key}=${content.runs.get(key)}`);
+  const releases = [...content.releases].map(
+    ([release, { run, action, done, total }]) => `${release} ${run} ${action} ${done}/${total}`,
+  );
   const names = keys.map(parseKey);
   const kinds = names.map(({ kind, group }) => (group === '' ? kind : `${kind}.${group}`));
   const others = names.map((one) => one.namespace).filter((one) => one !== '' && one !== namespace);
@@ -76,6 +90,7 @@ export function makeInventory(name: string, content: InventoryContent): ApiObjec
       objects: keys.join('\n'),
       status: statusOf(count, problems),
       ...(runs.length > 0 && { jobs: runs.join('\n') }),
+      ...(releases.length > 0 && { releases: releases.join('\n') }),
     },
   };
 }
@@ -101,6 +116,16 @@ export function keysIn(inventory: ApiObject | null): readonly string[] {
 export function runsIn(inventory: ApiObject | null): InventoryContent['runs'] {
   const lines = stringAt(inventory, 'data', 'jobs').matchAll(/^(.+)=(.+)$/gm);
   return new Map([...lines].map(([, key = '', run = '']) => [key, run]));
+}
+
+export function releasesIn(inventory: ApiObject | null): InventoryContent['releases'] {
+  const lines = stringAt(inventory, 'data', 'releases').matchAll(/^(\S+) (\w+) (\w+) (\d+)\/(\d+)$/gm);
+  return new Map(
+    [...lines].map(([, name = '', run = '', action, done, total]) => [
+      name,
+      { run, action: action === 'install' ? action : 'upgrade', done: Number(done), total: Number(total) },
+    ]),
+  );
 }
 
 /** Returns a line for each object that is not applied. */

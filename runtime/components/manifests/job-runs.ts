@@ -5,7 +5,7 @@
  */
 import { createHash } from 'node:crypto';
 import type { ApiObject } from '../../kubernetes/api/objects/object-bytes.ts';
-import { listAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
+import { listAt, objectAt, stringAt } from '../../kubernetes/api/objects/read-path.ts';
 import { stringifyJson } from '../../kubernetes/api/schemas/json-text.ts';
 
 const runAnnotation = 'trivet/run';
@@ -35,12 +35,14 @@ export function planJob(
   live: ApiObject | null,
   { origin, started }: JobRuns,
 ): JobStep {
-  const content = hashOf(stringifyJson(manifest));
-  const repeats = stringAt(manifest, 'metadata', 'annotations', repeatAnnotation) !== 'false';
-  const run = repeats ? `${content}-${hashOf(origin)}` : content;
+  // The annotation is not part of the content, or adding it would cause the run that it must prevent.
+  const { [repeatAnnotation]: repeats, ...annotations } = objectAt(manifest, 'metadata', 'annotations');
+  const { annotations: _, ...metadata } = manifest.metadata;
+  const content = hashOf(stringifyJson({ ...manifest, metadata: { ...metadata, annotations } }));
+  const run = repeats === 'false' ? content : `${content}-${hashOf(origin)}`;
   const current = runOf(live);
   // A started Job is never applied again: if it were deleted at that moment, the apply would create it.
-  if ((live === null ? started.get(key) : current) === run) return { action: 'done', run };
+  if ((live === null ? started.get(key) : current)?.startsWith(run)) return { action: 'done', run };
   // A Job without the annotation is from 0.2.0. It counts as this version's run, if the API accepts the
   // apply.
   if (current === '') return { action: 'apply', run };
@@ -63,6 +65,6 @@ export function isFinished(job: ApiObject | null): boolean {
   );
 }
 
-function hashOf(text: string): string {
+export function hashOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 12);
 }

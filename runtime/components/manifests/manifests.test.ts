@@ -12,6 +12,8 @@ import { imageInventory, inventoryRef, partOfLabel, setIdOf } from './inventory.
 import { isTerminating, pruneAnnotation } from './plan-manifests.ts';
 import { runManifests } from './run-manifests.ts';
 
+t.setTimeout(180_000);
+
 const object = (kind: string, name: string, more: object = {}, apiVersion = 'v1'): ApiObject => {
   return { apiVersion, kind, metadata: { name }, ...more };
 };
@@ -242,6 +244,10 @@ t.test('a Job runs once for each version', async (t) => {
   t.equal(await uid(), old, 'a running Job is not interrupted');
   await finish();
   t.not((await uid()) ?? old, old);
+  await finish();
+  const second = await uid();
+  apply(job('one', { annotations: { 'trivet/run-each-version': 'false' } }));
+  t.equal(await uid(), second, 'adding the annotation causes no run');
   term.abort();
   await client.remove(place, { propagation: 'Background' });
   const next = lead();
@@ -267,4 +273,64 @@ t.test('the namespace of a cluster-scoped object is ignored', async (t) => {
     const { metadata } = (await find(resources.namespaces, 'a', '')) ?? {};
     t.same([metadata?.labels?.round, metadata?.namespace], [round, undefined]);
   }
+});
+
+t.test('the hooks of a chart run in their order, also under a new leader', async (t) => {
+  const { client, lead, apply, setVersion, status, allApplied, checked, find } = await openSite(t);
+  const inChart = (one: ApiObject, events = '', more: object = {}): ApiObject => {
+    const annotations = { 'trivet/release': 'default/shop', 'helm.sh/hook': events, ...more };
+    return { ...one, metadata: { ...one.metadata, annotations } };
+  };
+  const pod = (name: string) =>
+    object('Pod', name, { spec: { restartPolicy: 'Never', containers: [{ name, image: 'a' }] } });
+  const chart = (version: string) => [
+    object('ServiceAccount', 'default'),
+    object('ConfigMap', 'plain', {
+      metadata: { name: 'plain', annotations: { 'helm.sh/hook': 'post-upgrade' } },
+    }),
+    inChart(map('web', { version })),
+    inChart(pod('migrate'), 'pre-install, pre-upgrade', { 'helm.sh/hook-weight': '-1' }),
+    inChart(map('script'), 'pre-install', {
+      'helm.sh/hook-weight': '-10',
+      'helm.sh/hook-delete-policy': 'hook-succeeded',
+    }),
+    inChart(pod('seed'), 'post-install'),
+  ];
+  const shows = (pattern: RegExp) =>
+    until(`the status is ${pattern}`, async () => pattern.test(await status()));
+  const place = (name: string) => ({ ...resources.pods, namespace: 'default', name });
+  const end = (name: string, phase: string) =>
+    client.patch({ ...place(name), subresource: 'status' }, { kind: 'merge', body: { status: { phase } } });
+  const maps = async () =>
+    (await client.list({ ...resources.configMaps, namespace: 'default' })).items.map(
+      ({ metadata }) => metadata.name,
+    );
+  const version = async () => stringAt(await find(resources.configMaps, 'web'), 'data', 'version');
+  apply(...chart('1'));
+  const term = lead();
+  await shows(/migrate: .*pre-install hook. It has not finished/);
+  t.same(await maps(), ['plain', 'script'], 'a hook outside of a chart is an ordinary object');
+  await end('migrate', 'Succeeded');
+  await shows(/seed: .*post-install/);
+  t.same(await maps(), ['plain', 'web']);
+  term.abort();
+  lead();
+  await end('seed', 'Succeeded');
+  await allApplied(6);
+  await client.remove(place('seed'));
+  const inventory = await client.get(inventoryRef(imageInventory));
+  await checked();
+  t.same(await client.get(inventoryRef(imageInventory)), inventory, 'a complete release writes nothing');
+
+  apply(...chart('2'));
+  setVersion(2);
+  await shows(/pre-upgrade hook. It has not finished/);
+  await end('migrate', 'Failed');
+  await shows(/It has failed/);
+  t.equal(await version(), '1', 'the old version stays');
+  await client.remove(place('migrate'));
+  await shows(/It has not finished/);
+  await end('migrate', 'Succeeded');
+  await allApplied(6);
+  t.same([await version(), await client.find(place('seed'))], ['2', null]);
 });

@@ -69,6 +69,7 @@ export interface ManifestsPlan {
 /**
  * @param setId the value of the label for objects that the controller creates
  * @param shared the keys in the inventories of the other sources
+ * @param held the keys of wanted objects that are not applied now
  */
 export function planManifests(
   setId: string,
@@ -76,8 +77,10 @@ export function planManifests(
   left: readonly LeftObject[],
   shared: ReadonlySet<string> = new Set(),
   jobRuns: JobRuns = { origin: '', started: new Map() },
+  held: ReadonlySet<string> = new Set(),
 ): ManifestsPlan {
-  const ownJobs = wanted.filter(
+  const due = wanted.filter(({ key }) => !held.has(key));
+  const ownJobs = due.filter(
     ({ manifest, live }) => isJob(manifest) && (live === null || isPartOf(live, setId)),
   );
   const jobs = new Map(
@@ -94,10 +97,10 @@ export function planManifests(
     fate === 'remove' && place !== null ? [{ key, place, uid: live?.metadata.uid ?? '' }] : [],
   );
   return {
-    applies: wanted.flatMap((object) => applyOf(object, setId, shared, jobs.get(object.key))).sort(byKind),
+    applies: due.flatMap((object) => applyOf(object, setId, shared, jobs.get(object.key))).sort(byKind),
     runs: new Map([...jobRuns.started, ...done]),
     removals: removals.sort((a, b) => byKind(b, a)),
-    problems: wanted.filter(({ key }) => jobs.get(key)?.action !== 'done').flatMap(problemOf),
+    problems: due.filter(({ key }) => jobs.get(key)?.action !== 'done').flatMap(problemOf),
     keys: [
       ...wanted.filter(({ place }) => place !== null).map(({ key }) => key),
       ...verdict.filter(({ fate }) => fate !== 'forget').map(({ object }) => object.key),
@@ -139,7 +142,7 @@ function fateOf(
 ): 'remove' | 'keep' | 'forget' {
   if (place === null) return 'keep';
   if (live === null || !isPartOf(live, setId) || shared.has(key)) return 'forget';
-  if (stringAt(live, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep') return 'keep';
+  if (isKept(live)) return 'keep';
   const isProtected = protectedKinds.includes(parseKey(key).kind) && place.group === '';
   const mayGo = !isProtected || stringAt(live, 'metadata', 'annotations', pruneAnnotation) === 'true';
   return mayGo && !isInUse && !isTerminating(live) ? 'remove' : 'keep';
@@ -148,15 +151,24 @@ function fateOf(
 /** These kinds contain data of users. */
 const protectedKinds = ['Namespace', 'PersistentVolumeClaim', 'PersistentVolume'];
 
+/** Whether deleting the object could delete data of users. */
+export function holdsData({ kind }: ApiObject): boolean {
+  return protectedKinds.includes(kind) || kind === 'CustomResourceDefinition';
+}
+
+export function isKept(object: ApiObject): boolean {
+  return stringAt(object, 'metadata', 'annotations', 'helm.sh/resource-policy') === 'keep';
+}
+
 export function isTerminating(object: ApiObject | null): boolean {
   return isSet(object, 'metadata', 'deletionTimestamp');
 }
 
-function isPartOf({ metadata }: ApiObject, setId: string): boolean {
+export function isPartOf({ metadata }: ApiObject, setId: string): boolean {
   return metadata.labels?.[partOfLabel] === setId;
 }
 
-function withLabel(manifest: ApiObject, setId: string): ApiObject {
+export function withLabel(manifest: ApiObject, setId: string): ApiObject {
   const { metadata } = manifest;
   return { ...manifest, metadata: { ...metadata, labels: { ...metadata.labels, [partOfLabel]: setId } } };
 }

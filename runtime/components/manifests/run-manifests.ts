@@ -12,6 +12,8 @@ import { ApiError } from '../../kubernetes/api/status.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import type { ControllerContext } from '../../kubernetes/client/controller-context.ts';
 import { eventRecorder, type RecordEvent } from '../../kubernetes/client/machinery/record-events.ts';
+import { planReleases } from './hooks/plan-releases.ts';
+import { runRelease } from './hooks/run-release.ts';
 import {
   type InventoryContent,
   inventoryRef,
@@ -19,6 +21,7 @@ import {
   makeInventory,
   type Problem,
   partOfLabel,
+  releasesIn,
   runsIn,
   setIdOf,
 } from './inventory.ts';
@@ -62,6 +65,7 @@ export async function runManifests(context: ControllerContext, options: Manifest
       log.debug({ error: messageOf(error) }, 'the manifests wait for the next attempt');
       return false;
     });
+    if (keeper.hasAdvanced) failures = 0;
     const retryMilliseconds = Math.min(firstRetryMilliseconds * 2 ** failures, restMilliseconds);
     failures = isDone ? 0 : failures + 1;
     await pause(clock, isDone ? restMilliseconds : retryMilliseconds, signal);
@@ -81,6 +85,8 @@ class ManifestsKeeper {
   readonly #reported = new Map<string, string>();
   /** The number of steps in a row that have ended with an error. */
   #faults = 0;
+  /** Whether a release has come further in the last step. Its next hook then needs no long pause. */
+  hasAdvanced = false;
 
   constructor(context: ControllerContext, options: ManifestsOptions) {
     this.#context = context;
@@ -91,6 +97,7 @@ class ManifestsKeeper {
 
   /** Returns whether nothing is left to do. */
   async step(): Promise<boolean> {
+    this.hasAdvanced = false;
     const list = await this.#options.list();
     // Ask again soon: after a start, the machine has not published its version yet.
     if (list === null) return false;
@@ -113,6 +120,7 @@ class ManifestsKeeper {
       origin,
       keys: keysIn(before),
       runs: runsIn(before),
+      releases: releasesIn(before),
       count: objects.length,
       problems,
     });
@@ -120,15 +128,18 @@ class ManifestsKeeper {
 
   async #keep({ origin, objects }: ManifestList): Promise<boolean> {
     const { client, inventory } = this.#options;
+    const { clock, signal } = this.#context;
+    const setId = setIdOf(inventory);
     const before = await client.find(inventoryRef(inventory));
     const knownKeys = keysIn(before);
     const { wanted, left } = await observe(client, objects, knownKeys, this.#appliedVersions);
-    const plan = planManifests(setIdOf(inventory), wanted, left, await this.#sharedKeys(), {
-      origin,
-      started: runsIn(before),
-    });
+    const releases = planReleases(wanted, origin, releasesIn(before));
+    const held = new Set(releases.flatMap((release) => release.held));
+    const jobRuns = { origin, started: runsIn(before) };
+    const plan = planManifests(setId, wanted, left, await this.#sharedKeys(), jobRuns, held);
     const runs = new Map(plan.runs);
-    const content = { origin, keys: plan.keys, runs, count: objects.length };
+    const reached = new Map(releases.map(({ name, progress }) => [name, progress]));
+    const content = { origin, keys: plan.keys, runs, releases: reached, count: objects.length };
     // Record new objects in the inventory before creating them. Otherwise, a node that fails between the two
     // steps would leave objects that nobody deletes later.
     const isListed = plan.keys.every((key) => knownKeys.includes(key));
@@ -136,13 +147,30 @@ class ManifestsKeeper {
     let listed = isListed ? before : await this.#write(before, { ...content, problems: null });
     for (const apply of plan.applies) {
       // Stop early, because newer manifests may be waiting for this loop to end.
-      if (this.#context.signal.aborted) return false;
+      if (signal.aborted) return false;
       const refusals = await this.#apply(apply, listed);
       problems.push(...refusals);
       if (apply.job === undefined || refusals.length > 0) continue;
       // Record the run at once, because the Job may delete itself when it ends.
       runs.set(apply.key, apply.job.run);
       listed = await this.#write(listed, { ...content, problems: null });
+    }
+    for (const release of releases) {
+      const awaited = await runRelease(release, {
+        client,
+        clock,
+        signal,
+        setId,
+        refused: problems,
+        apply: (apply) => this.#apply(apply, listed),
+        record: async (progress) => {
+          reached.set(release.name, progress);
+          listed = await this.#write(listed, { ...content, problems: null });
+          this.hasAdvanced = true;
+        },
+      });
+      if (signal.aborted) return false;
+      if (awaited !== null) problems.push(awaited);
     }
     // Until the new objects are applied, the old ones may still be needed.
     if (problems.length === 0) problems.push(...(await this.#remove(plan)));
