@@ -35,6 +35,9 @@ t.test(title, longOnly, async (t) => {
   const site = path.join(directory, 'site');
   mkdirSync(site);
   run('trivet', ['recipe', 'new', 'kitchen', '--extends', 'cloud-x86_64'], site);
+  // With the default slots, the build hashes and compresses a quarter of the bytes.
+  const recipe = path.join(site, 'kitchen.yaml');
+  writeFileSync(recipe, readFileSync(recipe, 'utf8').replace(/^sizes:.*$/m, ''));
   const report = JSON.parse(run('trivet', ['build', 'kitchen.yaml', '--json'], site)) as BuildReport;
   const list = readFileSync(path.join(site, 'out/kitchen', report.files.files), 'utf8');
   const records = new Map((JSON.parse(list) as FileRecord[]).map((record) => [record.path, record]));
