@@ -15,6 +15,7 @@ import {
 import { run } from '../process/run.ts';
 import { contentOf } from '../recipe/file-schema.ts';
 import type { RecipeImage } from '../recipe/images-schema.ts';
+import { placeFolder } from './read-folder.ts';
 import { groups, users } from './users.ts';
 import type { ImageContent } from './write-image.ts';
 
@@ -24,6 +25,8 @@ export interface DebianImageOptions {
   readonly packageFiles: readonly string[];
   /** A directory for the unpacked archives. They must stay until the image has been written. */
   readonly workDirectory: string;
+  /** The image's `folders` are relative to this directory. */
+  readonly recipeDirectory?: string;
 }
 
 const directories: Readonly<Record<string, number>> = {
@@ -45,7 +48,7 @@ const documentation =
 const searchPath = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
 export async function makeDebianImage(options: DebianImageOptions): Promise<ImageContent> {
-  const { image, packageFiles, workDirectory } = options;
+  const { image, packageFiles, workDirectory, recipeDirectory = '.' } = options;
   const root = newSystem();
   for (const [index, file] of packageFiles.entries()) {
     const archive = path.join(workDirectory, `${index}.tar`);
@@ -58,6 +61,8 @@ export async function makeDebianImage(options: DebianImageOptions): Promise<Imag
     ['etc/group', groups],
   ] as const)
     if (lookUp(root, name) === undefined) placeFile(root, name, Buffer.from(text), 0o644);
+  for (const folder of image.folders ?? [])
+    await placeFolder(root, folder.path, path.resolve(recipeDirectory, folder.source));
   for (const file of image.files ?? [])
     placeFile(root, file.path, contentOf(file), Number.parseInt(file.mode, 8));
   const environment = { PATH: searchPath, ...image.environment };

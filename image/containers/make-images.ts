@@ -70,7 +70,12 @@ export async function makeImages(options: MakeImagesOptions): Promise<readonly M
         return { ...(await mergeLayers(layout, { architecture, workDirectory })), aliases };
       }
       if (image.archive === undefined)
-        return makeDebianImage({ image, packageFiles: packages.map(options.packageFile), workDirectory });
+        return makeDebianImage({
+          image,
+          packageFiles: packages.map(options.packageFile),
+          workDirectory,
+          recipeDirectory,
+        });
       const file = path.resolve(recipeDirectory, image.archive);
       return readArchiveImage({ file, architecture, workDirectory });
     };

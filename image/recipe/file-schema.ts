@@ -14,7 +14,7 @@ const devicePath = absolutePath.refine(
   'is in a directory where the device mounts another file system, which would hide the file',
 );
 
-const containerPath = absolutePath.refine(
+export const containerPath = absolutePath.refine(
   (text) => !/^\/(proc|sys|dev)(\/|$)/.test(text),
   'is in a directory where every container has another file system, which would hide the file',
 );

@@ -9,7 +9,7 @@ import {
   isReference,
   parseReference,
 } from '../../runtime/kubernetes/node/registries/reference.ts';
-import { containerFileSchema } from './file-schema.ts';
+import { containerFileSchema, containerPath } from './file-schema.ts';
 import { packageName } from './package-name.ts';
 
 /** The name of the built-in image. Its program keeps the namespaces of each pod alive. */
@@ -38,7 +38,17 @@ const referenceSchema = z
 
 const digestSchema = z.string().regex(/^sha256:[0-9a-f]{64}$/, 'must be sha256: and 64 hexadecimal digits');
 
-const forPackages = ['command', 'files', 'environment', 'user'] as const;
+const folderSchema = z.strictObject({
+  path: containerPath.describe('The absolute path in the container.'),
+  source: z.string().min(1).describe('The folder, relative to the recipe.'),
+  digest: digestSchema
+    .optional()
+    .describe(
+      'The digest that the folder must have. The build writes it into the recipe beside the finished image.',
+    ),
+});
+
+const forPackages = ['command', 'files', 'folders', 'environment', 'user'] as const;
 
 export const imageSchema = z
   .strictObject({
@@ -66,6 +76,10 @@ export const imageSchema = z
       .optional()
       .describe('The program that containers of this image run, with its arguments. Required with `debian`.'),
     files: z.array(containerFileSchema).optional().describe('Your own files in the image.'),
+    folders: z
+      .array(folderSchema)
+      .optional()
+      .describe('Your own folders in the image, such as `node_modules`.'),
     environment: z
       .record(z.string().regex(/^[A-Za-z_]\w*$/), z.string())
       .optional()

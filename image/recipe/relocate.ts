@@ -22,7 +22,7 @@ export function relocate(written: Written, from: string, to: string): Written {
   if (moved.has('registries')) moved.set('registries', changeEach(moved.get('registries'), 'ca', move));
   if (moved.has('images')) {
     const images = changeEach(moved.get('images'), 'archive', move);
-    moved.set('images', changeEach(images, 'files', moveSources));
+    moved.set('images', changeEach(changeEach(images, 'files', moveSources), 'folders', moveSources));
   }
   if (moved.has('charts')) {
     // The base recipe has passed the schema.

@@ -10,6 +10,7 @@ import type { Operator } from '../../runtime/config/operators-schema.ts';
 import { findCaFault, isCaFile, type Registry } from '../../runtime/config/registries-schema.ts';
 import { BuildError } from '../build-error.ts';
 import { archiveDigest } from '../containers/oci-layout.ts';
+import { folderDigest } from '../containers/read-folder.ts';
 import type { RecipeFile } from './file-schema.ts';
 import type { RecipeImage } from './images-schema.ts';
 import type { ParsedRecipe } from './parse.ts';
@@ -37,30 +38,43 @@ export async function resolveRecipe({ recipe, written }: ParsedRecipe, file: str
 }
 
 export function withImages({ recipe, written }: ParsedRecipe, images: RecipeImage[]): ParsedRecipe {
-  // An archive is too large to embed. The archive must be beside the recipe when the image is built again.
-  const portable = images.map((image) =>
-    image.archive === undefined ? image : { ...image, archive: path.basename(image.archive) },
-  );
+  // Archives and folders are too large to embed. They must be beside the recipe when the image is built
+  // again.
+  const portable = images.map((image) => ({
+    ...image,
+    ...(image.archive && { archive: path.basename(image.archive) }),
+    ...(image.folders && {
+      folders: image.folders.map((one) => ({ ...one, source: path.basename(one.source) })),
+    }),
+  }));
   return {
     recipe: { ...recipe, images },
     written: { ...written, ...(images.length === 0 ? {} : { images: portable }) },
   };
 }
 
-/** Embeds the files of a container image. For an image from an archive, records the archive's digest. */
+/** Embeds the files of a container image, and records the digests of its archive or folders. */
 async function resolveImage(image: RecipeImage, directory: string): Promise<RecipeImage> {
-  const { archive, files } = image;
-  if (archive !== undefined) {
-    const digest = await archiveDigest(path.resolve(directory, archive));
-    if (image.digest !== undefined && image.digest !== digest)
+  const { archive, files, folders } = image;
+  const pin = async (kind: 'archive' | 'folder', name: string, required?: string): Promise<string> => {
+    const digest = await (kind === 'archive' ? archiveDigest : folderDigest)(path.resolve(directory, name));
+    if (required !== undefined && required !== digest)
       throw new BuildError(
         'recipe',
-        `images: the archive ${archive} has the digest ${digest}, but the recipe requires ${image.digest}: use the archive from which the image was built, or remove "digest".`,
+        `images: the ${kind} ${name} has the digest ${digest}, but the recipe requires ${required}: use the ${kind} from which the image was built, or remove "digest".`,
       );
-    return { ...image, digest };
-  }
-  if (files === undefined) return image;
-  return { ...image, files: await Promise.all(files.map((one) => withContent(one, directory))) };
+    return digest;
+  };
+  if (archive !== undefined) return { ...image, digest: await pin('archive', archive, image.digest) };
+  return {
+    ...image,
+    ...(files && { files: await Promise.all(files.map((one) => withContent(one, directory))) }),
+    ...(folders && {
+      folders: await Promise.all(
+        folders.map(async (one) => ({ ...one, digest: await pin('folder', one.source, one.digest) })),
+      ),
+    }),
+  };
 }
 
 /** Sets the operators, who may send requests to the machines from outside the cluster. */
