@@ -9,6 +9,7 @@ import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../build-error.ts';
 import type { RecipeChart } from '../../recipe/charts-schema.ts';
 import { readInput } from '../../recipe/read-input.ts';
+import type { ApplicationContext } from '../context.ts';
 
 type Field = readonly string[];
 
@@ -21,7 +22,7 @@ export interface Values {
 
 export async function readValues(
   { values = [] }: RecipeChart,
-  directory: string,
+  { directory, warn }: ApplicationContext,
 ): Promise<readonly Values[]> {
   if (isMap(values)) return [{ text: JSON.stringify(values), value: values, placeOf: () => 'values' }];
   const all: Values[] = [];
@@ -33,7 +34,7 @@ export async function readValues(
     });
     try {
       for (const document of splitDocuments(text)) {
-        const { value, lineOf } = readDocument(document, { name, isRendered: true });
+        const { value, lineOf } = readDocument(document, { name, isRendered: true, warn });
         if (!isMap(value ?? {}))
           throw new BuildError('recipe', `${name} must be a map of values, such as "replicas: 2".`);
         all.push({ text: document.text, value, placeOf: (field) => `${name}, line ${lineOf(field)}` });

@@ -49,6 +49,8 @@ await t.test('a chart in a folder is rendered, or refused with a correction', op
     resolve(recipe('namespace: b, values: { hidden: true }'), { lock: first.pins }),
     /differ .* restore the values/,
   );
+  write({ 'v.yaml': 'pod: { image: a }\npod: {}' });
+  t.match((await resolve(recipe('values: v.yaml'))).warnings, [/v\.yaml, line 2: the key "pod" is repeated/]);
   write({ 'v.yaml': 'pod:\n  imgae: b' });
   await t.rejects(resolve(recipe('values: v.yaml')), /line 4: charts\[0\]: v\.yaml, line 2: .* pod\.imgae/);
   await t.rejects(resolve(recipe('version: 2.0.0')), /has the version 1\.0\.0/);

@@ -70,7 +70,7 @@ async function renderChecked(
   helm: Helm,
   context: ApplicationContext,
 ): Promise<readonly ParsedManifest[]> {
-  const values = await readValues(chart, context.directory);
+  const values = await readValues(chart, context);
   const read = outputReader(place);
   const render = async (
     known: readonly ParsedManifest[],
