@@ -1,0 +1,25 @@
+extends: usb-x86_64
+name: dns-filter
+version: "1.0"
+strict: true
+sizes: { slot: 1G }
+
+cluster:
+  name: dns-filter
+  secret: change-me-before-anything-real # openssl rand -hex 16
+  expect: 1
+
+images:
+  - name: dnsmasq
+    debian: [dnsmasq-base]
+    command:
+      [
+        /usr/sbin/dnsmasq,
+        --keep-in-foreground,
+        --log-facility=-,
+        --pid-file,
+        --conf-file=/config/dnsmasq.conf,
+      ]
+    user: "65534:65534"
+
+kustomize: [filter]

@@ -1,0 +1,45 @@
+extends: usb-x86_64
+name: service-mesh
+version: "1.0"
+strict: true
+sizes: { slot: 1G }
+
+cluster:
+  name: service-mesh
+  secret: change-me-before-anything-real # openssl rand -hex 16
+  expect: 1
+
+# The folder "istio" is an unpacked release of Istio.
+charts:
+  - name: base
+    chart: istio/manifests/charts/base
+    namespace: istio-system
+    values:
+      # Istio would change "Ignore" to "Fail" by itself, and the cluster would change it back.
+      base: { validationFailurePolicy: Fail }
+  - name: istiod
+    chart: istio/manifests/charts/istio-control/istio-discovery
+    namespace: istio-system
+    values:
+      profile: ambient
+      base: { validationFailurePolicy: Fail }
+      autoscaleEnabled: false
+      resources:
+        requests: { cpu: 100m, memory: 256Mi }
+  - name: cni
+    chart: istio/manifests/charts/istio-cni
+    namespace: istio-system
+    values: { profile: ambient }
+  - name: ztunnel
+    chart: istio/manifests/charts/ztunnel
+    namespace: istio-system
+pullImages: true
+
+images:
+  - name: web
+    debian: [busybox-static]
+    command: [/usr/bin/busybox, httpd, -f, -p, "8080", -h, /www]
+    user: "65534:65534"
+    files: [{ path: /www/index.html, content: "Hello from the mesh.\n" }]
+
+manifests: [application.yaml]
