@@ -43,6 +43,10 @@ await t.test('what the API would refuse is a warning, and an error in strict mod
     [`${thing}count: 7\n${definition}`, /line 4: Thing a: count: .*too many/],
     [`${thing}cuont: 1\n${definition}`, /cuont: there is no such field/],
     [head('Thing', 'example.com/v2') + definition, /use Thing in example\.com\/v1/],
+    [
+      `${head('Pod')}spec:\n  containers: [{ name: a, image: a, env: [{ name: A }, { name: A }] }]`,
+      /line 5: .*env: duplicate entries .*keep only one/,
+    ],
     ['# nothing\n', /a\.yaml has no objects/],
     [head('Kustomization', 'kustomize.config.k8s.io/v1beta1'), /not rendered.*"kustomize"/],
   ];
@@ -60,6 +64,11 @@ await t.test('strict mode accepts what kubectl reads', async (t) => {
   const cases: readonly (readonly [string, readonly object[], RegExp?])[] = [
     [`${thing}count: 1\n${definition}`, [{}, { count: 1 }]],
     [`${head('Service')}spec: { clusterIP: 172.20.0.9, ports: [{ port: 80 }] }`, [{}]],
+    [
+      `${head('Pod')}spec:\n  containers: [{ name: a, image: a, args: ["--helper=a.test/b:1", "http://a.test/c:1"] }]`,
+      [{}],
+      /seem to name these images.*\n {2}a\.test\/b:1$/,
+    ],
     [head('Namespace', 'v1', 'a, namespace: b'), [{}]],
     ['apiVersion: v1\nkind: SecretList\nitems: [{ metadata: { name: a } }]', [{ kind: 'Secret' }]],
     [`${map}---\nnull\n---\napiVersion: v1\nkind: List\nitems:\n---\n${map}`, [{}]],

@@ -1,6 +1,7 @@
 /** Runs the API server's own steps for a new object, without a datastore and without admission. */
 import type { Store } from '../../runtime/datastore/store.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
+import type { JsonObject } from '../../runtime/kubernetes/api/schemas/protobuf/json-value.ts';
 import { Registry } from '../../runtime/kubernetes/api/schemas/registry.ts';
 import { ApiError } from '../../runtime/kubernetes/api/status.ts';
 import {
@@ -14,6 +15,8 @@ import { realDependencies } from '../../runtime/kubernetes/apiserver/handlers/de
 import { type ServedKind, serveKind } from '../../runtime/kubernetes/apiserver/handlers/served-kind.ts';
 import { convertStored } from '../../runtime/kubernetes/apiserver/kinds/convert.ts';
 import { strategyOf } from '../../runtime/kubernetes/apiserver/kinds/strategies.ts';
+import { checkApplied } from '../../runtime/kubernetes/apiserver/managed-fields/check-applied.ts';
+import { ManagedFieldsError } from '../../runtime/kubernetes/apiserver/managed-fields/managed-fields-error.ts';
 import { apiVersionOf, builtInResources } from './api-kinds.ts';
 
 export interface Refusal {
@@ -71,7 +74,7 @@ export class DryApi {
         new Set(),
       );
       if (kind.resource.group === 'apiextensions.k8s.io') this.#define(prepared.object);
-      return unknown;
+      return unknown.length > 0 ? unknown : refusalsOfApply(kind, object);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       return [...unknown, ...refusalsIn(error)];
@@ -87,6 +90,18 @@ export class DryApi {
         customKind({ ...usual, resource, version, convert: (same) => same }),
       );
     }
+  }
+}
+
+/** The cluster uses server-side apply, which refuses more than a creation does, such as a repeated port. */
+function refusalsOfApply({ managed }: ServedKind, object: ApiObject): readonly Refusal[] {
+  try {
+    checkApplied(managed.shape, object as JsonObject);
+    return [];
+  } catch (error) {
+    if (!(error instanceof ManagedFieldsError)) throw error;
+    const [, field = '', reason = error.message] = /^\.(\S+): (.*)/s.exec(error.message) ?? [];
+    return [{ field, message: error.code === 'duplicate' ? `${reason}: keep only one` : reason }];
   }
 }
 

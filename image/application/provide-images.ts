@@ -10,7 +10,7 @@ import type { Architecture } from '../architecture.ts';
 import { imageSchema, type RecipeImage } from '../recipe/images-schema.ts';
 import type { LocatedRecipe } from '../recipe/parse.ts';
 import { type ApplicationContext, atPlace } from './context.ts';
-import { namedImages } from './named-images.ts';
+import { mentionedImages, namedImages } from './named-images.ts';
 import { pullImage } from './pull-image.ts';
 
 /** Returns all images, the pulled ones with their digests. Without an architecture, nothing is pulled. */
@@ -38,9 +38,8 @@ export async function provideImages(
   for (const [index, image] of recipe.images.entries()) await add(image, placeOf('images', index));
   const left = new Set<string>();
   for (const { name, place } of namedImages(manifests)) {
-    const { host, repository, digest } = parseReference(name);
-    // As on a node, a digest counts instead of the tag.
-    const pull = digest === null ? completeName(name) : nameWithDigest(name, digest);
+    const { host, repository } = parseReference(name);
+    const pull = nameOnNode(name);
     const isLocal = host === 'trivet.local';
     if (covered.has(pull) || (isLocal && /^(pause$|addons\/)/.test(repository))) continue;
     if (!isReference(name))
@@ -59,5 +58,20 @@ export async function provideImages(
         ...[...left].sort(),
       ].join('\n  '),
     );
+  const mentioned = new Set(mentionedImages(manifests).filter(isReference).map(nameOnNode));
+  const possible = [...mentioned].filter((name) => !covered.has(name) && !left.has(name)).sort();
+  if (possible.length > 0)
+    context.warn(
+      [
+        'arguments or variables seem to name these images. If pods use them, add them to "images":',
+        ...possible,
+      ].join('\n  '),
+    );
   return images;
+}
+
+/** On a node, a digest counts instead of the tag. */
+function nameOnNode(name: string): string {
+  const { digest } = parseReference(name);
+  return digest === null ? completeName(name) : nameWithDigest(name, digest);
 }

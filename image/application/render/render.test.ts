@@ -1,6 +1,7 @@
 import t from 'tap';
 import { openCache } from '../../cache/cache.ts';
 import { objectsOf, openProject } from '../testing/open-project.ts';
+import { withoutHiddenVariables } from './hidden-variables.ts';
 
 t.setTimeout(600_000);
 
@@ -20,6 +21,14 @@ await t.test('a kustomization is rendered and pinned', async (t) => {
   await t.rejects(again(), /b\.yaml, line 4: kustomize\[0\]: .* differ from those of the lock file/);
   write({ 'base/site/kustomization.yaml': 'namespaec: a' });
   await t.rejects(again(), /Kustomize fails: .*namespaec/);
+});
+
+await t.test('a repeated variable keeps its last value, unless the first one is used', async (t) => {
+  const pod = (...values: readonly string[]) => ({
+    spec: { containers: [{ env: values.map((value) => ({ name: 'A', value })) }] },
+  });
+  t.same(withoutHiddenVariables(pod('1', '2')), pod('2'));
+  t.same(withoutHiddenVariables(pod('1', '$(A)2')), pod('1', '$(A)2'));
 });
 
 await t.test('wrong entries of charts, and a missing Helm, are explained', async (t) => {

@@ -9,6 +9,7 @@ import { splitDocuments } from '../../../runtime/components/manifests/parse/spli
 import { YamlFaultsError } from '../../../runtime/config/yaml-faults.ts';
 import { BuildError } from '../../build-error.ts';
 import { digestOf } from '../../containers/write-image.ts';
+import { withoutHiddenVariables } from './hidden-variables.ts';
 
 const maxOutputBytes = 2 ** 27;
 const maxErrorLines = 15;
@@ -61,7 +62,7 @@ export function outputReader(place: string): (output: string) => readonly Parsed
 function parseRendered(text: string, name: string, place: string): readonly ParsedManifest[] {
   try {
     return parseManifests({ text, linesBefore: 0 }, { name, isRendered: true }).map(({ object }) => ({
-      object,
+      object: withoutHiddenVariables(object),
       placeOf: () => `${place}: ${name}`,
     }));
   } catch (error) {
