@@ -32,6 +32,12 @@ t.test(title, longOnly, async (t) => {
     [],
     'the package has no tests',
   );
+  const links = readFileSync(path.join(installed, 'README.md'), 'utf8').match(/(?<=\]\()[\w./-]+(?=[)#])/g)!;
+  t.same(
+    links.filter((link) => !files.includes(link)),
+    [],
+    'the package has the pages to which its README links',
+  );
   const site = path.join(directory, 'site');
   mkdirSync(site);
   run('trivet', ['recipe', 'new', 'kitchen', '--extends', 'cloud-x86_64'], site);
