@@ -1,4 +1,5 @@
 /** Tests the copies between nodes, and the unpacking by a real containerd. */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
@@ -17,9 +18,10 @@ import { Images } from '../../kubernetes/node/images/provide-image.ts';
 import { blobFile } from '../../kubernetes/node/repair/engine-files.ts';
 import { fakeClock } from '../../testing/fake-clock.ts';
 import { until } from '../../testing/until.ts';
+import { callNode } from '../runner/node-calls.ts';
 import { blobOf, listParts, ownArchitecture } from './manifest.ts';
 import { Claims, claimMilliseconds } from './peers/claims.ts';
-import { fetchBlobs, findHolders } from './peers/fetch-blobs.ts';
+import { fetchBlob, fetchBlobs, findHolders } from './peers/fetch-blobs.ts';
 import { openThrottle } from './peers/throttle.ts';
 import { gatherLayers } from './pulls/prepare-pull.ts';
 import { siteSource } from './pulls/site-source.ts';
@@ -108,6 +110,9 @@ t.test('a later node fetches loaded images, and deletes only what is no longer n
   late.state.freeBytes = 0;
   await until('the spare copy gives way', () => !late.blobs.has(spare.layer));
   t.ok(late.blobs.has(layer));
+  await late.calls['images.keep']!(image, signal);
+  await publish(a, { name: image.name, digest }, signal);
+  late.state.freeBytes = 9e9;
   await a.catalog.remove(image);
   await until('the removed image goes', () => !late.blobs.has(layer));
 });
@@ -136,6 +141,14 @@ t.test('one pull downloads a layer, and only pulls from its registry get it', as
   full.state.freeBytes = 0;
   await t.resolves(gather(full, second), 'a failed copy leaves the layer to the pull');
   t.same(adopted, ['b']);
+});
+
+t.test('a call ends with its signal, even if the API hangs', async (t) => {
+  const ending = new AbortController();
+  const copy = fetchBlob(b.restarted(), blobOf(randomBytes(9)), ['a'], ending.signal);
+  const call = callNode(b.restarted(), 'a', 'images.find', {}, ending.signal);
+  ending.abort(new Error('late'));
+  await Promise.all([t.rejects(call, /late/), t.rejects(copy, /late/)]);
 });
 
 t.test('a claim is whole, and ends if its node is lost', async (t) => {

@@ -2,7 +2,7 @@
  * Lets a component call itself on another node, as a POST to `nodes/NAME/proxy/calls/CALL`. Unlike pages,
  * calls are only for the API server's own user.
  */
-import { once } from 'node:events';
+import { addAbortListener, once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { messageOf } from '../../base/message-of.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
@@ -58,11 +58,7 @@ async function send(
   signal.throwIfAborted();
   using _looking = setInterval(look, lookMilliseconds);
   const headers = { 'content-type': 'application/json' };
-  const {
-    code,
-    body,
-    headers: answered,
-  } = await server.handleAs(masterUser, {
+  const answer = server.handleAs(masterUser, {
     method: 'POST',
     path: `/api/v1/nodes/${encodeURIComponent(node)}/proxy/calls/${call}`,
     query: new URLSearchParams(),
@@ -72,6 +68,10 @@ async function send(
     readBody: async () => Buffer.from(JSON.stringify(params)),
     signal,
   });
+  // Without a quorum, the API may not notice the signal for long.
+  const aborted = Promise.withResolvers<never>();
+  using _listening = addAbortListener(signal, () => aborted.reject(signal.reason));
+  const { code, body, headers: answered } = await Promise.race([answer, aborted.promise]);
   signal.throwIfAborted();
   if (sink && typeof body === 'function' && answered['content-type'] === bytesType)
     return await body(sink, signal);

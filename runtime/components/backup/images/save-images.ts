@@ -53,7 +53,12 @@ export async function saveOwnImages(
   const images = (await site.use('images')).site;
   const saved: SiteImage[] = [];
   const problems: string[] = [];
-  for (const image of await images.catalog.readLoaded())
+  const loaded = await images.catalog.readLoaded();
+  // A file gets every blob anew, however long it has been on the disk. A repository has read it early.
+  if (repository.folder !== '')
+    for (const { digest } of distinct(loaded.flatMap(({ blobs }) => blobs)))
+      await images.blobs.verify(digest);
+  for (const image of loaded)
     await fetchBlobs(images, image.blobs, signal).then(
       () => saved.push(image),
       (error: unknown) => problems.push(`the image ${image.name} is missing: ${messageOf(error)}`),

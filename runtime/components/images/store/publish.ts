@@ -23,7 +23,7 @@ export interface Publication {
 export async function publish(site: ImageSite, { name, digest, force }: Publication, signal: AbortSignal) {
   const { blobs, catalog } = site;
   requireQuorum(site);
-  const image: SiteImage = { name, ...(await listParts(blobs.read, digest)) };
+  const image: SiteImage = { name, loadId: crypto.randomUUID(), ...(await listParts(blobs.read, digest)) };
   const others = catalog.known().filter((other) => !other.pulled && other.name !== name);
   if (others.length >= maxImages)
     throw new ImageError('full', `The site has ${maxImages} images: remove some with "trivet image remove".`);

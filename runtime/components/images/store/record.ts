@@ -20,6 +20,8 @@ export const recordSchema = z.object({
   /** All parts, including the manifests. */
   blobs: z.array(blobSchema),
   platforms: z.array(z.string()),
+  /** Differs for each load, so that nodes notice its end even if the image is the same. */
+  loadId: z.string().optional(),
   /** Set for an image that a pod has pulled. Missing for loaded and pushed images. */
   pulled: z
     .object({
