@@ -42,6 +42,9 @@ export async function folderDigest(folder: string): Promise<string> {
   }
 }
 
+/**
+ * Unlike `file-tree/read-directory.ts`, ignores hard links and most of the mode, which differ between copies.
+ */
 async function readDirectory(folder: string): Promise<DirectoryNode> {
   const directory = newDirectory();
   // Git's files differ between clones, and may contain a login.

@@ -39,9 +39,11 @@ async function copyInto(disk: FileHandle, offset: number, file: string): Promise
 /** Reads the file in pieces. Each piece is valid until the next one is requested. */
 export async function* pieces(file: string): AsyncGenerator<{ at: number; piece: Buffer }> {
   await using handle = await open(file);
-  const buffer = Buffer.allocUnsafe(pieceSize);
+  // Large buffers for thousands of small files would keep the garbage collector busy. A device has the size
+  // 0.
+  const buffer = Buffer.allocUnsafe(Math.min((await handle.stat()).size || pieceSize, pieceSize));
   for (let at = 0; ; ) {
-    const { bytesRead } = await handle.read(buffer, 0, pieceSize, at);
+    const { bytesRead } = await handle.read(buffer, 0, buffer.length, at);
     if (bytesRead === 0) return;
     yield { at, piece: buffer.subarray(0, bytesRead) };
     at += bytesRead;
