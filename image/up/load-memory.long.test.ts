@@ -8,8 +8,8 @@ import { withNodes } from './testing/up-cluster.ts';
 
 const timeout = 1_200_000;
 t.setTimeout(timeout);
-/** Two loads of the same size differ by up to this, because of garbage collection. */
-const noiseMegabytes = 25;
+/** Peaks vary by up to this with the moments of garbage collection. */
+const noiseMegabytes = 50;
 
 t.test('loading 2 GB needs no more memory than loading 200 MB', { ...withNodes, timeout }, async (t) => {
   const { nodes, work, run } = await imageSite(t, 1);

@@ -79,9 +79,11 @@ async function sendImage(client: AdminClient, image: ArchiveImage, transfer: Tra
 
 /** Yields the size of each piece that has arrived. */
 async function* sendPieces(client: AdminClient, digest: string, content: Content, from: number) {
-  const isZstd = compressionOf(content) === '';
+  const isPlain = compressionOf(content) === '';
   const send = async (offset: number, piece: Buffer): Promise<number> => {
-    const data = (isZstd ? zstdCompressSync(piece) : piece).toString('base64');
+    const packed = isPlain ? zstdCompressSync(piece) : piece;
+    const isZstd = packed.length < piece.length;
+    const data = (isZstd ? packed : piece).toString('base64');
     if (
       (await client.request('images.piece', { digest, offset, data, isZstd }, noLimit)) <
       offset + piece.length

@@ -51,6 +51,8 @@ async function send(
   sink: Parameters<Stream>[0] | null,
   ...[{ server, members }, node, call, params, caller]: Call
 ) {
+  if (/^0\.[12]\./.test(members.versionOf(node)))
+    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const offline = new AbortController();
   const look = () => members.isOnline(node) || offline.abort(new Error(`${node} is offline.`));
   const signal = AbortSignal.any([caller, offline.signal]);
@@ -78,9 +80,6 @@ async function send(
   const pieces = typeof body === 'function' ? [] : [...body];
   if (typeof body === 'function') await body((bytes) => void pieces.push(bytes), signal);
   const text = Buffer.concat(pieces).toString();
-  // Version 0.2.0 has only pages, and version 0.1.0 has no proxy at all.
-  if (code === 405 || (code === 503 && text.includes('this version of Trivet runs no containers yet')))
-    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const { result, error, message = text.trim() } = text.startsWith('{') ? JSON.parse(text) : ({} as never);
   if (code !== 200) throw new Error(`${node} has not answered (${message}).`);
   if (error !== undefined) throw new Error(error);

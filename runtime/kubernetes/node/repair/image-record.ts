@@ -1,7 +1,6 @@
 /** Describes a pulled image with everything that a new import needs, except the blobs of its layers. */
 import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { open, readFile } from 'node:fs/promises';
 import * as z from 'zod';
 import { blobFile, type OwnEngine } from './engine-files.ts';
 import { nullIfDamaged } from './layer-checksums.ts';
@@ -94,9 +93,14 @@ async function readDocument<Value>(engine: OwnEngine, digest: string, schema: z.
 export async function hasDigest(file: string, digest: string): Promise<boolean> {
   const [algorithm = '', hex] = digest.split(':');
   const hash = createHash(algorithm);
-  await createReadStream(file)
-    .forEach((chunk) => void hash.update(chunk))
-    .catch(nullIfDamaged);
+  // A stream would leave a buffer for each piece to the garbage collector.
+  const buffer = Buffer.allocUnsafe(256 * 1024);
+  const readAll = async (): Promise<void> => {
+    await using handle = await open(file);
+    for (let piece = await handle.read(buffer); piece.bytesRead > 0; piece = await handle.read(buffer))
+      hash.update(buffer.subarray(0, piece.bytesRead));
+  };
+  await readAll().catch(nullIfDamaged);
   return hash.digest('hex') === hex;
 }
 
