@@ -20,10 +20,10 @@ const membersMilliseconds = 2_000;
 
 /** The part of the cluster's status that is used here. */
 export interface ClusterView {
-  readonly nodes: readonly (Pick<
+  readonly nodes: readonly Pick<
     NodeStatus,
     'id' | 'name' | 'address' | 'hosts' | 'online' | 'failureDomain' | 'role'
-  > & { readonly version?: string })[];
+  >[];
   readonly clusterId: string | null;
   readonly highAvailability: boolean;
   readonly leader: string | null;
@@ -58,8 +58,6 @@ export interface FollowedMembers {
   readonly ownRole: () => NodeStatus['role'] | 'refused' | null;
   /** Whether the member with this name is online. True for unknown names. */
   readonly isOnline: (name: string) => boolean;
-  /** The version that the member with this name last reported; '' if it is unknown. */
-  readonly versionOf: (name: string) => string;
   /** Calls the listener after each change of `isOnline`. */
   readonly listen: (listener: () => void) => void;
   /** The address at which the other members reach the member with this name; null if there is none. */
@@ -149,7 +147,6 @@ export function followMembers(
       return isFromLeader ? (nodes?.find((node) => node.id === id)?.role ?? null) : null;
     },
     isOnline: (name) => nodes?.find((node) => node.name === name)?.online ?? true,
-    versionOf: (name) => nodes?.find((node) => node.name === name)?.version ?? '',
     listen: (listener) => void listeners.push(listener),
     hostOf: (name) => {
       const found = nodes?.find((node) => node.name === name);

@@ -1,12 +1,10 @@
 import t from 'tap';
+import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
 import type { NodeCall, Server } from '../component.ts';
 import type { FollowedMembers } from './members.ts';
 import { answerCall, callNode } from './node-calls.ts';
 
-const members = {
-  isOnline: (name: string) => name === 'n1',
-  versionOf: (name: string) => (name === 'old' ? '0.2.0' : '0.10.0'),
-} as unknown as FollowedMembers;
+const members = { isOnline: (name: string) => name === 'n1' } as unknown as FollowedMembers;
 const call = (handleAs: Server['handleAs'], node = 'n1') =>
   callNode({ server: { handleAs }, members }, node, 'echo', { a: 1 }, new AbortController().signal);
 const serving =
@@ -19,7 +17,22 @@ t.test('callNode returns the result, or says why there is none', async (t) => {
   t.same(await call(serving(echo)), { a: 1 });
   await t.rejects(call(serving(() => Promise.reject(new Error('Full.')))), { message: 'Full.' });
   await t.rejects(call(serving(echo), 'n2'), /n2 is offline/);
-  await t.rejects(call(serving(echo), 'old'), /earlier version/);
+  await t.rejects(
+    call(async () => textAnswer(404, '404 page not found')),
+    /earlier version/,
+  );
+});
+
+t.test('an unreachable node counts as version 0.1.0 only if its Node names no port', async (t) => {
+  const withPort = (Port: number) => {
+    const status = { nodeInfo: { kubeletVersion: 'v1' }, daemonEndpoints: { kubeletEndpoint: { Port } } };
+    const node = { kind: 'Node', apiVersion: 'v1', metadata: {}, status };
+    return call(async (_, { method }) =>
+      method === 'GET' ? jsonAnswer(200, node) : textAnswer(503, 'refused'),
+    );
+  };
+  await t.rejects(withPort(0), /earlier version/);
+  await t.rejects(withPort(6443), /has not answered/);
 });
 
 t.test('the right to nodes/proxy is not enough for a call', async (t) => {

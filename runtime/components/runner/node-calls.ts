@@ -2,13 +2,16 @@
  * Lets a component call itself on another node, as a POST to `nodes/NAME/proxy/calls/CALL`. Unlike pages,
  * calls are only for the API server's own user.
  */
+
 import { addAbortListener, once } from 'node:events';
 import { PassThrough } from 'node:stream';
 import { messageOf } from '../../base/message-of.ts';
 import type { UserInfo } from '../../kubernetes/api/user.ts';
 import type { HttpAnswer, HttpRequest, Stream } from '../../kubernetes/apiserver/http/exchange.ts';
 import { jsonAnswer, textAnswer } from '../../kubernetes/apiserver/http/plain-answers.ts';
-import { masterUser } from '../../kubernetes/client/open-context.ts';
+import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
+import { clientAs, masterUser } from '../../kubernetes/client/open-context.ts';
+import { kubeletPortOf } from '../../kubernetes/controllers/nodes/node-ports.ts';
 import type { NodeCall, NodeServices } from '../component.ts';
 
 const lookMilliseconds = 5_000;
@@ -51,8 +54,6 @@ async function send(
   sink: Parameters<Stream>[0] | null,
   ...[{ server, members }, node, call, params, caller]: Call
 ) {
-  if (/^0\.[12]\./.test(members.versionOf(node)))
-    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const offline = new AbortController();
   const look = () => members.isOnline(node) || offline.abort(new Error(`${node} is offline.`));
   const signal = AbortSignal.any([caller, offline.signal]);
@@ -80,10 +81,24 @@ async function send(
   const pieces = typeof body === 'function' ? [] : [...body];
   if (typeof body === 'function') await body((bytes) => void pieces.push(bytes), signal);
   const text = Buffer.concat(pieces).toString();
+  if (await Promise.race([isEarlierVersion(server, node, code, text), aborted.promise]))
+    throw new EarlierVersionError(`${node} runs an earlier version: update it.`);
   const { result, error, message = text.trim() } = text.startsWith('{') ? JSON.parse(text) : ({} as never);
   if (code !== 200) throw new Error(`${node} has not answered (${message}).`);
   if (error !== undefined) throw new Error(error);
   return result;
+}
+
+/**
+ * Version 0.2.0 has only pages, and the Node of version 0.1.0 names no port. The version that a member
+ * reports is of no use here, because on an image it is that of the recipe.
+ */
+async function isEarlierVersion(server: Services['server'], name: string, code: number, text: string) {
+  if (code !== 503) return code === 404 && text.startsWith('404 page not found');
+  const node = await clientAs({ server }, masterUser)
+    .find(refIn(resources.nodes, { name }))
+    .catch(() => null);
+  return Boolean(node?.status?.nodeInfo?.kubeletVersion) && kubeletPortOf(node) === 0;
 }
 
 /** @param call null if no running component has it */

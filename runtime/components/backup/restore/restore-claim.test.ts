@@ -14,7 +14,7 @@ function targetWith(other: object, confirm = 'shop') {
   const site = {
     serving: { obstacle: null },
     config: () => ({ cluster: { name: 'shop' } }),
-    members: { known: () => [{ name: 'member' }], versionOf: () => '', isOnline: () => true },
+    members: { known: () => [{ name: 'member' }], isOnline: () => true },
     client: { find: async () => object, list: async () => ({ items: [] }) },
   };
   return findTarget(site as unknown as Site, { as: ['default', 'data'], confirm });

@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import type { Test } from 'tap';
 import { realClock } from '../../../base/clock.ts';
+import { textAnswer } from '../../../kubernetes/apiserver/http/plain-answers.ts';
 import { resources } from '../../../kubernetes/client/object-ref.ts';
 import { namespaceOf, openCluster } from '../../../kubernetes/controllers/testing/open-cluster.ts';
 import type { ComponentContext, NodeCall, Server } from '../../component.ts';
@@ -42,12 +43,13 @@ export async function openSites(t: Test) {
     const [, node = '', call = ''] = /nodes\/(.*)\/proxy\/calls\/(.*)/.exec(request.path) ?? [];
     const site = sites.get(node);
     if (site === undefined) return await api.server.handleAs(user, request);
-    return await answerCall(site.calls[call]!, request, user);
+    return site.state.is === 'old'
+      ? textAnswer(404, '404 page not found')
+      : await answerCall(site.calls[call]!, request, user);
   };
   const members = {
     known: () => [...sites.keys()].map((name) => ({ name })),
     isOnline: (name: string) => sites.get(name)?.state.is !== 'offline',
-    versionOf: (name: string) => (sites.get(name)?.state.is === 'old' ? '0.2.0' : '0.3.0'),
     listen: () => {},
   };
   const add = (name: string, more: Partial<ImageSite> = {}): TestSite => {
