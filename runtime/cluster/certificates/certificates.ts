@@ -36,6 +36,7 @@ export async function createCertificateAuthority(
     extensions: [
       new x509.BasicConstraintsExtension(true, 1, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   });
   const der = await webcrypto.subtle.exportKey('pkcs8', keys.privateKey);
@@ -68,6 +69,8 @@ export async function issueCrossCertificate(
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
+      ...subject.getExtensions(x509.SubjectKeyIdentifierExtension),
+      ...authorityKeyOf(old),
     ],
   });
   return endLine(certificate.toString('pem'));
@@ -107,6 +110,7 @@ export async function issueNodeCertificate(
         ...apiNames.map((value) => ({ type: 'dns', value }) as const),
         ...apiAddresses.map((value) => ({ type: 'ip', value }) as const),
       ]),
+      ...authorityKeyOf(authority),
     ],
   });
   return endLine(certificate.toString('pem')) + authority.cross;
@@ -136,6 +140,7 @@ export async function issueOperatorCertificate(
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.clientAuth]),
       new x509.SubjectAlternativeNameExtension([{ type: 'url', value: issuedUri(clusterId, issuedAt) }]),
+      ...authorityKeyOf(authority),
     ],
   });
   return endLine(certificate.toString('pem')) + authority.cross;
@@ -255,6 +260,7 @@ export async function issueRequestedCertificate(
       ...(flags === 0 ? [] : [new x509.KeyUsagesExtension(flags, true)]),
       ...(extended.length === 0 ? [] : [new x509.ExtendedKeyUsageExtension([...new Set(extended)])]),
       ...(names === null ? [] : [names]),
+      ...authorityKeyOf(authority),
     ],
   });
   const pemText = endLine(certificate.toString('pem')) + authority.cross;
@@ -382,6 +388,15 @@ export async function createSelfSigned(privateKey: string, name: string): Promis
     extensions: [new x509.BasicConstraintsExtension(false, undefined, true)],
   });
   return endLine(certificate.toString('pem'));
+}
+
+/**
+ * Strict clients, such as Python from 3.13 on, require key identifiers (RFC 5280, 4.2.1.1). A CA from 0.2.0
+ * or earlier has none.
+ */
+function authorityKeyOf({ certificate }: CertificateAuthority): readonly x509.Extension[] {
+  const id = new x509.X509Certificate(certificate).getExtension(x509.SubjectKeyIdentifierExtension)?.keyId;
+  return id === undefined ? [] : [new x509.AuthorityKeyIdentifierExtension(id)];
 }
 
 /** Ends the text with one line break, because certificates are concatenated. */
