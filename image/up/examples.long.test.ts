@@ -11,8 +11,8 @@ import { debianPrograms } from './testing/debian-programs.ts';
 import { withNodes } from './testing/up-cluster.ts';
 import { openWorkstation } from './testing/workstation.ts';
 
-const options = { ...withNodes, timeout: 900_000 };
-t.setTimeout(3 * options.timeout);
+const timeout = 900_000;
+t.setTimeout(3 * timeout);
 const run = promisify(execFile);
 
 function copyExample(t: Test, name: string): string {
@@ -49,7 +49,7 @@ async function request(port: number | undefined, page: string, method = 'GET'): 
   ).text();
 }
 
-await t.test('the DNS filter blocks domains, and knows local names', options, async (t) => {
+await t.test('the DNS filter blocks domains, and knows local names', { ...withNodes, timeout }, async (t) => {
   const { expect, ports } = await start(t, copyExample(t, 'dns-filter'), '53/udp');
   const resolver = new Resolver({ timeout: 2_000, tries: 2 });
   resolver.setServers([`127.0.0.1:${ports[0]}`]);
@@ -59,7 +59,7 @@ await t.test('the DNS filter blocks domains, and knows local names', options, as
   await t.rejects(resolver.resolve4('www.ads.example.com'), { code: 'ENOTFOUND' });
 });
 
-await t.test('the MQTT gateway shows what a sensor publishes', options, async (t) => {
+await t.test('the MQTT gateway shows what a sensor publishes', { ...withNodes, timeout }, async (t) => {
   const recipe = copyExample(t, 'mqtt-gateway');
   await run('npm', ['install', '--omit=optional', '--ignore-scripts', '--no-audit'], {
     cwd: path.dirname(recipe),
@@ -91,7 +91,7 @@ await t.test('the MQTT gateway shows what a sensor publishes', options, async (t
   t.match(await request(ports[1], '/flows'), /Cannot GET/, 'nobody can edit the flows');
 });
 
-await t.test('the web shop keeps an order', options, async (t) => {
+await t.test('the web shop keeps an order', { ...withNodes, timeout }, async (t) => {
   const { kubectl, expect, ports } = await start(t, copyExample(t, 'web-shop'), '80');
   const shows = (text: string) =>
     expect(`the page has "${text}"`, async () => (await request(ports[0], '/')).includes(text));
