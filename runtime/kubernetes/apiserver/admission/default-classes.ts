@@ -19,13 +19,18 @@ export function defaultStorageClass(reads: Reads): Plugin {
     mutate: async (asked) => {
       const { object, operation } = asked;
       if (object === null || operation !== 'CREATE' || !isOf(asked, 'persistentvolumeclaims')) return object;
-      const names = annotation(object, 'volume.beta.kubernetes.io/storage-class');
-      // An empty storageClassName counts as set: it means that the claim wants no class.
-      if (names !== undefined || isSet(object, 'spec', 'storageClassName')) return object;
-      const name = newestMarked(await reads.list('storageClasses', ''), storageMarks);
+      const name = defaultClassFor(object, await reads.list('storageClasses', ''));
       return name === null ? object : withSpec(object, { storageClassName: name });
     },
   };
+}
+
+/** Null if the claim names a class, or if no class is the default. */
+export function defaultClassFor(claim: ApiObject, classes: readonly ApiObject[]): string | null {
+  const names = annotation(claim, 'volume.beta.kubernetes.io/storage-class');
+  // An empty storageClassName counts as set: it means that the claim wants no class.
+  if (names !== undefined || isSet(claim, 'spec', 'storageClassName')) return null;
+  return newestMarked(classes, storageMarks);
 }
 
 export function defaultIngressClass(reads: Reads): Plugin {

@@ -2,6 +2,7 @@
 
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { stringAt } from '../../api/objects/read-path.ts';
+import { defaultClassFor } from '../../apiserver/admission/default-classes.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
 import { openOwnWrites } from '../../client/machinery/own-writes.ts';
@@ -72,6 +73,7 @@ export function runClaimBinding(context: ControllerContext): void {
           claim,
           volumes: volumes.lister.all(),
           storageClass,
+          defaultClass: claim && defaultClassFor(claim, classes.lister.all()),
           node:
             nodeName === '' || isTooEarly ? null : { name: nodeName, labels: node?.metadata.labels ?? {} },
         };

@@ -244,3 +244,28 @@ t.test('the class of an earlier version learns to let claims grow', async (t) =>
     ),
   );
 });
+
+t.test('a claim that is older than the default class gets it, unless it wants no class', async (t) => {
+  const cluster = await openVirtualCluster(t);
+  const { client } = cluster;
+  const claims = { ...resources.persistentVolumeClaims, namespace: 'd' };
+  await client.create(resources.namespaces, namespaceOf('d'));
+  for (const [name, storageClassName] of [['classless', ''], ['early']]) {
+    const spec = {
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '1Gi' } },
+      storageClassName,
+    };
+    await client.create(claims, {
+      kind: 'PersistentVolumeClaim',
+      apiVersion: 'v1',
+      metadata: { name, namespace: 'd' },
+      spec,
+    } as ApiObject);
+  }
+  runControllers(t, cluster);
+  runWorkloads(t, cluster);
+  const classOf = async (name: string) => (await client.get({ ...claims, name })).spec?.storageClassName;
+  await until('the claim has the class', async () => (await classOf('early')) === 'local');
+  t.equal(await classOf('classless'), '');
+});

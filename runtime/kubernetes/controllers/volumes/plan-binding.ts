@@ -31,6 +31,8 @@ export interface ObservedBinding {
   readonly volumes: readonly ApiObject[];
   /** null if it does not exist */
   readonly storageClass: ApiObject | null;
+  /** Set if the claim has no class because it is older than the default class, as on a first boot. */
+  readonly defaultClass?: string | null;
   /** The node of a pod that uses the claim, or the one that the claim selects; null while there is none. */
   readonly node: LabelledNode | null;
 }
@@ -40,7 +42,13 @@ const bindingAnnotations = {
   'pv.kubernetes.io/bound-by-controller': 'yes',
 };
 
-export function planBinding({ claim, volumes, storageClass, node }: ObservedBinding): readonly Write[] {
+export function planBinding({
+  claim,
+  volumes,
+  storageClass,
+  defaultClass,
+  node,
+}: ObservedBinding): readonly Write[] {
   if (claim === null || isSet(claim.metadata, 'deletionTimestamp')) return [];
   const { volumeName = '' } = claimSpecOf(claim);
   if (volumeName !== '') {
@@ -63,6 +71,7 @@ export function planBinding({ claim, volumes, storageClass, node }: ObservedBind
   // An existing volume of a local class is bound at once, so that the pod runs where that volume is.
   if (fitting !== undefined && (!isWaiting || isLocal || claimOf(fitting) !== null))
     return [reserve(fitting, claim)];
+  if (defaultClass) return [withClass(claim, defaultClass)];
   if (storageClass === null || isWaiting || provisioner === noProvisioner) return [];
   if (!isLocal) return askProvisioner(claim, provisioner, waitsForPod(storageClass) ? node : null);
   return node === null ? [] : [localVolume(claim, storageClass, node.name)];
@@ -116,6 +125,11 @@ function referenceOf({ metadata }: ApiObject): ClaimReference {
 function reserve(volume: ApiObject, claim: ApiObject): Write {
   const object = { ...volume, spec: { ...(volume.spec as object), claimRef: referenceOf(claim) } };
   return { kind: 'update', of: resources.persistentVolumes, object: object as ApiObject };
+}
+
+function withClass(claim: ApiObject, storageClassName: string): Write {
+  const object = { ...claim, spec: { ...(claim.spec as object), storageClassName } };
+  return { kind: 'update', of: resources.persistentVolumeClaims, object };
 }
 
 function bind(claim: ApiObject, volume: ApiObject): Write {
