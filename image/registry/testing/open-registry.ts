@@ -11,7 +11,13 @@ export async function openRegistry(t: Test, directory: string) {
   const settings = path.join(directory, 'registry.json');
   const storage = { filesystem: { rootdirectory: path.join(directory, 'registry') } };
   writeFileSync(settings, JSON.stringify({ version: '0.1', storage, http: { addr: '127.0.0.1:0' } }));
-  const env = buildEnvironment({ HOME: directory, XDG_RUNTIME_DIR: directory, OTEL_TRACES_EXPORTER: 'none' });
+  // Without the last variable, skopeo writes its cache below /var/lib if it runs as root.
+  const env = buildEnvironment({
+    HOME: directory,
+    XDG_RUNTIME_DIR: directory,
+    OTEL_TRACES_EXPORTER: 'none',
+    _CONTAINERS_ROOTLESS_UID: '1',
+  });
   const [loader = '', ...words] = commandOf('usr/bin/docker-registry');
   const server = spawn(loader, [...words, 'serve', settings], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   const stop = (): void => void server.kill();
