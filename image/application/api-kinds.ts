@@ -9,7 +9,7 @@ export interface ApiKind {
   readonly namespaced: boolean;
 }
 
-export const builtInResources = builtInGroupVersions.flatMap(({ resources }) => resources);
+export const builtInResources = () => builtInGroupVersions().flatMap(({ resources }) => resources);
 
 export function kindsWith(objects: readonly Manifest[]): readonly ApiKind[] {
   const defined = objects.filter(isDefinition).flatMap((definition) =>
@@ -22,7 +22,7 @@ export function kindsWith(objects: readonly Manifest[]): readonly ApiKind[] {
         namespaced: stringAt(definition, 'spec', 'scope') === 'Namespaced',
       })),
   );
-  return [...builtInResources, ...defined].map((one) => ({
+  return [...builtInResources(), ...defined].map((one) => ({
     apiVersion: apiVersionOf(one),
     kind: one.kind,
     namespaced: one.namespaced,

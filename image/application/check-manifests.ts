@@ -2,11 +2,12 @@
 
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
+import { servedRelease } from '../../runtime/base/kubernetes-release.ts';
 import { messageOf } from '../../runtime/base/message-of.ts';
 import { notRendered } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { Manifest, ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { ApiObject } from '../../runtime/kubernetes/api/objects/object-bytes.ts';
-import { typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import { generatedName, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
 import { parseJson } from '../../runtime/kubernetes/api/schemas/json-text.ts';
 import { BuildError } from '../build-error.ts';
 import { openCache } from '../cache/cache.ts';
@@ -42,7 +43,12 @@ export async function checkManifests(
 
 async function openApi({ fault }: ApplicationContext): Promise<DryApi | null> {
   try {
-    return new DryApi(await readFile(path.join(await findGenerated(openCache()), typesFile), 'utf8'));
+    return new DryApi(
+      await readFile(
+        path.join(await findGenerated(openCache()), generatedName(typesFile, servedRelease())),
+        'utf8',
+      ),
+    );
   } catch (error) {
     if (!(error instanceof BuildError)) throw error;
     fault(`the manifests are not checked, because the API’s schemas cannot be fetched: ${error.message}`);
@@ -55,7 +61,7 @@ function explainUnknown({ apiVersion, kind }: Manifest, kinds: readonly ApiKind[
   const groupOf = (text: string): string => text.split('/').at(-2) ?? '';
   const group = groupOf(apiVersion);
   if (group === 'kustomize.config.k8s.io') return { isCertain: true, message: notRendered.kustomize };
-  const isBuiltIn = !group.includes('.') || builtInResources.some((one) => one.group === group);
+  const isBuiltIn = !group.includes('.') || builtInResources().some((one) => one.group === group);
   const meant = kinds.find(
     (one) =>
       one.kind.toLowerCase() === kind.toLowerCase() && (isBuiltIn || groupOf(one.apiVersion) === group),

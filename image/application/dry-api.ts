@@ -38,7 +38,7 @@ export class DryApi {
   constructor(types: string) {
     const registry = new Registry(types);
     this.#registry = registry;
-    for (const resource of builtInResources.filter(({ storage }) => storage !== null))
+    for (const resource of builtInResources().filter(({ storage }) => storage !== null))
       this.#kinds.set(`${apiVersionOf(resource)} ${resource.kind}`, () =>
         serveKind({ registry, resource, store, strategy: strategyOf(resource), convert: convertStored }),
       );

@@ -5,7 +5,8 @@ import t from 'tap';
 import { architectureOf } from '../architecture.ts';
 import { openCache } from '../cache/cache.ts';
 import { checkout } from '../checkout.ts';
-import { checkIntegrity, provideNode } from './node-package.ts';
+import { checkIntegrity } from '../packages/fetch-npm-package.ts';
+import { provideNode } from './node-package.ts';
 
 const architecture = architectureOf('x86_64');
 
@@ -56,6 +57,6 @@ t.test('checkIntegrity refuses content whose hash differs from the lock file', a
   t.doesNotThrow(() => checkIntegrity(archive, 'node', integrity));
   t.throws(() => checkIntegrity(Buffer.from('other'), 'node', integrity), {
     code: 'damaged-input',
-    message: /^npm delivered node with the hash sha512-\S+; npm-shrinkwrap\.json names sha512-/,
+    message: /^npm delivered node with the hash sha512-\S+; the pinned hash is sha512-/,
   });
 });

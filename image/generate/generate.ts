@@ -2,16 +2,30 @@
  * The steps of `npm run generate`, in order: read the sources, make the model, write the files. The result is
  * kept in the builder's cache, under a key that covers all inputs, and is copied into the checkout.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { openApiIndexFile, typesFile } from '../../runtime/kubernetes/api/schemas/generated-files.ts';
+import {
+  fullVersions,
+  newestRelease,
+  oldestRelease,
+  type Release,
+  releases,
+} from '../../runtime/base/kubernetes-release.ts';
+import {
+  generatedName,
+  openApiIndexFile,
+  typesFile,
+} from '../../runtime/kubernetes/api/schemas/generated-files.ts';
 import { encodeSwagger, openApiMessagesFile } from '../../runtime/kubernetes/api/schemas/openapi-protobuf.ts';
+import { builtInGroupVersions } from '../../runtime/kubernetes/apiserver/resources/built-in.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
-import { inputs } from './inputs.ts';
-import type { TypeModel } from './model.ts';
+import { readRelease } from './facts/read-release.ts';
+import { client, inputs } from './inputs.ts';
+import type { PackageModel, TypeModel } from './model.ts';
 import { makeDefinitions } from './openapi/definitions.ts';
 import type { Swagger } from './openapi/document.ts';
 import { readOpenApiMessages } from './openapi/gnostic.ts';
@@ -96,13 +110,17 @@ function ignore(code: string): (error: NodeJS.ErrnoException) => void {
 
 /** The cache key: it covers the pinned packages and the programs that process them. */
 async function inputsKey(): Promise<string> {
-  const programs = globSync('image/generate/**/*.{ts,proto}', { cwd: checkout, exclude: ['**/*.test.ts'] });
+  const programs = globSync('image/generate/**/*.{ts,proto,jsonl}', {
+    cwd: checkout,
+    exclude: ['**/*.test.ts'],
+  });
   const all = [...programs, ...formatFiles].sort();
   const digests = all.map(async (file) => {
     const content = await readFile(path.join(checkout, file));
     return [file, createHash('sha256').update(content).digest('hex')] as const;
   });
-  return cacheKey({ inputs, programs: await Promise.all(digests) });
+  const served = releases.map((release) => [fullVersions[release], builtInGroupVersions(release)]);
+  return cacheKey({ inputs, client, served, programs: await Promise.all(digests) });
 }
 
 /** Files of the runtime that define the format of the generated files. */
@@ -112,30 +130,37 @@ const formatFiles = ['types-file.ts', 'generated-files.ts', 'openapi-protobuf.ts
 
 async function makeFiles(cache: Cache, offline: boolean, output: string): Promise<void> {
   const sources = await provideSources(cache, { offline });
-  const version = inputs.api.version.replace(/^0\.(.*)-.*$/, '1.$1');
   const before = JSON.parse(await readFile(sources.swagger, 'utf8')) as Swagger;
-  const packages = await readModel(sources.go, before);
-  await writeFile(path.join(output, typesFile), writeTypesFile(packages, version));
-
+  const oldest = await readModel(sources.go, before);
   await mkdir(path.join(output, 'types'));
-  for (const [name, text] of writeTypeScript(packages)) {
-    await writeFile(path.join(output, 'types', name), text);
+  for (const release of releases) {
+    const write: Write = (name, data) => writeFile(path.join(output, generatedName(name, release)), data);
+    const packages =
+      release === oldestRelease ? oldest : await readRelease(release, oldest, sources.clientModels);
+    await write(typesFile, writeTypesFile(packages, fullVersions[release]));
+    await writeOpenApi(write, swaggerOf(release, packages, before), sources.go);
+    if (release !== newestRelease) continue;
+    for (const [name, text] of writeTypeScript(packages))
+      await writeFile(path.join(output, 'types', name), text);
   }
+}
 
+type Write = (name: string, data: string | Uint8Array) => Promise<void>;
+
+function swaggerOf(release: Release, packages: readonly PackageModel[], before: Swagger): Swagger {
   const meta = packages.find(({ name }) => name === 'io.k8s.apimachinery.pkg.apis.meta.v1')!;
   const typeMeta: TypeModel = meta.types.find(({ name }) => name === 'TypeMeta')!;
   const groupVersions = packages.flatMap(({ group, version }) =>
     group === null ? [] : [{ group, version }],
   );
-  const swagger = makeSwagger(before, makeDefinitions(packages, typeMeta), groupVersions, version);
-  await writeOpenApi(output, swagger, sources.go);
+  return makeSwagger(before, makeDefinitions(packages, typeMeta), groupVersions, release);
 }
 
 /** Writes the documents compressed, because almost every client asks for them compressed. */
-async function writeOpenApi(output: string, swagger: Swagger, goRoot: string): Promise<void> {
+async function writeOpenApi(write: Write, swagger: Swagger, goRoot: string): Promise<void> {
   const version2 = withoutDefaults(swagger);
   const messages = await readOpenApiMessages(goRoot);
-  await writeFile(path.join(output, openApiMessagesFile), JSON.stringify(messages.toJSON()));
+  await write(openApiMessagesFile, JSON.stringify(messages.toJSON()));
   const files: (readonly [string, Uint8Array])[] = [
     ['openapi-v2.json', Buffer.from(JSON.stringify(version2))],
     ['openapi-v2.pb', encodeSwagger(version2, messages)],
@@ -151,7 +176,7 @@ async function writeOpenApi(output: string, swagger: Swagger, goRoot: string): P
     };
   }
   for (const [name, bytes] of files) {
-    await writeFile(path.join(output, `${name}.gz`), gzipSync(bytes, { level: 9 }));
+    await write(`${name}.gz`, gzipSync(bytes, { level: 9 }));
   }
-  await writeFile(path.join(output, openApiIndexFile), JSON.stringify(index));
+  await write(openApiIndexFile, JSON.stringify(index));
 }

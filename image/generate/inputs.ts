@@ -43,6 +43,13 @@ export const inputs = {
   },
 } as const satisfies Record<string, Package>;
 
+/** Has the descriptions of the newest release. Its definitions are in `facts/`. */
+export const client = {
+  name: '@kubernetes/client-node@2.0.1',
+  integrity:
+    'sha512-evJgmEtgArEYlj6DNkMGjK41IrFK/hEwb5lWVxx0VRBWybQpnvi+2TtA19mLgVfRHfqX5yjHObX6e9W7LEZBjw==',
+};
+
 function goPackage(
   name: `${string}-dev`,
   version: string,

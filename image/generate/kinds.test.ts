@@ -18,7 +18,7 @@ const registry = new Registry(readGenerated(typesFile).toString('utf8'));
 const sources = await provideSources(openCache(), { offline: false });
 const directory = path.join(sources.go, 'k8s.io/api/testdata/HEAD');
 const files = new Set(readdirSync(directory));
-const stored = builtInGroupVersions
+const stored = builtInGroupVersions()
   .flatMap(({ resources }) => resources)
   .filter(({ storage }) => storage !== null);
 

@@ -15,6 +15,7 @@ export interface FieldModel {
   readonly number: number;
   readonly type: string;
   readonly omitEmpty: boolean;
+  readonly omitZero: boolean;
   readonly required: boolean;
   /** The description in OpenAPI. */
   readonly description: string;

@@ -16,6 +16,12 @@ import { findMessage, readProtos } from './protobuf/read.ts';
  * @param goRoot the directory that contains `k8s.io/`.
  */
 export async function readModel(goRoot: string, swagger: Swagger): Promise<readonly PackageModel[]> {
+  const all = [...(await readGoModel(goRoot)), ...(await readOwnPackages(swagger))];
+  return all.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Like `readModel`, without our own .proto files. */
+export async function readGoModel(goRoot: string): Promise<readonly PackageModel[]> {
   const [packages, messages] = await Promise.all([readGoPackages(goRoot), readProtos(goRoot)]);
   const byPath = new Map(packages.map((item) => [item.path, item]));
   const isMessage = (path: string, name: string): boolean => findMessage(messages, path, name) !== null;
@@ -29,6 +35,5 @@ export async function readModel(goRoot: string, swagger: Swagger): Promise<reado
       `Kubernetes' types.go and generated.proto differ, so one of them was misread:\n  ${differences.slice(0, 10).join('\n  ')}`,
     );
   }
-  const all = [...models, ...(await readOwnPackages(swagger))];
-  return all.sort((a, b) => (a.name < b.name ? -1 : 1));
+  return models;
 }

@@ -1,23 +1,28 @@
 /** Unpacks the pinned packages into one directory of the cache, where the generator reads their files. */
+
 import { mkdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { BuildError } from '../build-error.ts';
 import { type Cache, cached, cacheKey } from '../cache/cache.ts';
 import { openApt } from '../packages/apt.ts';
 import { fetchPackages, packageFile } from '../packages/fetch.ts';
+import { fetchNpmPackage } from '../packages/fetch-npm-package.ts';
 import { run } from '../process/run.ts';
 import { hostArchitecture } from '../tools/tools.ts';
-import { inputs } from './inputs.ts';
+import { client, inputs } from './inputs.ts';
 
 export interface Sources {
   /** The directory that contains `k8s.io/` and `github.com/`. */
   readonly go: string;
   /** The file with an OpenAPI v2 document of Kubernetes 1.30. */
   readonly swagger: string;
+  /** The directory with the type declarations of Kubernetes' client for JavaScript. */
+  readonly clientModels: string;
   /** The file with the copyright and the licence of the definitions. */
   readonly copyright: string;
 }
 
+const modelsInClient = 'dist/gen/models';
 const swaggerInArchive = 'python-30.1.0/kubernetes/swagger.json.unprocessed';
 
 /**
@@ -30,7 +35,7 @@ export async function provideSources(
 ): Promise<Sources> {
   const { pythonKubernetes, ...goPackages } = inputs;
   const all = Object.values(inputs);
-  const key = cacheKey(all.map(({ sha256 }) => sha256));
+  const key = cacheKey([...all.map(({ sha256 }) => sha256), client.integrity]);
   const directory = await cached(cache, 'kubernetes-sources', key, async (output) => {
     await fetchPackages(cache, all, { offline, apt: () => openApt(cache, hostArchitecture.debian) }).catch(
       (cause: unknown) => {
@@ -42,6 +47,10 @@ export async function provideSources(
         );
       },
     );
+    if (offline)
+      throw new BuildError('offline', `The cache lacks ${client.name}: run once without --offline.`);
+    const purpose = 'the descriptions of the Kubernetes API';
+    await fetchNpmPackage(output, { ...client, purpose, parts: [modelsInClient] });
     for (const item of Object.values(goPackages)) {
       await run('dpkg-deb', ['--extract', packageFile(cache, item), output]);
     }
@@ -52,6 +61,7 @@ export async function provideSources(
   return {
     go: path.join(directory, 'usr/share/gocode/src'),
     swagger: path.join(directory, 'python', swaggerInArchive),
+    clientModels: path.join(directory, 'package', modelsInClient),
     copyright: path.join(directory, 'usr/share/doc', inputs.api.name, 'copyright'),
   };
 }

@@ -24,7 +24,7 @@ export function writeTypesFile(packages: readonly PackageModel[], version: strin
   return JSON.stringify(file);
 }
 
-function typeRecord({ fields, isKind, isAtomic }: TypeModel, packageName: string): TypeRecord {
+export function typeRecord({ fields, isKind, isAtomic }: TypeModel, packageName: string): TypeRecord {
   return {
     fields: fields.map((field) => fieldRecord(field, packageName)),
     ...(isKind && { kind: true }),
@@ -36,6 +36,7 @@ function fieldRecord(field: FieldModel, packageName: string): FieldRecord {
   const word = field.type.replace(`${packageName}.`, '.');
   const extras: FieldExtras = {
     ...(field.omitEmpty && { omitEmpty: true }),
+    ...(field.omitZero && { omitZero: true }),
     ...(field.inline && { inline: true }),
     ...(field.required && { required: true }),
     ...field.merge,

@@ -1,7 +1,7 @@
 /** Renders one chart with `helm template`, and makes sure that another build gets the same objects. */
 import { writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import { kubernetesRelease } from '../../../runtime/agent/api/kubernetes-version.ts';
+import { fullVersions, servedRelease } from '../../../runtime/base/kubernetes-release.ts';
 import type { ParsedManifest } from '../../../runtime/components/manifests/parse/parse-manifests.ts';
 import { BuildError } from '../../build-error.ts';
 import { cacheKey } from '../../cache/cache.ts';
@@ -129,7 +129,7 @@ function templateWords(
     `--namespace=${namespace}`,
     '--include-crds',
     '--skip-tests',
-    `--kube-version=v${kubernetesRelease}`,
+    `--kube-version=v${fullVersions[servedRelease()]}`,
     ...(hooks === 'skip' ? ['--no-hooks'] : []),
     ...[...new Set(versions)].map((version) => `--api-versions=${version}`),
   ];
@@ -148,7 +148,7 @@ async function valueWords(texts: readonly string[], { directory }: Helm): Promis
 
 function addAdvice({ code, message }: BuildError): never {
   const advice = message.includes('requires kubeVersion')
-    ? `Trivet has Kubernetes ${kubernetesRelease}: choose a version of the chart that supports it.`
+    ? `Trivet has Kubernetes ${fullVersions[servedRelease()]}: choose a version of the chart that supports it.`
     : message.includes('missing in charts/')
       ? 'Run "helm dependency build" in the chart’s folder.'
       : 'Correct the values or the chart.';

@@ -85,6 +85,7 @@ function modelOfField(field: GoField, context: Context, where: string): FieldMod
     inline,
     number,
     omitEmpty,
+    omitZero: options.includes('omitzero'),
     type: typeWord(field.type, context, where),
     required: !inline && !omitEmpty && !marked.has('optional'),
     description: describe([...field.comment, ...(isList ? [] : describeValues(values ?? []))]),

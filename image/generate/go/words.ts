@@ -10,7 +10,7 @@ const meta = 'k8s.io/apimachinery/pkg/apis/meta/v1';
 
 /**
  * The type words of types such as Time and Quantity, whose JSON form does not follow from their Go
- * declaration. `UID` is here because its package is not read.
+ * declaration. `NodeName` and `UID` are here because their package is not read.
  */
 const knownTypes: Readonly<Record<string, string>> = {
   [`${meta}.Time`]: 'time',
@@ -20,6 +20,7 @@ const knownTypes: Readonly<Record<string, string>> = {
   'k8s.io/apimachinery/pkg/api/resource.Quantity': 'quantity',
   'k8s.io/apimachinery/pkg/util/intstr.IntOrString': 'intOrString',
   'k8s.io/apimachinery/pkg/runtime.RawExtension': 'raw',
+  'k8s.io/apimachinery/pkg/types.NodeName': 'string',
   'k8s.io/apimachinery/pkg/types.UID': 'string',
 };
 

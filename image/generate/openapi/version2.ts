@@ -1,14 +1,13 @@
 /**
- * Makes the OpenAPI v2 document. The definitions come from the model. The paths come from the document of
- * Kubernetes 1.30, which has all paths that 1.32 serves by default. The definitions of types such as Time and
- * Quantity come from that document too.
+ * Makes the OpenAPI v2 document. The definitions come from the model, except those of types such as Time and
+ * Quantity, which come from the document of Kubernetes 1.30.
  */
+import { fullVersions, type Release } from '../../../runtime/base/kubernetes-release.ts';
+import { builtInGroupVersions } from '../../../runtime/kubernetes/apiserver/resources/built-in.ts';
 import type { Definitions } from './definitions.ts';
-import type { GroupVersionKind, Operation, Parameter, PathItem, Schema, Swagger } from './document.ts';
-import { documentOf } from './served.ts';
-
-const meta = 'io.k8s.apimachinery.pkg.apis.meta.v1';
-const unsafeDelete = 'ignoreStoreReadErrorWithClusterBreakingPotential';
+import type { GroupVersionKind, Schema, Swagger } from './document.ts';
+import { meta } from './operations.ts';
+import { makePaths } from './paths.ts';
 
 /**
  * Makes the document, including default values. `version3.ts` needs the defaults, and `withoutDefaults`
@@ -20,19 +19,12 @@ export function makeSwagger(
   before: Swagger,
   own: Definitions,
   groupVersions: readonly { readonly group: string; readonly version: string }[],
-  version: string,
+  release: Release,
 ): Swagger {
   const all: Definitions = { ...before.definitions, ...ownWithMeta(before, own, groupVersions) };
-  const served = Object.entries(before.paths).filter(([path]) => documentOf(path) !== null);
-  const parameter = unsafeDeleteParameter(all);
-  const paths = Object.fromEntries(served.map(([path, item]) => [path, withParameter(item, parameter)]));
-  return {
-    ...before,
-    info: { ...before.info, version: `v${version}` },
-    paths,
-    // Shared parameters are not below `paths`, so search them for references too.
-    definitions: reachable(all, [paths, before.parameters]),
-  };
+  const { paths, parameters } = makePaths(builtInGroupVersions(release), own);
+  const info = { ...before.info, version: `v${fullVersions[release]}` };
+  return { ...before, info, paths, parameters, definitions: reachable(all, paths) };
 }
 
 /** Removes the defaults, which version 2 does not show. */
@@ -90,22 +82,6 @@ function withAllVersions(
   const all = [...kinds, ...groupVersions.map(({ group, version }) => ({ group, kind, version }))];
   const byKey = new Map(all.map((item) => [`${item.group}/${item.version}`, item]));
   return [...byKey].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, item]) => item);
-}
-
-/** A query parameter of delete requests that is new since 1.30. */
-function unsafeDeleteParameter(definitions: Definitions): Parameter {
-  const description = definitions[`${meta}.DeleteOptions`]?.properties?.[unsafeDelete]?.description ?? '';
-  return { description, in: 'query', name: unsafeDelete, type: 'boolean', uniqueItems: true };
-}
-
-function withParameter(item: PathItem, parameter: Parameter): PathItem {
-  const operation = item.delete as Operation | undefined;
-  const at = operation?.parameters?.findIndex(({ $ref }) => $ref?.includes('/gracePeriodSeconds-')) ?? -1;
-  if (operation === undefined || at < 0) return item;
-  return {
-    ...item,
-    delete: { ...operation, parameters: operation.parameters!.toSpliced(at + 1, 0, parameter) },
-  };
 }
 
 /** The definitions to which `from` refers, directly or through other definitions, sorted by name. */

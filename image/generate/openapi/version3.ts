@@ -4,7 +4,7 @@
  */
 import type { Definitions } from './definitions.ts';
 import type { Operation, Parameter, PathItem, Schema, Swagger } from './document.ts';
-import { documentOf } from './served.ts';
+import { documentOf } from './paths.ts';
 import { reachable } from './version2.ts';
 
 /** By name, such as `apis/apps/v1`. */
@@ -14,7 +14,7 @@ export function makeVersion3(swagger: Swagger): Documents {
   const schemas = Object.fromEntries(
     Object.entries(swagger.definitions).map(([name, schema]) => [name, definition(name, schema)]),
   );
-  const byDocument = Map.groupBy(Object.entries(swagger.paths), ([path]) => documentOf(path) ?? '');
+  const byDocument = Map.groupBy(Object.entries(swagger.paths), ([path]) => documentOf(path));
   const documents = [...byDocument].map(
     ([name, items]) => [name, makeDocument(swagger, schemas, items)] as const,
   );

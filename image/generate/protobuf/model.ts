@@ -110,6 +110,7 @@ function modelOfField(field: protobuf.Field, own: OwnPackage, schema: Schema | u
     values: null,
     type: `${prefix}${base}`,
     omitEmpty: field.options?.['(always)'] !== true,
+    omitZero: false,
     required: schema?.required?.includes(json) ?? false,
     merge: {
       ...(property?.['x-kubernetes-list-type'] && { listType: property['x-kubernetes-list-type'] }),

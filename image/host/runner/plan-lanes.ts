@@ -72,9 +72,11 @@ function kindOf(path: string): keyof typeof kinds {
 
 /** Most files take longer to load tap and the code under test than to run. */
 function groupByFolder(files: readonly SourceFile[]): string[][] {
-  const folders = Map.groupBy(files, ({ path, text }) =>
-    needsOwnProcess.test(text) ? path : /^(runtime\/(kubernetes\/)?)?[^/]+/.exec(path)?.[0],
-  );
+  const folders = Map.groupBy(files, ({ path, text }) => {
+    if (needsOwnProcess.test(text)) return path;
+    if (text.includes('testing/newest-release.ts')) return 'newest release';
+    return /^(runtime\/(kubernetes\/)?)?[^/]+/.exec(path)?.[0];
+  });
   return [...folders.values()].flatMap((folder) => {
     const paths = folder.map(({ path }) => path);
     return [...Map.groupBy(paths, (_, index) => Math.floor(index / maxFilesPerProcess)).values()];

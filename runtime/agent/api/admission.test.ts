@@ -39,7 +39,7 @@ async function open(t: Test) {
     },
   });
   const { store, ask, faults } = server;
-  const groupVersions = builtInGroupVersions;
+  const groupVersions = builtInGroupVersions();
   const kinds = openKinds({ registry, store, groupVersions, strategyOf, convert: convertStored });
   const opened = openApiAdmission({
     registry,

@@ -42,7 +42,7 @@ export function openApiAggregation({
     identity: () => keys().frontProxy ?? null,
     onUnreachable,
     isBuiltIn: (group, version) =>
-      builtInGroupVersions.some((one) => one.group === group && one.version === version),
+      builtInGroupVersions().some((one) => one.group === group && one.version === version),
   });
   return {
     ...aggregation,

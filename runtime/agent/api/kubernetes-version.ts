@@ -2,18 +2,22 @@
  * The answer to `/version`. Clients use the minor version to decide which features they can use.
  * (k8s.io/apimachinery/pkg/version)
  */
+import { fullVersions, servedRelease, since } from '../../base/kubernetes-release.ts';
 import { commit, version } from '../../base/version.ts';
 
-/** The version of the definitions from which the schemas are generated. */
-export const kubernetesRelease = '1.32.3';
-
 export function kubernetesVersion(): Readonly<Record<string, string>> {
-  const [major = '', minor = ''] = kubernetesRelease.split('.');
+  const [major = '', minor = ''] = servedRelease().split('.');
   const hash = commit();
   return {
     major,
     minor,
-    gitVersion: `v${kubernetesRelease}+trivet.${version}`,
+    ...(since(33) && {
+      emulationMajor: major,
+      emulationMinor: minor,
+      minCompatibilityMajor: major,
+      minCompatibilityMinor: String(Number(minor) - 1),
+    }),
+    gitVersion: `v${fullVersions[servedRelease()]}+trivet.${version}`,
     gitCommit: hash.replace('+', ''),
     gitTreeState: hash.endsWith('+') ? 'dirty' : 'clean',
     // A fixed date, because builds must be reproducible.

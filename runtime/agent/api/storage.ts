@@ -35,7 +35,7 @@ export function openApiStorage(services: NodeServices, keys: () => ApiKeys) {
   const { nowMilliseconds } = members;
   const dependencies: WriteDependencies = { ...realDependencies, now: () => timeOf(nowMilliseconds()) };
   const registry = new Registry(readGenerated(typesFile).toString('utf8'));
-  const groupVersions = builtInGroupVersions;
+  const groupVersions = builtInGroupVersions();
   const strategyOf = strategiesIn(() => serviceRangeOf(ranges()));
   const builtIn = openKinds({ registry, store, groupVersions, strategyOf, convert: convertStored });
   const callWebhook = webhookCaller(resolveServices(builtIn));

@@ -1,5 +1,5 @@
 /**
- * All API types of Kubernetes 1.32, by name and by kind. A package is parsed when one of its types is first
+ * All API types of one release, by name and by kind. A package is parsed when one of its types is first
  * needed, so that unused packages take less memory.
  */
 import {

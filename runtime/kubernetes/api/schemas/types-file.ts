@@ -33,6 +33,8 @@ export type SpecialType = (typeof specialTypes)[number];
 export interface FieldExtras {
   /** Whether JSON leaves the field out if it is empty. */
   readonly omitEmpty?: true;
+  /** Whether JSON also leaves out a time that is not set, in place of writing null. */
+  readonly omitZero?: true;
   readonly inline?: true;
   readonly required?: true;
   readonly default?: unknown;

@@ -15,7 +15,7 @@ export function warnOfUnusedObjects(reads: Reads, hasLoadBalancer = () => false)
       const { object, resource, warn } = asked;
       if (object === null || !isNew(asked)) return;
       // A custom resource can have the name of a built-in kind, like Calico's NetworkPolicy.
-      if (!builtInGroupVersions.some(({ group }) => group === resource.group)) return;
+      if (!builtInGroupVersions().some(({ group }) => group === resource.group)) return;
       for (const { kinds, text, when } of unusedKinds) {
         if (kinds.includes(resource.kind) && (when === undefined || (await when.applies(object, cluster))))
           warn(text);

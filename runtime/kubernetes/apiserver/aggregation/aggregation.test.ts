@@ -65,7 +65,7 @@ async function open(t: Test, { identity, insecure = false, authority }: Opening 
         onUnreachable: (name) => unreachable.push(name),
         resolve: async () => ({ host: '127.0.0.1', port: extension.port }),
         isBuiltIn: (group, version) =>
-          builtInGroupVersions.some((one) => one.group === group && one.version === version),
+          builtInGroupVersions().some((one) => one.group === group && one.version === version),
       });
       return { aggregation: parts.aggregation };
     },

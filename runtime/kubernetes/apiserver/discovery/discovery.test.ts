@@ -23,8 +23,8 @@ function measured(name: 'api' | 'apis'): Document {
   };
 }
 
-const core = builtInGroupVersions.filter(({ group }) => group === '');
-const others = builtInGroupVersions.filter(({ group }) => group !== '');
+const core = builtInGroupVersions().filter(({ group }) => group === '');
+const others = builtInGroupVersions().filter(({ group }) => group !== '');
 
 t.test('aggregatedDiscovery gives the same bytes as kube-apiserver', async (t) => {
   for (const [name, ours] of [
@@ -45,17 +45,17 @@ t.test('etagOf returns a quoted tag that changes with the document', async (t) =
 });
 
 t.test('plain discovery lists groups and versions', async (t) => {
-  t.same(apiVersions(builtInGroupVersions, '10.0.0.1:6443'), {
+  t.same(apiVersions(builtInGroupVersions(), '10.0.0.1:6443'), {
     kind: 'APIVersions',
     versions: ['v1'],
     serverAddressByClientCIDRs: [{ clientCIDR: '0.0.0.0/0', serverAddress: '10.0.0.1:6443' }],
   });
-  const { groups } = apiGroupList(builtInGroupVersions);
+  const { groups } = apiGroupList(builtInGroupVersions());
   t.same(
     groups.map(({ name }) => name),
     measured('apis').items.map(({ metadata }) => metadata.name),
   );
-  t.same(apiGroup(builtInGroupVersions, 'autoscaling'), {
+  t.same(apiGroup(builtInGroupVersions(), 'autoscaling'), {
     kind: 'APIGroup',
     apiVersion: 'v1',
     name: 'autoscaling',
@@ -65,14 +65,14 @@ t.test('plain discovery lists groups and versions', async (t) => {
     ],
     preferredVersion: { groupVersion: 'autoscaling/v2', version: 'v2' },
   });
-  t.equal(apiGroup(builtInGroupVersions, ''), null);
-  t.equal(apiGroup(builtInGroupVersions, 'nothing'), null);
+  t.equal(apiGroup(builtInGroupVersions(), ''), null);
+  t.equal(apiGroup(builtInGroupVersions(), 'nothing'), null);
 });
 
 t.test(
   'apiResourceList sorts resources by name, and sets `group` only for a subresource whose kind is in a different group',
   async (t) => {
-    for (const groupVersion of builtInGroupVersions) {
+    for (const groupVersion of builtInGroupVersions()) {
       const names = apiResourceList(groupVersion).resources.map(({ name }) => name);
       t.same(names, names.toSorted(), `${groupVersion.group}/${groupVersion.version}`);
     }
@@ -102,7 +102,7 @@ t.test(
   'storageVersionHash is the same as in real clusters, even for a version other than the storage version',
   async (t) => {
     const hashes = new Map(
-      builtInGroupVersions.flatMap((groupVersion) => {
+      builtInGroupVersions().flatMap((groupVersion) => {
         const { groupVersion: name, resources } = apiResourceList(groupVersion);
         return resources.map(
           (resource) => [`${name}/${resource.name}`, resource.storageVersionHash] as const,

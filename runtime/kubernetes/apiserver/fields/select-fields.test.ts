@@ -13,7 +13,7 @@ const measured = JSON.parse(
 ) as Readonly<Record<string, string>>;
 
 t.test('checkFields refuses an unknown field with the message of kube-apiserver', async (t) => {
-  const ours = builtInGroupVersions
+  const ours = builtInGroupVersions()
     .flatMap(({ resources }) => resources)
     .filter(({ verbs }) => verbs.includes('list'))
     .map((resource) => [`${resource.group}/${resource.version}/${resource.resource}`, resource] as const);

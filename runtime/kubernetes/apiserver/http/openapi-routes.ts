@@ -2,6 +2,7 @@
 
 import { createHash } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
+import { servedRelease } from '../../../base/kubernetes-release.ts';
 import { stringifyJson } from '../../api/schemas/json-text.ts';
 import { type OpenApiDocument, openApiV2, openApiV3, unpacked } from '../../api/schemas/openapi.ts';
 import { encodeSwagger } from '../../api/schemas/openapi-protobuf.ts';
@@ -76,32 +77,31 @@ function versionTwo(
   const isProtobuf = /application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf/.test(accept);
   if (!isProtobuf) checkAccept(accept);
   const whole = wholeVersionTwo(custom, swagger);
-  const gzip = isProtobuf ? inProtobuf(whole) : whole;
+  const gzip = isProtobuf ? inProtobuf(whole) : (whole ?? openApiV2('json'));
   const etag = `"${createHash('sha256').update(gzip).digest('hex').toUpperCase()}"`;
   const headers = { etag, vary: 'Accept', 'content-type': isProtobuf ? protobufForm : 'application/json' };
   if (request.headers['if-none-match'] === etag) return { code: 304, headers, body: [] };
   return packed(request, gzip, headers);
 }
 
-let builtIn: Uint8Array | null = null;
 let made: { readonly of: string; readonly gzip: Uint8Array } | null = null;
 
 /**
  * Returns the v2 document with custom resources and the resources of other servers, as gzipped JSON. The
- * document is cached, because building it takes time.
+ * document is cached, because building it takes time. Returns null if there are no such resources.
  */
-function wholeVersionTwo(custom: readonly OpenApiDocument[], swagger: WholeSwagger | undefined): Uint8Array {
-  const of = custom.map(({ name, hash }) => `${name} ${hash}`).join(' ');
+function wholeVersionTwo(
+  custom: readonly OpenApiDocument[],
+  swagger: WholeSwagger | undefined,
+): Uint8Array | null {
+  const of = [servedRelease(), ...custom.map(({ name, hash }) => `${name} ${hash}`)].join(' ');
   const own = (): JsonObject => {
     const documents = custom.map(({ gzip }) => readJson(gzip()));
     return withCustomResources(readJson(openApiV2('json')), documents);
   };
   const whole = swagger?.(own, of) ?? null;
   if (whole !== null) return whole;
-  if (custom.length === 0) {
-    builtIn ??= openApiV2('json');
-    return builtIn;
-  }
+  if (custom.length === 0) return null;
   if (made?.of !== of) made = { of, gzip: gzipSync(stringifyJson(own())) };
   return made.gzip;
 }
@@ -112,8 +112,8 @@ let encoded: { readonly of: Uint8Array; readonly gzip: Uint8Array } | null = nul
  * Encodes only the parts that custom resources and other servers have added, and appends them to the bytes of
  * the built-in document. This works because protobuf decoders merge concatenated messages.
  */
-function inProtobuf(whole: Uint8Array): Uint8Array {
-  if (whole === builtIn) return openApiV2('pb');
+function inProtobuf(whole: Uint8Array | null): Uint8Array {
+  if (whole === null) return openApiV2('pb');
   if (encoded?.of === whole) return encoded.gzip;
   const [all, own] = [readJson(whole), readJson(openApiV2('json'))];
   const added = (word: 'definitions' | 'paths'): JsonObject => {

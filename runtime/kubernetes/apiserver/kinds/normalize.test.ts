@@ -55,7 +55,7 @@ function object(kind: string, group: string, rest: object) {
 
 for (const [group, resource, sample] of samples) {
   t.test(`${group}/${resource}: a repeated write changes nothing, and a label can be added`, async (t) => {
-    const found = findResource(builtInGroupVersions, { group, version: 'v1', resource });
+    const found = findResource(builtInGroupVersions(), { group, version: 'v1', resource });
     const strategy = strategyOf(found!);
     const { create, update } = await openKind(t, group, resource, strategy.countsGenerations, strategy);
     const sent = patched(sample, { metadata: { name: 'a' } });
@@ -88,7 +88,7 @@ for (const [group, resource, sample] of samples) {
 t.test('a write of the status can change metadata, but not the labels of a deployment', async (t) => {
   const report = { metadata: { labels: { l: 'm' }, annotations: { a: 'b' } }, status: {} };
   const written = async (group: string, resource: string, sample: object): Promise<ApiObject['metadata']> => {
-    const strategy = strategyOf(findResource(builtInGroupVersions, { group, version: 'v1', resource })!);
+    const strategy = strategyOf(findResource(builtInGroupVersions(), { group, version: 'v1', resource })!);
     const { create, update } = await openKind(t, group, resource, true, strategy);
     await create(patched(sample, { metadata: { name: 'a' } }));
     return (await update((current) => patched(current, report) as never, { subresource: 'status' })).metadata;
@@ -111,7 +111,7 @@ t.test('a write of the status can change metadata, but not the labels of a deplo
 
 t.test('deleting a job orphans its pods, unless the request names another propagation policy', async (t) => {
   const strategy = strategyOf(
-    findResource(builtInGroupVersions, { group: 'batch', version: 'v1', resource: 'jobs' })!,
+    findResource(builtInGroupVersions(), { group: 'batch', version: 'v1', resource: 'jobs' })!,
   );
   const { create, remove } = await openKind(t, 'batch', 'jobs', true, strategy);
   await create(patched(job, { metadata: { name: 'a' } }));
@@ -123,7 +123,7 @@ t.test('deleting a job orphans its pods, unless the request names another propag
 
 t.test('a change of annotations and spec raises the generation of a deployment by only 1', async (t) => {
   const strategy = strategyOf(
-    findResource(builtInGroupVersions, { group: 'apps', version: 'v1', resource: 'deployments' })!,
+    findResource(builtInGroupVersions(), { group: 'apps', version: 'v1', resource: 'deployments' })!,
   );
   const { create, update } = await openKind(t, 'apps', 'deployments', true, strategy);
   const made = await create(deployment);

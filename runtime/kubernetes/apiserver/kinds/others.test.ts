@@ -10,7 +10,7 @@ import type { Resource } from '../resources/resource.ts';
 import { otherStrategies } from './others.ts';
 import { normalize, registry } from './testing/strategy-steps.ts';
 
-const stored = builtInGroupVersions
+const stored = builtInGroupVersions()
   .flatMap(({ resources }) => resources)
   .filter(({ group, storage }) => storage !== null && group !== '');
 

@@ -4,7 +4,7 @@ import { builtInGroupVersions } from '../resources/built-in.ts';
 import { strategyOf } from './strategies.ts';
 
 t.test('all strategies name only existing fields and subresources', async (t) => {
-  for (const resource of builtInGroupVersions.flatMap(({ resources }) => resources)) {
+  for (const resource of builtInGroupVersions().flatMap(({ resources }) => resources)) {
     if (resource.storage === null) continue;
     const { resets = {}, parts = {} } = strategyOf(resource);
     const names = ['', ...resource.subresources.map(({ name }) => name)];

@@ -23,7 +23,7 @@ async function openMeasured(t: Test) {
     registry,
     strategyOf,
     convert: convertStored,
-    groupVersions: builtInGroupVersions,
+    groupVersions: builtInGroupVersions(),
     store: {} as Store,
   });
   const requests = measureRequests(kinds, () => performance.now());
@@ -203,7 +203,7 @@ t.test('measureStore reports the datastore or its failure; measureObjects counts
     registry,
     strategyOf,
     convert: convertStored,
-    groupVersions: builtInGroupVersions,
+    groupVersions: builtInGroupVersions(),
     store,
   });
   const objects = await measureObjects(store, kinds, () => 0).read();

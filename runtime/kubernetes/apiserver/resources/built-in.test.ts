@@ -2,19 +2,19 @@ import t from 'tap';
 import { builtInGroupVersions, equivalents, findResource } from './built-in.ts';
 import type { Resource } from './resource.ts';
 
-const all = builtInGroupVersions.flatMap(({ resources }) => resources);
+const all = builtInGroupVersions().flatMap(({ resources }) => resources);
 function find(group: string, version: string, resource: string): Resource {
-  const found = findResource(builtInGroupVersions, { group, version, resource });
+  const found = findResource(builtInGroupVersions(), { group, version, resource });
   if (found === null) throw new Error(`there is no ${group}/${version}/${resource}`);
   return found;
 }
 
 t.test('the built-in resources are those that Kubernetes 1.32 serves by default', async (t) => {
-  t.equal(builtInGroupVersions.length, 21);
+  t.equal(builtInGroupVersions().length, 21);
   t.equal(all.length, 59);
   t.equal(all.flatMap(({ subresources }) => subresources).length, 42);
-  t.equal(findResource(builtInGroupVersions, { group: 'apps', version: 'v1', resource: 'pods' }), null);
-  t.equal(findResource(builtInGroupVersions, { group: 'apps', version: 'v9', resource: 'x' }), null);
+  t.equal(findResource(builtInGroupVersions(), { group: 'apps', version: 'v1', resource: 'pods' }), null);
+  t.equal(findResource(builtInGroupVersions(), { group: 'apps', version: 'v9', resource: 'x' }), null);
 });
 
 t.test('objects are stored under the same keys as by kube-apiserver', async (t) => {
@@ -68,12 +68,12 @@ t.test('reviews, bindings and component statuses are not stored', async (t) => {
 t.test('equivalents returns the other groups and versions that serve the same objects', async (t) => {
   const core = find('', 'v1', 'events');
   const own = find('events.k8s.io', 'v1', 'events');
-  t.same(equivalents(builtInGroupVersions, core), [own]);
-  t.same(equivalents(builtInGroupVersions, own), [core]);
+  t.same(equivalents(builtInGroupVersions(), core), [own]);
+  t.same(equivalents(builtInGroupVersions(), own), [core]);
   t.same(own.storage, core.storage);
   const v1 = find('autoscaling', 'v1', 'horizontalpodautoscalers');
-  t.same(equivalents(builtInGroupVersions, v1), [find('autoscaling', 'v2', 'horizontalpodautoscalers')]);
+  t.same(equivalents(builtInGroupVersions(), v1), [find('autoscaling', 'v2', 'horizontalpodautoscalers')]);
   t.equal(v1.storage?.kind.version, 'v2');
-  t.same(equivalents(builtInGroupVersions, find('', 'v1', 'pods')), []);
-  t.same(equivalents(builtInGroupVersions, find('', 'v1', 'bindings')), []);
+  t.same(equivalents(builtInGroupVersions(), find('', 'v1', 'pods')), []);
+  t.same(equivalents(builtInGroupVersions(), find('', 'v1', 'bindings')), []);
 });

@@ -2,6 +2,7 @@
  * All built-in resources in the order of discovery. Groups and versions have the same order as in
  * kube-apiserver, because this order decides which resource a client uses for an ambiguous name.
  */
+import { minorOf, releases, servedRelease } from '../../../base/kubernetes-release.ts';
 import { admissionRegistration } from './groups/admission-registration.ts';
 import { apiExtensions } from './groups/api-extensions.ts';
 import { apiRegistration } from './groups/api-registration.ts';
@@ -13,6 +14,7 @@ import { batch } from './groups/batch.ts';
 import { certificates } from './groups/certificates.ts';
 import { coordination } from './groups/coordination.ts';
 import { core } from './groups/core.ts';
+import { deviceResources } from './groups/device-resources.ts';
 import { discovery } from './groups/discovery.ts';
 import { events } from './groups/events.ts';
 import { flowControl } from './groups/flow-control.ts';
@@ -25,7 +27,7 @@ import { storage } from './groups/storage.ts';
 import type { GroupVersion, Resource } from './resource.ts';
 
 /** The core group comes first. The versions of a group are adjacent, the preferred one first. */
-export const builtInGroupVersions: readonly GroupVersion[] = [
+const ofAllReleases: readonly GroupVersion[] = [
   core,
   apiRegistration,
   apps,
@@ -46,8 +48,25 @@ export const builtInGroupVersions: readonly GroupVersion[] = [
   coordination,
   node,
   discovery,
+  deviceResources,
   flowControl,
 ];
+
+const byRelease = new Map(releases.map((release) => [release, servedBy(minorOf(release))]));
+
+export function builtInGroupVersions(release = servedRelease()): readonly GroupVersion[] {
+  return byRelease.get(release)!;
+}
+
+function servedBy(minor: number): readonly GroupVersion[] {
+  const isServed = ({ since = 0 }): boolean => since <= minor;
+  return ofAllReleases.flatMap((one) => {
+    const resources = one.resources
+      .filter(isServed)
+      .map((resource) => ({ ...resource, subresources: resource.subresources.filter(isServed) }));
+    return resources.length === 0 ? [] : [{ ...one, resources }];
+  });
+}
 
 /** Null if there is no such resource. */
 export function findResource(

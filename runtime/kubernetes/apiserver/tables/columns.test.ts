@@ -10,7 +10,7 @@ const measured = JSON.parse(
   readFileSync(path.join(import.meta.dirname, '../testing/measured/table-columns.json'), 'utf8'),
 ) as Readonly<Record<string, readonly unknown[]>>;
 
-const listed = builtInGroupVersions
+const listed = builtInGroupVersions()
   .flatMap(({ resources }) => resources)
   .filter(({ verbs }) => verbs.includes('list'));
 

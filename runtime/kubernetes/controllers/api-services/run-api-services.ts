@@ -38,7 +38,7 @@ export type CheckApiService = (apiService: ApiObject) => Promise<string | null>;
 export function runLocalApiServices(context: ControllerContext, client: ApiClient): void {
   const apiServices = context.informers.of(resources.apiServices);
   const definitions = context.informers.of(resources.customResourceDefinitions);
-  const builtInNames = [...wantedLocalServices(builtInGroupVersions, []).keys()];
+  const builtInNames = [...wantedLocalServices(builtInGroupVersions(), []).keys()];
   runController(
     {
       name: 'local API services',
@@ -48,7 +48,7 @@ export function runLocalApiServices(context: ControllerContext, client: ApiClien
       ],
       observe: (name): ObservedLocal => ({
         existing: apiServices.lister.byKey(name),
-        wanted: wantedLocalServices(builtInGroupVersions, definitions.lister.all()).get(name) ?? null,
+        wanted: wantedLocalServices(builtInGroupVersions(), definitions.lister.all()).get(name) ?? null,
       }),
       plan: planLocalService,
       act: (write: Write) => perform(client, write),

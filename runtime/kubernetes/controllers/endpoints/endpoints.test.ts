@@ -51,7 +51,7 @@ t.test('a Service gets the EndpointSlices and Endpoints of its pods', async (t) 
     const all = await slices();
     return all.length === 2 && all.every(({ endpoints = [] }) => endpoints[0]?.conditions?.ready) && all;
   });
-  const port = (one: EndpointSlice) => [one.ports?.[0]?.port, one.endpoints[0]?.addresses[0]].join();
+  const port = (one: EndpointSlice) => [one.ports?.[0]?.port, one.endpoints?.[0]?.addresses[0]].join();
   t.same(found.map(port).sort(), ['8080,10.42.0.1', '9090,10.42.0.2']);
   t.has(found[0], {
     metadata: {

@@ -59,7 +59,7 @@ function apply(writes: readonly Write[], slices: readonly ApiObject[] = []): rea
 }
 
 function sizes(slices: readonly ApiObject[]): readonly number[] {
-  return slices.map((slice) => (slice as unknown as EndpointSlice).endpoints.length).sort((a, b) => b - a);
+  return slices.map((slice) => (slice as unknown as EndpointSlice).endpoints!.length).sort((a, b) => b - a);
 }
 
 t.test('planSlices puts at most 100 endpoints into a slice, and changes few slices', async (t) => {
@@ -93,7 +93,7 @@ t.test('planSlices leaves the slices of other controllers alone', async (t) => {
 
 t.test('planSlices describes each endpoint', async (t) => {
   const endpoint = (of: ApiObject, one: ApiObject) =>
-    (apply(plan(of, [one]))[0] as unknown as EndpointSlice).endpoints[0];
+    (apply(plan(of, [one]))[0] as unknown as EndpointSlice).endpoints![0];
   for (const [name, of, one, expected] of [
     ['the pod is ready', service(), pod(1), { ready: true, serving: true, terminating: false }],
     [

@@ -53,7 +53,7 @@ export function openWorld(state: Buffer | null, random: Random, fail: World['fai
   const kinds = openKinds({
     registry,
     store,
-    groupVersions: builtInGroupVersions,
+    groupVersions: builtInGroupVersions(),
     strategyOf,
     convert: convertStored,
   });

@@ -190,7 +190,8 @@ export class Decoder implements Decoding {
     }
     const written = value ?? this.#zero(field.of);
     // For a field with `omitempty`, Go leaves out empty scalars and lists, but not structs.
-    const isLeftOut = omitEmpty === true && isEmptyInGo(field.of, written);
+    const isLeftOut =
+      omitEmpty === true && (isEmptyInGo(field.of, written) || (written === null && field.omitZero === true));
     if (!isLeftOut) object[field.json] = written;
   }
 

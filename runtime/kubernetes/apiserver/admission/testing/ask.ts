@@ -13,10 +13,10 @@ export const jane: UserInfo = { name: 'jane', uid: '', groups: ['system:authenti
 export function ask(path: string, object: object | null, more: Partial<Asked> = {}): Asked {
   const [name = '', subresource = ''] = path.split('/');
   const [plural = '', ...group] = name.split('.');
-  const candidates = builtInGroupVersions
+  const candidates = builtInGroupVersions()
     .filter((one) => one.group === group.join('.'))
     .map(({ version }) =>
-      findResource(builtInGroupVersions, { group: group.join('.'), version, resource: plural }),
+      findResource(builtInGroupVersions(), { group: group.join('.'), version, resource: plural }),
     );
   const resource = candidates.find((one) => one !== null) ?? null;
   if (resource === null) throw new Error(`the API has no built-in resource ${path}`);

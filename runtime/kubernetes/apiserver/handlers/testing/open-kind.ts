@@ -51,7 +51,7 @@ export async function openKind(
   more: Partial<Strategy> = {},
 ) {
   const { store } = await openSoloStore(t, t.testdir());
-  const found = findResource(builtInGroupVersions, { group, version: 'v1', resource });
+  const found = findResource(builtInGroupVersions(), { group, version: 'v1', resource });
   if (found === null) throw new Error(`there is no ${resource}`);
   const strategy = { name: dnsSubdomain, countsGenerations, hasStatus: countsGenerations, ...more };
   const kind = serveKind({ registry, resource: found, strategy, store, convert: convertStored });

@@ -59,7 +59,7 @@ export async function openServer(
   const builtIn = openKinds({
     registry,
     store,
-    groupVersions: builtInGroupVersions,
+    groupVersions: builtInGroupVersions(),
     strategyOf,
     convert: convertStored,
   });

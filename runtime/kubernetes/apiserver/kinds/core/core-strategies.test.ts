@@ -17,7 +17,7 @@ import {
 
 t.setTimeout(240_000);
 
-const stored = builtInGroupVersions
+const stored = builtInGroupVersions()
   .filter(({ group }) => group === '')
   .flatMap(({ resources }) => resources)
   .filter(({ storage }) => storage !== null);

@@ -30,7 +30,7 @@ export const priorityClasses = kindStrategy<PriorityClass>({
 });
 
 function checkValue(object: PriorityClass): FieldError[] {
-  const { value } = object;
+  const { value = 0 } = object;
   if ((object.metadata?.name ?? '').startsWith(systemPrefix)) return checkSystemName(object);
   if (value <= maxUserValue) return [];
   return [forbiddenField('value', `maximum allowed value of a user defined priority is ${maxUserValue}`)];

@@ -48,7 +48,7 @@ interface Kind {
 export function kindOf({ of, base }: Subject): Kind {
   const [first = '', second] = (base as ApiObject).apiVersion.split('/');
   const [group, version] = second === undefined ? ['', first] : [first, second];
-  const resource = findResource(builtInGroupVersions, { group, version, resource: of });
+  const resource = findResource(builtInGroupVersions(), { group, version, resource: of });
   if (resource === null) throw new Error(`there is no ${of}`);
   return { resource, strategy: strategyOf(resource) };
 }

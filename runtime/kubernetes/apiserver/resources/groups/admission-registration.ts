@@ -3,6 +3,16 @@ import { groupVersion, status } from '../resource.ts';
 
 export const admissionRegistration = groupVersion('admissionregistration.k8s.io', 'v1', [
   [
+    'mutatingadmissionpolicies',
+    'MutatingAdmissionPolicy',
+    { since: 36, clusterScoped: true, categories: ['api-extensions'] },
+  ],
+  [
+    'mutatingadmissionpolicybindings',
+    'MutatingAdmissionPolicyBinding',
+    { since: 36, clusterScoped: true, categories: ['api-extensions'] },
+  ],
+  [
     'mutatingwebhookconfigurations',
     'MutatingWebhookConfiguration',
     { clusterScoped: true, categories: ['api-extensions'] },

@@ -1,0 +1,49 @@
+/**
+ * The releases of Kubernetes that Trivet can serve, and the one that this process serves now. Like
+ * Kubernetes' feature gates, it is global. It can rise while the agent runs, so no module may keep a value
+ * that depends on it. (docs/decisions/kubernetes-releases.md)
+ */
+
+/** The oldest first. */
+export const releases = ['1.32', '1.36'] as const;
+export type Release = (typeof releases)[number];
+
+/** The release of Trivet 0.2.0. */
+export const oldestRelease: Release = '1.32';
+export const newestRelease: Release = '1.36';
+
+/** The versions of the definitions from which the schemas are generated. */
+export const fullVersions: Readonly<Record<Release, string>> = { '1.32': '1.32.3', '1.36': '1.36.4' };
+
+let served: { readonly release: Release; readonly minor: number } = {
+  release: oldestRelease,
+  minor: minorOf(oldestRelease),
+};
+
+export function servedRelease(): Release {
+  return served.release;
+}
+
+export function serveRelease(release: Release): void {
+  served = { release, minor: minorOf(release) };
+}
+
+/** Whether a change applies that Kubernetes 1.MINOR has made, or has switched on by default. */
+export function since(minor: number): boolean {
+  return served.minor >= minor;
+}
+
+/** Runs synchronous work under the rules of another release. */
+export function underRelease<T>(release: Release, work: () => T): T {
+  const before = served;
+  serveRelease(release);
+  try {
+    return work();
+  } finally {
+    served = before;
+  }
+}
+
+export function minorOf(release: string): number {
+  return Number(release.split('.')[1]);
+}
