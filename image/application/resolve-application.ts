@@ -2,7 +2,9 @@
  * Resolves a recipe together with its application: the objects are rendered and checked, and the images are
  * pulled.
  */
+
 import path from 'node:path';
+import { newestRelease, servedRelease, serveRelease } from '../../runtime/base/kubernetes-release.ts';
 import { formatList, mergeManifests } from '../../runtime/components/manifests/parse/list-manifests.ts';
 import type { ParsedManifest } from '../../runtime/components/manifests/parse/parse-manifests.ts';
 import type { Architecture } from '../architecture.ts';
@@ -32,6 +34,11 @@ export async function resolveApplication(
   file: string,
   options: ApplicationOptions,
 ): Promise<ResolvedApplication> {
+  const before = servedRelease();
+  using restoring = new DisposableStack();
+  restoring.defer(() => serveRelease(before));
+  // Charts and checks follow this release.
+  serveRelease(located.recipe.agent.api?.version ?? newestRelease);
   const resolved = { ...located, ...(await resolveRecipe(located, file)) };
   const { certificates, registries, strict } = resolved.recipe;
   const faults: string[] = [];

@@ -42,6 +42,7 @@ import {
 import { RosterKeeper } from './members/roster-keeper.ts';
 import { StatusObserver } from './members/status-observer.ts';
 import { RangesDuty } from './network/ranges-duty.ts';
+import { ReleaseDuty } from './release/release-duty.ts';
 import { hearOwnSettings, partFor, readSettings } from './settings.ts';
 import { adoptKeys, foundingRecords } from './vouchers/handler.ts';
 import type { OwnCharter } from './vouchers/proof.ts';
@@ -78,6 +79,7 @@ export class LeaderDuties {
   readonly #roleKeeper: RoleKeeper;
   readonly #status: StatusObserver;
   readonly #ranges: RangesDuty;
+  readonly #release: ReleaseDuty;
   readonly #duties: DutyRound;
   /**
    * Assigns the roles, separately from the other duties. The other duties wait for writes, which never finish
@@ -111,7 +113,9 @@ export class LeaderDuties {
       roster: () => this.#roster.members(),
     });
     const { ownReport, objects } = options;
-    this.#ranges = new RangesDuty({ context, book: this.#book, ownReport, objects });
+    const sources = { context, book: this.#book, ownReport, objects };
+    this.#release = new ReleaseDuty(sources);
+    this.#ranges = new RangesDuty({ ...sources, beforeFirstStart: () => this.#release.begin() });
     this.#duties = new DutyRound(this.#listDuties(), context.log);
     this.#roles = new DutyRound(
       [{ name: 'assign the roles', run: () => this.#roleKeeper.keep() }],
@@ -205,6 +209,11 @@ export class LeaderDuties {
     );
   }
 
+  /** Throws `RpcError` if a member may not propose this command. */
+  checkWrite(from: NodeId, command: Uint8Array): void {
+    this.#release.checkWrite(from, command);
+  }
+
   /** Whether a node has reported that it is about to stop. */
   isLeaving(id: NodeId): boolean {
     return this.#observer.isLeaving(id);
@@ -214,7 +223,12 @@ export class LeaderDuties {
   status(): ClusterStatus {
     return this.#status.status({
       ofNode: this.#options.warnings(),
-      ofLeader: () => [...this.#duties.problems, ...this.#roles.problems, ...this.#ranges.warnings()],
+      ofLeader: () => [
+        ...this.#duties.problems,
+        ...this.#roles.problems,
+        ...this.#ranges.warnings(),
+        ...this.#release.warnings(),
+      ],
     });
   }
 
@@ -275,9 +289,10 @@ export class LeaderDuties {
       },
       { name: 'make the keys of the Kubernetes API', run: () => this.#makeApiKeys() },
       { name: 'switch features on', run: () => switchFeaturesOn(context, this.#book, ownReport()) },
-      // This duty is the last one, because it reads the users' data, which can be in an external etcd that
+      // These duties are the last, because they use the users' data, which can be in an external etcd that
       // does not answer.
       { name: 'choose the ranges of addresses', run: () => this.#ranges.run() },
+      { name: 'switch the release of Kubernetes', run: () => this.#release.run() },
     ];
   }
 

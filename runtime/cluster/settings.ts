@@ -6,6 +6,7 @@
 
 import * as z from 'zod';
 import type { SettingsAnswer } from '../admin/protocol.ts';
+import { minorOf } from '../base/kubernetes-release.ts';
 import { addonsSchema } from '../config/addons/schema.ts';
 import {
   addonOfKey,
@@ -26,6 +27,8 @@ import type { StateView } from '../datastore/state-machine/reading.ts';
 import { RpcError } from '../peers/rpc.ts';
 import type { MemberContext } from './member-context.ts';
 import { ownPrefix } from './members/roster.ts';
+import { explainDowngrade } from './release/plan-release.ts';
+import { readRelease } from './release/release-record.ts';
 import { settingsDigest } from './settings-keeper.ts';
 
 const text = new TextEncoder();
@@ -59,11 +62,22 @@ export async function serveSettings(context: MemberContext, params: SettingsPara
   // Other nodes may be behind, or hold no data at all.
   if (context.replica.status().role !== 'leader')
     throw new RpcError('notLeader', 'This node does not lead: try again.');
-  if (params.action !== 'list') await change(context, params);
+  if (params.action === 'set' && params.key === 'api.version')
+    await change(context, { ...params, value: releaseToSet(context, params.value) });
+  else if (params.action !== 'list') await change(context, params);
   const view = context.replica.machine.view;
   hearOwnSettings(context);
   if (params.action !== 'list') await context.settings.saved;
   return describe(joinParts((part) => readSettings(view, part).text));
+}
+
+/** Returns a known release as text. Throws `RpcError` if the cluster has left it. */
+function releaseToSet<Value>({ replica }: MemberContext, value: Value): Value | string {
+  const release = partialConfigSchema.safeParse(treeOf('api.version', value)).data?.api?.version;
+  const current = readRelease(replica.machine.view);
+  if (release && minorOf(release) < minorOf(current))
+    throw new RpcError('invalid', explainDowngrade(current, release));
+  return release ?? value;
 }
 
 /** Applies the stored settings on the leader itself. */

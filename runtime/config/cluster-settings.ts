@@ -34,6 +34,7 @@ export const settableFields: Readonly<Record<string, 'now' | 'nextStart'>> = {
   'cluster.enrolment.nodes': 'now',
   'cluster.enrolment.hours': 'now',
   'cluster.enrolment.serials': 'now',
+  'api.version': 'now',
   'manifests.sources': 'now',
   registries: 'now',
   'updates.automatic': 'now',
@@ -66,7 +67,7 @@ export type SettingsPart = (typeof settingsParts)[number];
 export const maxPartCharacters = { settings: 16 * 1024, registries: 64 * 1024, addons: 64 * 1024 } as const;
 
 export function partOf(key: string): SettingsPart {
-  if (key.startsWith('addons.') || key === 'cluster.address') return 'addons';
+  if (key.startsWith('addons.') || key === 'cluster.address' || key === 'api.version') return 'addons';
   return key === 'registries' ? 'registries' : 'settings';
 }
 

@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import * as z from 'zod';
 import { minDiskMegabytes, minMemoryMegabytes } from '../base/container-needs.ts';
+import { releases } from '../base/kubernetes-release.ts';
 import { addonsSchema } from './addons/schema.ts';
 import { frontProxySchema, oidcSchema } from './api-authentication-schema.ts';
 import { auditSchema } from './audit-schema.ts';
@@ -240,6 +241,14 @@ const apiSchema = z.strictObject({
     .boolean()
     .default(true)
     .describe('Whether this node serves the Kubernetes API and can run its controllers.'),
+  // Without quotes, YAML reads a release as a number.
+  version: z
+    .literal([...releases, ...releases.map(Number)], `must be ${releases.join(' or ')}`)
+    .transform((given) => releases.find((release) => Number(release) === Number(given)))
+    .optional()
+    .describe(
+      'The release of Kubernetes. The cluster switches to it when all members can, and never back. Default: a new cluster gets the newest, and an existing one keeps its own.',
+    ),
   address: z.string().default('::').describe('The address to listen on for clients of the Kubernetes API.'),
   port: z
     .int()

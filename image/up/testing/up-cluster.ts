@@ -34,7 +34,12 @@ export const withNodes = {
 /**
  * Resolves when pods can run. The cluster is removed after the test; its logs stay if the test has failed.
  */
-export async function upCluster(t: Test, nodes: number, name = 'test'): Promise<UpCluster> {
+export async function upCluster(
+  t: Test,
+  nodes: number,
+  name = 'test',
+  recipeFile = busyboxRecipe,
+): Promise<UpCluster> {
   const directory = mkdtempSync(path.join(tmpdir(), 'trivet-up-'));
   const { kubeconfig, logs } = pathsOf(directory);
   const running = new AsyncDisposableStack();
@@ -48,7 +53,7 @@ export async function upCluster(t: Test, nodes: number, name = 'test'): Promise<
     name,
     directory,
     nodes,
-    recipeFile: busyboxRecipe,
+    recipeFile,
     isApiOnly: false,
     isOffline: true,
     ports: [],
@@ -61,6 +66,11 @@ export async function upCluster(t: Test, nodes: number, name = 'test'): Promise<
     kubectl: kubectlWith(kubeconfig),
     renewAccess: () => untilReady(plan, { ...cluster, endpoints: cluster.endpoints.slice(0, 1) }, 60),
   };
+}
+
+/** Like `upCluster`, with the release of Kubernetes that Trivet 0.2.0 can write. */
+export function upOlderCluster(t: Test, nodes: number): Promise<UpCluster> {
+  return upCluster(t, nodes, 'test', path.join(import.meta.dirname, 'busybox-1.32.yaml'));
 }
 
 /** @param prefix a command that runs kubectl, for example in another namespace */

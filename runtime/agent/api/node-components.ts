@@ -50,7 +50,7 @@ export function startComponents(options: Options, metricsPort: () => number | nu
     'the container engine is starting';
   const services: NodeServices = {
     ...options,
-    server: { handleAs: async (...words) => (await connection.promise).handleAs(...words) },
+    server: { handleAs: async (...words) => (api?.server ?? (await connection.promise)).handleAs(...words) },
     nodeName: () => members.member(credentials().nodeId)?.name ?? null,
     observeNode: () => {
       const own = members.member(credentials().nodeId);

@@ -6,6 +6,7 @@
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
 import { type AdminCall, AdminRefusal, dispatch } from '../../admin/server.ts';
+import { type Release, servedRelease, serveRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { within } from '../../base/within.ts';
 import { apiServiceAddress } from '../../cluster/certificates/api-names.ts';
@@ -27,6 +28,8 @@ import { ApiCertificate } from './certificate.ts';
 import { LatestWarnings } from './latest-warnings.ts';
 import { MetricsPort } from './metrics-port.ts';
 import type { NodeComponents } from './node-components.ts';
+import { endingServing } from './release/ending-serving.ts';
+import { followRelease } from './release/follow-release.ts';
 import type { ApiCluster, ApiService } from './service.ts';
 
 const tryAgainMilliseconds = 5_000;
@@ -45,6 +48,8 @@ const closingMilliseconds = 2_000;
 const warningsMilliseconds = 500;
 /** A request waits at most this long until the service has started. */
 const startLimitMilliseconds = 10_000;
+/** Without a quorum, a node that has never known the cluster's release starts with the oldest. */
+const releaseMilliseconds = 3_000;
 
 /** The time since the process began. The agent loads this file with the rest of its code, when it starts. */
 const loadMilliseconds = performance.now();
@@ -74,6 +79,9 @@ export class ApiPort {
     async () => (await this.#running?.warnings()) ?? [],
     warningsMilliseconds,
   );
+  readonly #closed = new AbortController();
+  /** Replaces the running service by one for another release. */
+  #reopen: ((release: Release) => Promise<ApiService>) | null = null;
   #isClosed = false;
   #closing: Promise<void> | null = null;
   #timer: NodeJS.Timeout | undefined;
@@ -186,6 +194,7 @@ export class ApiPort {
             this.#started().components,
             params,
           ),
+        'kubernetes.check': () => this.#started().service.checkUpgrade(),
         'containers.check': () => this.#checkContainers(),
       },
       call,
@@ -233,6 +242,7 @@ export class ApiPort {
 
   async #end(): Promise<void> {
     this.#isClosed = true;
+    this.#closed.abort();
     clearTimeout(this.#timer);
     clearInterval(this.#sendingAway);
     this.#certificate.close();
@@ -309,8 +319,15 @@ export class ApiPort {
     const firstRanges = await this.#ranges.promise;
     const ranges = (): ClusterRanges => this.#latestRanges ?? firstRanges;
     if (this.#isClosed) throw new Error('the agent is stopping');
+    const releaseKnown = followRelease({
+      store: this.#store,
+      dataDirectory: this.#config.dataDirectory,
+      log: this.#log,
+      signal: this.#closed.signal,
+      onRelease: (release) => this.#takeRelease(release),
+    });
     this.#members = followMembers(this.#cluster.view, () => ranges().services);
-    this.#components = startComponents(
+    const started = startComponents(
       {
         config: () => this.#config,
         store: this.#store,
@@ -323,14 +340,35 @@ export class ApiPort {
       },
       () => this.#metricsPort.port,
     );
-    const first = await this.#keys.promise;
+    this.#components = started;
+    const [first] = await Promise.all([this.#keys.promise, within(releaseMilliseconds, releaseKnown)]);
     if (this.#isClosed) throw new Error('the agent is stopping');
-    this.#running = openApiService({
-      keys: () => this.#latestKeys ?? first,
-      components: this.#components,
-      cluster: this.#cluster,
-      loadMilliseconds,
-    });
-    return this.#running;
+    const open = (): ApiService => {
+      const ending = new AbortController();
+      const cluster = { ...this.#cluster, serving: endingServing(this.#cluster.serving, ending.signal) };
+      const service = openApiService({
+        keys: () => this.#latestKeys ?? first,
+        components: started,
+        cluster,
+        loadMilliseconds,
+      });
+      this.#running = service;
+      this.#reopen = async (release) => {
+        if (release === servedRelease()) return service;
+        ending.abort();
+        await within(closingMilliseconds, service.close());
+        serveRelease(release);
+        this.#log.info({ release }, 'this node now serves another release of Kubernetes');
+        return this.#isClosed ? service : open();
+      };
+      return service;
+    };
+    return open();
+  }
+
+  /** The components, and so the pods, keep running. Requests wait for the new service. */
+  #takeRelease(release: Release): void {
+    if (this.#reopen === null) serveRelease(release);
+    else this.#service = this.#load().then(() => this.#reopen!(release));
   }
 }

@@ -19,6 +19,7 @@ import { nodeIdOfClient } from './clients.ts';
 import type { NodeComponents } from './node-components.ts';
 import { settingsWarnings } from './node-observation.ts';
 import { policyChecker } from './policy-types.ts';
+import { checkUpgrade, type UpgradeCheck } from './release/check-upgrade.ts';
 import { tellRestart } from './restart-event.ts';
 import { type OpenServer, openServer } from './server.ts';
 import { supportReport } from './support-reports.ts';
@@ -30,6 +31,7 @@ export interface ApiService extends ApiServer {
   warnings(): Promise<readonly string[]>;
   /** Returns a part of the support bundle. */
   supportReport(part: unknown): Promise<string>;
+  checkUpgrade(): Promise<UpgradeCheck>;
   close(): Promise<void>;
 }
 
@@ -80,6 +82,7 @@ export function openApiService(options: ApiServiceOptions): ApiService {
     ],
     supportReport: (part) =>
       supportReport({ client, dataDirectory, use: components.node()?.use() ?? null }, part),
+    checkUpgrade: () => checkUpgrade(client, api.storage.kinds),
     close: async () => {
       closing.abort();
       stopCompacting();

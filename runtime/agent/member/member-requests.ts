@@ -150,6 +150,8 @@ export class MemberRequests {
         return admit(this.#context, this.#issued, params, relaySchema.parse(params));
       }
       default: {
+        if (method === 'store.propose' && params.command instanceof Uint8Array)
+          duties.checkWrite(from, params.command);
         const answer = replica.serve(method, params) ?? core.serve(method, params, from);
         if (answer === null)
           throw new RpcError('unknownMethod', `This version does not support "${method}".`);

@@ -3,6 +3,7 @@
  * separate directory, and the next start of the agent moves it into place. So a power cut at any moment
  * leaves either the old node or the new cluster. The old data is set aside, never deleted.
  */
+
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { makeDirectoryDurably, syncDirectory, writeFileDurably } from '../../base/files/durable.ts';
@@ -16,6 +17,7 @@ import { createSealingKey, readSealingKey } from '../../cluster/keys/sealing-key
 import { type Membership, saveMembership } from '../../cluster/members/membership.ts';
 import { encodePredecessors, predecessorsKey, systemPrefix } from '../../cluster/members/roster.ts';
 import { rangesToKeep } from '../../cluster/network/ranges-record.ts';
+import { releaseKey } from '../../cluster/release/release-record.ts';
 import type { Voucher } from '../../cluster/vouchers/format/voucher.ts';
 import { vouchersToKeep } from '../../cluster/vouchers/records.ts';
 import { realDependencies } from '../../datastore/clock.ts';
@@ -74,6 +76,7 @@ export function prepareRenewal(
       ...sealed,
       ...vouchersToKeep(old),
       ...rangesToKeep(old),
+      ...[old.get(releaseKey) ?? []].flat(),
       ...carryOver(old),
     ],
     configuration: { voters: [self], outgoing: [], learners: [] },

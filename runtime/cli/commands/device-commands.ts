@@ -7,6 +7,7 @@ import { clusterCommands } from './cluster-commands.ts';
 import { dataCommands } from './data-commands.ts';
 import { imageCommands } from './image-commands.ts';
 import { installCommands } from './install-commands.ts';
+import { kubernetesCommands } from './kubernetes-commands.ts';
 import { localCommands } from './local-commands.ts';
 import { machineCommands } from './machine-commands.ts';
 import { volumeCommands } from './volume-commands.ts';
@@ -15,6 +16,7 @@ export const deviceCommands: readonly Command[] = [
   ...clusterCommands,
   ...addonCommands,
   ...machineCommands,
+  ...kubernetesCommands,
   ...volumeCommands,
   ...imageCommands,
   ...backupCommands,

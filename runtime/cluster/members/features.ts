@@ -60,10 +60,11 @@ export function knowsAll(enabled: readonly string[], report: FeatureReport | nul
 
 /** Runs on the leader, in every round of its duties. Throws `StoreError`. */
 export async function switchFeaturesOn(
-  { replica, store, log, identity }: MemberContext,
+  context: MemberContext,
   book: ReportBook,
   own: FeatureReport,
 ): Promise<void> {
+  const { replica, identity } = context;
   const { view } = replica.machine;
   const enabled = readFeatures(view);
   if (knownFeatures.every((feature) => enabled.includes(feature))) return;
@@ -76,8 +77,16 @@ export async function switchFeaturesOn(
     enabled,
     readRoster(view).map(({ id }) => reportOf(id)),
   );
-  if (added.length === 0) return;
-  const value = new TextEncoder().encode(JSON.stringify([...enabled, ...added]));
+  if (added.length > 0) await addFeatures(context, added);
+}
+
+/** Throws `StoreError`. */
+export async function addFeatures(
+  { replica, store, log }: MemberContext,
+  added: readonly string[],
+): Promise<void> {
+  const { view } = replica.machine;
+  const value = new TextEncoder().encode(JSON.stringify([...readFeatures(view), ...added]));
   const revision = view.get(featuresKey)?.modifyRevision ?? 0;
   await store.transact({
     compare: [{ target: 'modifyRevision', key: featuresKey, is: revision }],

@@ -2,13 +2,16 @@
  * Reports a member's state to the leader once a second. From the answers, the member learns who leads and
  * which role it has.
  */
+
 import type { NodeRole } from '../../admin/protocol.ts';
+import { releases } from '../../base/kubernetes-release.ts';
 import { messageOf } from '../../base/message-of.ts';
 import { ownHosts } from '../../peers/own-hosts.ts';
 import { RpcError } from '../../peers/rpc.ts';
 import type { NodeId } from '../../raft/types.ts';
 import type { MemberContext } from '../member-context.ts';
 import { machineNetworks } from '../network/machine-networks.ts';
+import { featureOf } from '../release/release-record.ts';
 import { knownFeatures } from './features.ts';
 import { type Load, measureLoad } from './load.ts';
 import { copyMessage, removedMessage } from './removal.ts';
@@ -97,7 +100,7 @@ export class Reporter {
       apiKeys,
       problem: this.#lastWords ?? disk?.text ?? null,
       stores: this.#lastWords === null && (disk?.stores ?? true),
-      features: [...knownFeatures],
+      features: [...knownFeatures, ...releases.map(featureOf)],
       isOnTrial: this.#context.isOnTrial(),
       registries: this.#context.settings.digestOf('registries'),
       addons: this.#context.settings.digestOf('addons'),

@@ -1,9 +1,12 @@
 /** Collects what this node knows about its cluster and its members, for `trivet status`. */
+
 import type { ClusterStatus, NodeStatus } from '../../admin/protocol.ts';
+import { oldestRelease } from '../../base/kubernetes-release.ts';
 import type { LogIndex, NodeId, RaftStatus } from '../../raft/types.ts';
 import { agreedTime, clockWarning } from '../agreed-time.ts';
 import { readApplicants } from '../enrolment/records.ts';
 import type { MemberContext } from '../member-context.ts';
+import { readRelease } from '../release/release-record.ts';
 import { knowsAll, readFeatures } from './features.ts';
 import type { Liveness } from './liveness.ts';
 import { type ReportBook, roleIn } from './reports.ts';
@@ -84,10 +87,11 @@ export class StatusObserver {
    */
   #memberProblems(): string[] {
     const features = readFeatures(this.#context.replica.machine.view);
+    const pods = readRelease(this.#context.replica.machine.view) === oldestRelease ? '' : ' and gets no pods';
     return this.#roster().flatMap(({ id, name, version }) => {
       const report = this.#observer.reportOf(id);
       if (id === this.#context.identity.id || report === null) return [];
-      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data until it is updated.`;
+      const outdated = `${name} runs version ${version}, which lacks features that this cluster uses: it holds no data${pods} until it is updated.`;
       return [
         ...(report.problem === null ? [] : [`${name}: ${report.problem}`]),
         ...(knowsAll(features, report) ? [] : [outdated]),

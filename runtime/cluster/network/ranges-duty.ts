@@ -31,6 +31,8 @@ export interface RangesDutyOptions {
   readonly ownReport: () => Report;
   /** The datastore with the objects of the Kubernetes API. */
   readonly objects: Pick<Store, 'range'>;
+  /** Called before the first ranges let the API of a cluster without objects start. */
+  readonly beforeFirstStart?: () => Promise<void>;
 }
 
 export class RangesDuty {
@@ -96,6 +98,7 @@ export class RangesDuty {
       // waits for it.
       return this.#hasServices ? { ...before, services: before.services ?? usualRanges.services } : before;
     }
+    if (!this.#hasServices && before.services === null) await this.#options.beforeFirstStart?.();
     const isOlder = reports.some(({ networks }) => networks === null);
     const { problem, ...chosen } = chooseRanges({
       wanted,

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { text } from 'node:stream/consumers';
 import t from 'tap';
 import type { LocalNode } from '../../../image/up/local-node.ts';
-import { busyboxImage, upCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
+import { busyboxImage, upOlderCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { until } from '../../testing/until.ts';
 import { secondRelease, unpackReleasedProgram } from './testing/released.ts';
@@ -30,7 +30,7 @@ used=$(cat memory.current memory.usage_in_bytes 2>/dev/null)
 echo $(((used - $(grep inactive_file memory.stat | tail -1 | cut -d' ' -f2)) / 1048576))`;
 
 t.test('metrics and autoscaling', withNodes, async (t) => {
-  const { nodes, network, kubectl } = await upCluster(t, 3);
+  const { nodes, network, kubectl } = await upOlderCluster(t, 3);
   const [first, second, third] = nodes as [LocalNode, LocalNode, LocalNode];
   const run = (line: string): Promise<string> => kubectl(line.split(' '));
   const untilPort = (node: LocalNode, port: number) =>

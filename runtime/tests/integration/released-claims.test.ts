@@ -1,6 +1,6 @@
 /** Replaces the agent of a node by the released 0.2.0 and back, while a StatefulSet writes to its claim. */
 import t from 'tap';
-import { busyboxImage, upCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
+import { busyboxImage, upOlderCluster, withNodes } from '../../../image/up/testing/up-cluster.ts';
 import { killInside } from '../../base/private-host/private-host.ts';
 import { version } from '../../base/version.ts';
 import { until } from '../../testing/until.ts';
@@ -29,7 +29,7 @@ spec:
 `;
 
 t.test('a claim of 0.2.0 keeps its data through an update and a rollback', withNodes, async (t) => {
-  const { nodes, kubectl } = await upCluster(t, 1);
+  const { nodes, kubectl } = await upOlderCluster(t, 1);
   const node = nodes[0]!;
   if (unpackReleasedProgram(t, secondRelease, node.disk) === null) return;
   const untilServedBy = (wanted: string): Promise<boolean> =>
