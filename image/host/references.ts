@@ -146,7 +146,9 @@ function formatRows(rows: readonly Row[]): string {
 function formatType(field: Field): string {
   if (typeof field.type === 'object') return formatType({ ...field, type: field.type[0] ?? '' });
   if (field.anyOf) return field.anyOf.map(formatType).join(', or ');
-  const choices = field.enum ?? (field.const === undefined ? [] : [field.const]);
+  const choices =
+    (field.enum && [...new Map(field.enum.map((one) => [String(one), one])).values()]) ??
+    (field.const === undefined ? [] : [field.const]);
   if (choices.length > 0) return choices.map((choice) => `\`${choice}\``).join(', ');
   if (field.type === 'array') {
     const item = formatType(field.items ?? {});

@@ -2,6 +2,7 @@
  * Connects the admission policies of the Kubernetes API to this node: to its store, its kinds and its
  * services.
  */
+
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Store } from '../../datastore/store.ts';
 import { type ApiObject, decodeFromStore } from '../../kubernetes/api/objects/object-bytes.ts';
@@ -19,6 +20,7 @@ import {
   storageKeyOf,
 } from '../../kubernetes/apiserver/handlers/served-kind.ts';
 import type { Access } from '../../kubernetes/apiserver/http/api-server.ts';
+import { shapeOf } from '../../kubernetes/apiserver/managed-fields/shape.ts';
 import type { Resource } from '../../kubernetes/apiserver/resources/resource.ts';
 import { readStored } from '../core/stored-reads.ts';
 import { resolveServices } from './service-addresses.ts';
@@ -53,6 +55,11 @@ export function openApiAdmission(options: ApiAdmissionOptions): {
     more,
     quotas: quotaStore(kinds),
     findParams: findParams(kinds),
+    shapeOf: (resource, { apiVersion, kind }) => {
+      if (resource.storage !== null && kind === resource.kind) return kinds.served(resource).managed.shape;
+      const [version = '', group = ''] = String(apiVersion).split('/').reverse();
+      return shapeOf(registry.kind({ group, version, kind: String(kind) }));
+    },
     makeSuffix: dependencies.makeSuffix,
     wait: () => pause(againMilliseconds),
     webhooks: {

@@ -15,6 +15,7 @@ const last = [
   'APIService',
   'MutatingWebhookConfiguration',
   'ValidatingWebhookConfiguration',
+  'MutatingAdmissionPolicyBinding',
   'ValidatingAdmissionPolicyBinding',
 ];
 

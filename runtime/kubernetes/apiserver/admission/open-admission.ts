@@ -3,6 +3,7 @@
  * (pkg/kubeapiserver/options/plugins.go)
  */
 
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
@@ -14,6 +15,7 @@ import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import type { Asked, Plugin } from './plugin.ts';
 import { podSecurity } from './pod-security/pod-security.ts';
+import { type MutatingOptions, mutatingPolicies } from './policies/mutating-policies.ts';
 import type { FindParams } from './policies/params.ts';
 import { admissionPolicies } from './policies/policy-plugin.ts';
 import { priority } from './priority.ts';
@@ -41,6 +43,7 @@ export interface AdmissionOptions {
   readonly quotas: QuotaStore;
   readonly webhooks: Omit<WebhookOptions, 'reads' | 'evaluate'>;
   readonly findParams: FindParams;
+  readonly shapeOf: MutatingOptions['shapeOf'];
   /** Returns a random suffix of five characters for a generated name. */
   readonly makeSuffix: () => string;
   /**
@@ -81,7 +84,7 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
   const evaluate = celConditions(authorizer);
   const { mutating, validating } = webhookPlugins({ ...options.webhooks, reads, evaluate });
   const { equivalents } = options.webhooks;
-  return [
+  const builtIn = [
     namespaceLifecycle(reads),
     limitRanger(reads),
     serviceAccount(options),
@@ -100,10 +103,30 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     defaultIngressClass(reads),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),
     ...more,
-    mutating,
+  ];
+  return [
+    ...builtIn,
+    since(36) ? withPolicies(options, mutating, builtIn) : mutating,
     admissionPolicies({ reads, authorizer, equivalents, findParams: options.findParams }),
     validating,
     // The quota comes last, so that a request refused by another plugin does not count as usage.
     resourceQuota(reads, quotas),
   ];
+}
+
+/**
+ * Runs the mutating policies and then the webhooks. After a change, the built-in plugins run again, so that
+ * an added container gets its token and its default limits.
+ */
+function withPolicies(options: AdmissionOptions, webhooks: Plugin, builtIn: readonly Plugin[]): Plugin {
+  const runPolicies = mutatingPolicies({ ...options, ...options.webhooks });
+  return {
+    mutate: async (asked) => {
+      if (asked.object === null) return await mutateAll([webhooks], asked);
+      const first = await runPolicies(asked, asked.object);
+      const object = await mutateAll([webhooks], { ...asked, object: first.object });
+      if (object === asked.object) return object;
+      return await first.reinvoke((await mutateAll(builtIn, { ...asked, object }))!);
+    },
+  };
 }

@@ -19,6 +19,8 @@ export const readResources = {
   validatingWebhooks: { group: webhooks, version: 'v1', resource: 'validatingwebhookconfigurations' },
   policies: { group: webhooks, version: 'v1', resource: 'validatingadmissionpolicies' },
   policyBindings: { group: webhooks, version: 'v1', resource: 'validatingadmissionpolicybindings' },
+  mutatingPolicies: { group: webhooks, version: 'v1', resource: 'mutatingadmissionpolicies' },
+  mutatingBindings: { group: webhooks, version: 'v1', resource: 'mutatingadmissionpolicybindings' },
   pods: { group: '', version: 'v1', resource: 'pods' },
   services: { group: '', version: 'v1', resource: 'services' },
   nodes: { group: '', version: 'v1', resource: 'nodes' },

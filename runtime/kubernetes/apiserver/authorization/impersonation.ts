@@ -3,13 +3,15 @@
  * group and each extra value. (k8s.io/apiserver/pkg/endpoints/filters/impersonation.go) Pure.
  */
 
+import { since } from '../../../base/kubernetes-release.ts';
 import { ApiError } from '../../api/status.ts';
 import { anonymousName, groups as knownGroups, type UserInfo } from '../../api/user.ts';
 import { readExtra } from '../authentication/front-proxy.ts';
 import type { Headers } from '../authentication/headers.ts';
 import { accountGroups, readAccountUserName } from '../authentication/service-account-name.ts';
-import { forbiddenRequest, type ResourceAttributes } from './attributes.ts';
+import { type Attributes, forbiddenRequest, type ResourceAttributes } from './attributes.ts';
 import type { Authorizer } from './authorizer.ts';
+import { impersonateConstrained } from './constrained-impersonation.ts';
 
 export type Impersonation =
   | { readonly kind: 'none' }
@@ -20,7 +22,12 @@ export type Impersonation =
 const extraPrefix = 'impersonate-extra-';
 
 /** Reads the headers, and checks for each of their values whether `user` may impersonate it. */
-export function impersonate(user: UserInfo, headers: Headers, authorizer: Authorizer): Impersonation {
+export function impersonate(
+  user: UserInfo,
+  headers: Headers,
+  authorizer: Authorizer,
+  request?: Attributes,
+): Impersonation {
   const name = headers['impersonate-user']?.[0] ?? '';
   const uid = headers['impersonate-uid']?.[0] ?? '';
   const groups = headers['impersonate-group'] ?? [];
@@ -32,7 +39,12 @@ export function impersonate(user: UserInfo, headers: Headers, authorizer: Author
     return { kind: 'refused', error: new ApiError('InternalError', sentence) };
   }
   const wanted: UserInfo = { name, uid, groups, extra };
-  for (const attributes of questions(user, wanted)) {
+  const asked = questions(user, wanted);
+  const constrained =
+    request && since(36) ? impersonateConstrained(request, wanted, asked, authorizer) : null;
+  if (constrained !== null)
+    return { kind: 'user', user: { ...constrained, groups: completeGroups(constrained) } };
+  for (const attributes of asked) {
     const { isAllowed, reason } = authorizer(attributes);
     if (!isAllowed) return { kind: 'refused', error: forbiddenRequest(attributes, reason) };
   }

@@ -8,7 +8,8 @@ import { callOf } from './calls.ts';
 import { type Compiled, type Compiler, fault, type Scope, truthOf } from './compiler.ts';
 import { compileFold, compileOptionalMap } from './folds.ts';
 import type { Frame, Step } from './frame.ts';
-import type { Node } from './syntax.ts';
+import { typeOfStruct } from './patch-types.ts';
+import { type Node, qualifiedName } from './syntax.ts';
 import { bool, dyn, formatType, isAssignable, join, listOf, mapOf, optionalOf, type Type } from './types.ts';
 import { isKind, keyText, list, map, none, type OptionalValue, typeName, type Value } from './values.ts';
 
@@ -102,14 +103,6 @@ function wellKnownType(node: Extract<Node, { op: 'select' }>): Compiled | null {
   const name = qualifiedName(node);
   if (name !== 'google.protobuf.Timestamp' && name !== 'google.protobuf.Duration') return null;
   return { type: { kind: 'type' }, run: () => ({ kind: 'type', name }) };
-}
-
-/** The text of a chain such as `a.b.c`; null for any other tree. */
-export function qualifiedName(node: Node): string | null {
-  if (node.op === 'name') return node.name;
-  if (node.op !== 'select' || node.isTest || node.isOptional) return null;
-  const before = qualifiedName(node.operand);
-  return before === null ? null : `${before}.${node.field}`;
 }
 
 function fieldOf(type: Type, field: string): Type | 'unknown' | 'none' {
@@ -258,6 +251,12 @@ function compileMap(compiler: Compiler, scope: Scope, node: Extract<Node, { op: 
   const values = entries.map(({ value: { type }, isOptional }) =>
     isOptional && type.kind === 'optional' ? type.of : type,
   );
+  if (node.struct !== undefined) {
+    const fields = node.entries.map(
+      ({ key }, index) => [key.op === 'literal' ? String(key.value) : '', values[index]!] as const,
+    );
+    return { type: typeOfStruct(compiler, node, node.struct, fields), run };
+  }
   return { type: mapOf(commonType(entries.map(({ key }) => key.type)), commonType(values)), run };
 }
 

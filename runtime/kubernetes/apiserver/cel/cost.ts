@@ -3,7 +3,7 @@
  * values. The figures are those of cel-go and of Kubernetes' libraries, so that this server accepts every
  * rule that kube-apiserver accepts. (cel-go, checker/cost.go) Pure.
  */
-import { qualifiedName } from './compile.ts';
+
 import { callCost } from './library-costs.ts';
 import { checkedTree, type Declarations } from './rule.ts';
 import {
@@ -19,6 +19,7 @@ import {
   unionOf,
 } from './sizes.ts';
 import type { FoldMacro, Node } from './syntax.ts';
+import { qualifiedName } from './syntax.ts';
 import type { Type } from './types.ts';
 import type { Value } from './values.ts';
 
@@ -189,6 +190,7 @@ const loops: Readonly<Record<FoldMacro, Loop>> = {
   existsOne: { once: 2, each: (body) => body + 2 },
   map: { once: steps.list + 1, each: (body) => 2 + steps.list + body },
   filter: { once: steps.list + 1, each: (body) => body + 3 + steps.list },
+  sortBy: { once: 3 * steps.list + 4, each: (body) => 2 + steps.list + body },
   transformMap: { once: steps.map + 1, each: (body) => 3 + body },
   transformMapEntry: { once: steps.map + 1, each: (body) => 2 + body },
 };
@@ -208,9 +210,10 @@ function fold(scope: Scope, node: Extract<Node, { op: 'fold' }>): Found {
   const body = estimate({ ...scope, names }, node.body);
   const filter = node.filter === null ? 0 : estimate({ ...scope, names }, node.filter).cost;
   const { once, each } = loops[node.macro];
-  const cost = range.cost + once + range.size.most * (filter + each(body.cost));
+  const sorting = node.macro === 'sortBy' ? 2 * range.size.most ** 2 : 0;
+  const cost = range.cost + once + sorting + range.size.most * (filter + each(body.cost));
   const isContainer = node.macro !== 'all' && node.macro !== 'exists' && node.macro !== 'existsOne';
   if (!isContainer) return found(cost);
-  const items = node.macro === 'filter' ? itemSize(range) : body.size;
+  const items = node.macro === 'filter' || node.macro === 'sortBy' ? itemSize(range) : body.size;
   return found(cost, { size: atMost(range.size.most), items });
 }

@@ -17,3 +17,12 @@ export function escapeProperty(name: string): string | null {
   if (!/^[A-Za-z_./-][\w./-]*$/.test(name)) return null;
   return name.replace(/__|[./-]/g, (sign) => signs[sign] as string);
 }
+
+export function unescapeProperty(name: string): string {
+  const word = /^__(.+)__$/.exec(name)?.[1] ?? '';
+  if (keywords.has(word)) return word;
+  return name.replace(
+    /__[a-z]+__/g,
+    (text) => Object.keys(signs).find((sign) => signs[sign] === text) ?? text,
+  );
+}

@@ -2,9 +2,11 @@
  * The macros that iterate over a list or a map, and those for optional values. (cel-go, parser/macro.go,
  * ext/comprehensions.go) Pure.
  */
-import { EvaluationError, spend } from './budget.ts';
+
+import { type Budget, EvaluationError, spend } from './budget.ts';
 import { type Compiled, type Compiler, compileTruth, fault, type Scope, truthOf } from './compiler.ts';
 import type { Frame, Step } from './frame.ts';
+import { sortByKeys } from './functions/list-extensions.ts';
 import type { FoldMacro, Node } from './syntax.ts';
 import { bool, dyn, formatType, int, listOf, mapOf, optionalOf, type Type } from './types.ts';
 import { isKind, list, map, none, type Value } from './values.ts';
@@ -36,6 +38,7 @@ export function compileFold(compiler: Compiler, scope: Scope, node: FoldNode): C
         return filter === null || truthOf(filter.run(frame));
       },
       body: () => body.run(frame),
+      budget: frame.budget,
     });
   };
   return { type: resultType(node.macro, range.type, types, body.type), run };
@@ -74,6 +77,7 @@ function resultType(macro: FoldMacro, range: Type, types: readonly Type[], body:
     case 'map':
       return listOf(body);
     case 'filter':
+    case 'sortBy':
       return listOf(types[0] as Type);
     case 'transformMap':
       return mapOf(range.kind === 'list' ? int : (types[0] as Type), body);
@@ -89,6 +93,7 @@ interface Fold {
   /** Assigns the item to the loop variables, then tells whether it passes the filter. */
   readonly holds: (item: Item) => boolean;
   readonly body: () => Value;
+  readonly budget: Budget;
 }
 
 const folds: Readonly<Record<FoldMacro, (fold: Fold) => Value>> = {
@@ -108,6 +113,11 @@ const folds: Readonly<Record<FoldMacro, (fold: Fold) => Value>> = {
     const made: Value[] = [];
     for (const item of items) if (holds(item)) made.push(body());
     return list(made);
+  },
+  sortBy: ({ items, holds, body, budget }) => {
+    const keyed: Item[] = [];
+    for (const item of items) if (holds(item)) keyed.push([item[0], body()]);
+    return sortByKeys(keyed, budget);
   },
   transformMap: ({ items, holds, body }) => {
     const made: Item[] = [];

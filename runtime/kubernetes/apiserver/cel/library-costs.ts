@@ -132,6 +132,14 @@ const finds: Costed = (target, args) => {
   return { ...matches(target, args), size: atMost(most), items: atMost(most) };
 };
 
+/** For functions that make a list, which is at most as long as their target. */
+function makesList(cost: (size: number) => number): Costed {
+  return (target) =>
+    target === null || isText(target)
+      ? nominal
+      : { cost: 11 + cost(target.size.most), size: atMost(target.size.most), items: itemSize(target) };
+}
+
 const functions: Readonly<Record<string, Costed>> = {
   '_==_': equals,
   '_!=_': equals,
@@ -157,6 +165,17 @@ const functions: Readonly<Record<string, Costed>> = {
   split: splits,
   join: joins,
   format: overTarget(1),
+  slice: makesList((size) => size),
+  reverse: makesList((size) => size),
+  flatten: makesList((size) => size),
+  sort: makesList((size) => 2 * size ** 2),
+  distinct: makesList((size) => 2 * size ** 2),
+  'lists.range': (_, args) => {
+    const most = Math.max(0, args[0]?.constant ?? anySize.most);
+    return { cost: 11 + most, size: atMost(most) };
+  },
+  semver: (_, args) => ({ cost: through(sizeAt(args, 0).most) }),
+  isSemver: (_, args) => ({ cost: through(sizeAt(args, 0).most) }),
   isSorted: overList,
   sum: overList,
   max: overList,

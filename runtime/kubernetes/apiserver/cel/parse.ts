@@ -2,8 +2,11 @@
  * Parses the text of an expression to a syntax tree. A macro, such as `all`, becomes a single node.
  * (cel-spec, doc/langdef.md) Pure.
  */
+
+import { since } from '../../../base/kubernetes-release.ts';
+import { unescapeProperty } from './escape.ts';
 import { reserved } from './keywords.ts';
-import { type FoldMacro, type Node, type OptionalNode, SyntaxFault } from './syntax.ts';
+import { type FoldMacro, type Node, type OptionalNode, qualifiedName, SyntaxFault } from './syntax.ts';
 import { minInt, type Token, tokenize } from './tokens.ts';
 
 /** The limits of cel-go, in characters and in levels of nesting. */
@@ -22,12 +25,12 @@ const precedence: readonly (readonly string[])[] = [
 ];
 
 /** Throws `SyntaxFault`. */
-export function parse(text: string): Node {
+export function parse(text: string, hasStructs = false): Node {
   if (text.length > maxText) {
     const why = `expression code point size exceeds limit: size: ${text.length}, limit ${maxText}`;
     throw new SyntaxFault(0, why);
   }
-  const parser = new Parser(tokenize(text));
+  const parser = new Parser(tokenize(text), hasStructs);
   return parser.whole();
 }
 
@@ -42,10 +45,12 @@ function made(node: Unmeasured<Node>, ...within: readonly Node[]): Node {
 
 class Parser {
   readonly #tokens: readonly Token[];
+  readonly #hasStructs: boolean;
   #place = 0;
   #nesting = 0;
 
-  constructor(tokens: readonly Token[]) {
+  constructor(tokens: readonly Token[], hasStructs: boolean) {
+    this.#hasStructs = hasStructs;
     this.#tokens = tokens;
   }
 
@@ -164,7 +169,11 @@ class Parser {
         const index = this.#expression();
         this.#expect(']');
         node = made({ op: 'index', at, operand: node, index, isOptional }, node, index);
-      } else return node;
+      } else {
+        const struct = this.#hasStructs && this.#is('{') ? qualifiedName(node) : null;
+        if (struct === null) return node;
+        node = this.#map(this.#take().at, struct);
+      }
     }
   }
 
@@ -207,16 +216,19 @@ class Parser {
     return made({ op: 'list', at, items }, ...items.map(({ value }) => value));
   }
 
-  #map(at: number): Node {
+  #map(at: number, struct?: string): Node {
     const entries: (OptionalNode & { readonly key: Node })[] = [];
     while (!this.#accept('}')) {
       const isOptional = this.#accept('?');
-      const key = this.#expression();
+      const key =
+        struct === undefined
+          ? this.#expression()
+          : made({ op: 'literal', at, value: unescapeProperty(this.#name(false)) });
       this.#expect(':');
       entries.push({ key, value: this.#expression(), isOptional });
       if (!this.#accept(',') && !this.#is('}')) throw this.#unexpected();
     }
-    return made({ op: 'map', at, entries }, ...entries.flatMap(({ key, value }) => [key, value]));
+    return made({ op: 'map', at, entries, struct }, ...entries.flatMap(({ key, value }) => [key, value]));
   }
 
   #call(name: string, target: Node | null): Node {
@@ -256,6 +268,7 @@ const folds: Readonly<
   existsOne: { macro: 'existsOne', one: [2], two: [3] },
   filter: { macro: 'filter', one: [2], two: [] },
   map: { macro: 'map', one: [2, 3], two: [] },
+  sortBy: { macro: 'sortBy', one: [2], two: [] },
   transformList: { macro: 'map', one: [], two: [3, 4] },
   transformMap: { macro: 'transformMap', one: [], two: [3, 4] },
   transformMapEntry: { macro: 'transformMapEntry', one: [], two: [3, 4] },
@@ -272,7 +285,7 @@ function targetMacro(name: string, at: number, target: Node, args: readonly Node
     );
   }
   const rule = Object.hasOwn(folds, name) ? folds[name] : undefined;
-  if (rule === undefined) return null;
+  if (rule === undefined || (name === 'sortBy' && !since(34))) return null;
   const count = rule.one.includes(args.length) ? 1 : rule.two.includes(args.length) ? 2 : 0;
   if (count === 0) return null;
   const names = args.slice(0, count).map((node) => variableName(name, node));

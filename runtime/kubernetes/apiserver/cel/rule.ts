@@ -1,21 +1,26 @@
 /**
- * CEL expressions as in Kubernetes 1.32. An expression is compiled with the types of its variables, and can
+ * CEL expressions as in Kubernetes. An expression is compiled with the types of its variables, and can
  * then be evaluated many times with different values. Each evaluation has a budget, so that no rule can keep
  * the server busy. This file is the entry point of the folder. Pure.
  */
+
+import { since } from '../../../base/kubernetes-release.ts';
 import { type Budget, BudgetError, EvaluationError } from './budget.ts';
 import { compileNode } from './compile.ts';
 import type { Compiled, Compiler } from './compiler.ts';
 import { addresses } from './functions/addresses.ts';
 import { formats } from './functions/formats.ts';
+import { listExtensions } from './functions/list-extensions.ts';
 import { lists, optionals, sets } from './functions/lists.ts';
 import { arithmetic, comparison, conversion } from './functions/operators.ts';
 import { quantities } from './functions/quantities.ts';
 import { regex } from './functions/regex.ts';
+import { semver } from './functions/semver.ts';
 import { strings } from './functions/strings.ts';
 import { times } from './functions/times.ts';
 import { urls } from './functions/urls.ts';
 import { parse } from './parse.ts';
+import { patchFunctions } from './patch-types.ts';
 import { type Functions, type FunctionTable, readFunctions } from './signature.ts';
 import { formatFault, type Node, SyntaxFault } from './syntax.ts';
 import { formatType, isAssignable, type Type } from './types.ts';
@@ -27,6 +32,8 @@ export interface Declarations {
   readonly results: readonly Type[];
   /** Functions in addition to those of Kubernetes, by signature. */
   readonly functions?: FunctionTable;
+  /** Whether the expression can use `patch-types.ts`. */
+  readonly hasPatchTypes?: boolean | undefined;
 }
 
 export interface Rule {
@@ -49,7 +56,7 @@ export type CompileOutcome =
 export const expressionCostLimit = 1_000_000;
 export const requestCostLimit = 10_000_000;
 
-const ownFunctions: Functions = readFunctions(
+const firstFunctions: Functions = readFunctions(
   arithmetic,
   comparison,
   conversion,
@@ -64,19 +71,23 @@ const ownFunctions: Functions = readFunctions(
   addresses,
   formats,
 );
+const laterFunctions = extended(firstFunctions, { ...semver, ...listExtensions });
 
 /** Accepts any text; errors are returned, not thrown. */
-export function compileRule(text: string, { variables, results, functions }: Declarations): CompileOutcome {
+export function compileRule(
+  text: string,
+  { variables, results, functions, hasPatchTypes }: Declarations,
+): CompileOutcome {
   const names = Object.entries(variables).map(([name, type], slot) => [name, { slot, type }] as const);
   const compiler: Compiler = {
     text,
-    functions: withOwn(functions),
+    functions: withOwn(hasPatchTypes ? { ...functions, ...patchFunctions } : functions),
     errors: [],
     compile: (scope, node) => compileNode(compiler, scope, node),
   };
   try {
     const scope = { names: new Map(names), depth: names.length };
-    const tree = parse(text);
+    const tree = parse(text, hasPatchTypes);
     const { type, run } = compileNode(compiler, scope, tree);
     const message = compiler.errors.join('\n');
     if (message !== '') return { kind: 'fault', message, isResult: false };
@@ -123,7 +134,11 @@ export function checkedTree(
 }
 
 function withOwn(functions: FunctionTable | undefined): Functions {
-  if (functions === undefined) return ownFunctions;
+  const own = since(34) ? laterFunctions : firstFunctions;
+  return functions === undefined ? own : extended(own, functions);
+}
+
+function extended(ownFunctions: Functions, functions: FunctionTable): Functions {
   const added = readFunctions(functions);
   const names = new Set([...ownFunctions.keys(), ...added.keys()]);
   return new Map(

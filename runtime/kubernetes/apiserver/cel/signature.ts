@@ -102,6 +102,7 @@ class TypeReader {
 
 const opaqueNames: Readonly<Record<string, string>> = {
   Quantity: 'kubernetes.Quantity',
+  Semver: 'kubernetes.Semver',
   URL: 'kubernetes.URL',
   Format: 'kubernetes.NamedFormat',
   IP: 'net.IP',

@@ -27,6 +27,8 @@ export type Node =
   | (Positioned & { readonly op: 'list'; readonly items: readonly OptionalNode[] })
   | (Positioned & {
       readonly op: 'map';
+      /** The name before the braces, as in `Object{…}`. The keys are then the names of fields. */
+      readonly struct?: string | undefined;
       readonly entries: readonly (OptionalNode & { readonly key: Node })[];
     })
   | (Positioned & { readonly op: 'and' | 'or'; readonly operands: readonly Node[] })
@@ -54,6 +56,7 @@ export type FoldMacro =
   | 'existsOne'
   | 'map'
   | 'filter'
+  | 'sortBy'
   | 'transformMap'
   | 'transformMapEntry';
 
@@ -87,4 +90,12 @@ export function formatFault(text: string, at: number, message: string): string {
   const column = (before.at(-1) as string).length;
   const shown = line.replaceAll('\t', ' ');
   return `ERROR: <input>:${before.length}:${column + 1}: ${message}\n | ${shown}\n | ${'.'.repeat(column)}^`;
+}
+
+/** The text of a chain such as `a.b.c`; null for any other tree. */
+export function qualifiedName(node: Node): string | null {
+  if (node.op === 'name') return node.name;
+  if (node.op !== 'select' || node.isTest || node.isOptional) return null;
+  const before = qualifiedName(node.operand);
+  return before === null ? null : `${before}.${node.field}`;
 }

@@ -3,6 +3,7 @@
  * (k8s.io/apiserver/pkg/server/config.go, DefaultBuildHandlerChain)
  */
 
+import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
 import type { UserInfo } from '../../api/user.ts';
@@ -176,7 +177,14 @@ async function userOf(access: Access, request: HttpRequest): Promise<Asker> {
   const { user: asker } = identity;
   if (!Object.keys(request.headers).some((name) => name.startsWith('impersonate-')))
     return { asker, user: asker };
-  const impersonation = impersonate(asker, readHeaders(request.rawHeaders), await access.authorizer());
+  const info = infoOf(request);
+  const wanted = info === null ? undefined : attributesOf(asker, info, request.query);
+  const impersonation = impersonate(
+    asker,
+    readHeaders(request.rawHeaders),
+    await access.authorizer(),
+    wanted,
+  );
   if (impersonation.kind === 'refused') throw impersonation.error;
   return { asker, user: impersonation.kind === 'user' ? impersonation.user : asker };
 }
@@ -189,16 +197,27 @@ async function answerFor(
 ): Promise<HttpAnswer> {
   const { access } = options;
   if (info === null) return undecodable();
-  const attributes = attributesOf(user, info, request.query);
-  const { isAllowed, reason } = (await access.authorizer())(attributes);
-  annotations['authorization.k8s.io/decision'] = isAllowed ? 'allow' : 'forbid';
-  annotations['authorization.k8s.io/reason'] = reason;
-  if (!isAllowed) throw forbiddenRequest(attributes, reason);
+  const authorizer = await access.authorizer();
+  const asked = attributesOf(user, info, request.query);
+  // A WebSocket begins with GET, but does more than read.
+  for (const attributes of since(35) && opensSession(info)
+    ? [asked, { ...asked, verb: 'create' }]
+    : [asked]) {
+    const { isAllowed, reason } = authorizer(attributes);
+    annotations['authorization.k8s.io/decision'] = isAllowed ? 'allow' : 'forbid';
+    annotations['authorization.k8s.io/reason'] = reason;
+    if (!isAllowed) throw forbiddenRequest(attributes, reason);
+  }
   const elsewhere = options.aggregation?.serve(request, user) ?? null;
   if (elsewhere !== null) return await elsewhere;
   if (info.kind === 'nonResource') return await answerPath(options, request);
   const served = await answerResource(options, request, info, { user, annotations });
   return withWarnings(served, warningsOfQuery(options.registry, info, request.query));
+}
+
+function opensSession(info: RequestInfo): boolean {
+  const isOfPod = info.kind === 'resource' && info.group === '' && info.resource === 'pods';
+  return isOfPod && ['exec', 'attach', 'portforward'].includes(info.subresource);
 }
 
 async function answerPath(options: ApiServerOptions, request: HttpRequest): Promise<HttpAnswer> {

@@ -1,5 +1,10 @@
 /** The strategies of all groups except the core group. */
+
 import type { Strategy } from '../handlers/served-kind.ts';
+import {
+  mutatingAdmissionPolicies,
+  mutatingAdmissionPolicyBindings,
+} from './admissionregistration/mutating-policies.ts';
 import { validatingAdmissionPolicies } from './admissionregistration/policies.ts';
 import { validatingAdmissionPolicyBindings } from './admissionregistration/policy-bindings.ts';
 import {
@@ -38,6 +43,8 @@ import { volumeAttachments } from './storage/volume-attachments.ts';
 /** The keys are `GROUP/RESOURCE`, with the group as in requests. */
 export const otherStrategies: Readonly<Record<string, Strategy>> = {
   'admissionregistration.k8s.io/mutatingwebhookconfigurations': mutatingWebhookConfigurations,
+  'admissionregistration.k8s.io/mutatingadmissionpolicies': mutatingAdmissionPolicies,
+  'admissionregistration.k8s.io/mutatingadmissionpolicybindings': mutatingAdmissionPolicyBindings,
   'admissionregistration.k8s.io/validatingadmissionpolicies': validatingAdmissionPolicies,
   'admissionregistration.k8s.io/validatingadmissionpolicybindings': validatingAdmissionPolicyBindings,
   'admissionregistration.k8s.io/validatingwebhookconfigurations': validatingWebhookConfigurations,

@@ -11,6 +11,8 @@ import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-valu
 export class PatchError extends Error {
   override readonly name = 'PatchError';
   readonly code: 'malformed' | 'inapplicable' | 'tooLarge';
+  /** Set if this operation has failed. */
+  operation?: 'test';
 
   constructor(code: PatchError['code'], message: string) {
     super(message);
@@ -92,7 +94,12 @@ function applyOperation(root: { [name: string]: MutableJson }, operation: Operat
       remove(root, path);
       break;
     case 'test':
-      if (!isSameJson(get(root, path), operation.value)) throw inapplicable(`testing value ${path} failed`);
+      try {
+        if (!isSameJson(get(root, path), operation.value)) throw inapplicable(`testing value ${path} failed`);
+      } catch (error) {
+        if (error instanceof PatchError && error.code === 'inapplicable') error.operation = 'test';
+        throw error;
+      }
       break;
     case 'copy':
       add(root, path, structuredClone(get(root, operation.from)));

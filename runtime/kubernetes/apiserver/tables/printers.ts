@@ -41,7 +41,9 @@ const byGroup: Readonly<Record<string, Readonly<Record<string, Printer>>>> = {
   'admissionregistration.k8s.io': {
     mutatingwebhookconfigurations: policies.webhookConfigurations,
     validatingadmissionpolicies: policies.validatingAdmissionPolicies,
-    validatingadmissionpolicybindings: policies.validatingAdmissionPolicyBindings,
+    validatingadmissionpolicybindings: policies.admissionPolicyBindings,
+    mutatingadmissionpolicies: policies.mutatingAdmissionPolicies,
+    mutatingadmissionpolicybindings: policies.admissionPolicyBindings,
     validatingwebhookconfigurations: policies.webhookConfigurations,
   },
   'apiregistration.k8s.io': { apiservices: cluster.apiServices },

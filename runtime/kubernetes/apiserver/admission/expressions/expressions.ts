@@ -40,13 +40,18 @@ export interface Expressions {
   readonly evaluate: (expression: string, bindings: Bindings, budget: Budget) => Value;
 }
 
-export function createExpressions(): Expressions {
+export function createExpressions(hasPatchTypes = false): Expressions {
   const compiled = new Map<string, CompileOutcome>();
   return {
     evaluate: (expression, bindings, budget) => {
       let known = compiled.get(expression);
       if (known === undefined) {
-        known = compileRule(expression, { variables, results: [dyn], functions: authorizerFunctions });
+        known = compileRule(expression, {
+          variables,
+          results: [dyn],
+          functions: authorizerFunctions,
+          hasPatchTypes,
+        });
         const [oldest] = compiled.keys();
         if (compiled.size >= maxCompiled && oldest !== undefined) compiled.delete(oldest);
         compiled.set(expression, known);

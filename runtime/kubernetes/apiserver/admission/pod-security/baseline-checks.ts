@@ -1,6 +1,9 @@
 /** The checks of the baseline level. (k8s.io/pod-security-admission/policy) Pure. */
+
+import { since } from '../../../../base/kubernetes-release.ts';
 import type { PodSpec, SELinuxOptions } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { Check } from './checks.ts';
+import { checkProbeHosts } from './probe-hosts.ts';
 import { containersOf, distinct, nameAll, plural, quoteAll, settersOf, type Violation } from './words.ts';
 
 export const baselineChecks: readonly Check[] = [
@@ -9,6 +12,11 @@ export const baselineChecks: readonly Check[] = [
   { id: 'hostNamespaces', since: 0, check: ({ spec }) => checkHostNamespaces(spec) },
   { id: 'hostPathVolumes', since: 0, replacedSince: 0, check: ({ spec }) => checkHostPaths(spec) },
   { id: 'hostPorts', since: 0, check: ({ spec }) => checkHostPorts(spec) },
+  {
+    id: 'hostProbesAndHostLifecycle',
+    since: 34,
+    check: ({ spec }) => (since(34) ? checkProbeHosts(spec) : null),
+  },
   { id: 'privileged', since: 0, check: ({ spec }) => checkPrivileged(spec) },
   { id: 'procMount', since: 0, check: ({ spec }) => checkProcMount(spec) },
   { id: 'seLinuxOptions', since: 0, check: ({ spec }, version) => checkSeLinux(spec, version) },

@@ -31,8 +31,8 @@ export type Params =
 export async function paramsOf(
   find: FindParams,
   { namespace }: Asked,
-  { spec }: ValidatingAdmissionPolicy,
-  { spec: bindingSpec }: ValidatingAdmissionPolicyBinding,
+  { spec }: Pick<ValidatingAdmissionPolicy, 'spec'>,
+  { spec: bindingSpec }: Pick<ValidatingAdmissionPolicyBinding, 'spec'>,
 ): Promise<Params> {
   const { paramKind } = spec ?? {};
   const { paramRef } = bindingSpec ?? {};

@@ -70,6 +70,8 @@ export function isExempt({ resource: { group, resource } }: Asked): boolean {
 const exempt: ReadonlySet<string> = new Set([
   'mutatingwebhookconfigurations',
   'validatingwebhookconfigurations',
+  'mutatingadmissionpolicies',
+  'mutatingadmissionpolicybindings',
   'validatingadmissionpolicies',
   'validatingadmissionpolicybindings',
 ]);

@@ -170,8 +170,8 @@ async function verdictOf(
  * Converts the object to the version of the resource `to`. The object of a subresource can have a kind of its
  * own, such as Scale. Such an object is not converted.
  */
-async function versioned(
-  { convert }: WebhookOptions,
+export async function versioned(
+  { convert }: Pick<WebhookOptions, 'convert'>,
   from: Resource,
   to: Resource,
   object: ApiObject | null,

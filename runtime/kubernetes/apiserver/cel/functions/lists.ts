@@ -18,7 +18,7 @@ import {
 
 const ordered = ['int', 'uint', 'double', 'bool', 'duration', 'timestamp', 'string', 'bytes'];
 
-function ofOrdered(name: string, result: (item: string) => string, run: Run): FunctionTable {
+export function ofOrdered(name: string, result: (item: string) => string, run: Run): FunctionTable {
   return Object.fromEntries(ordered.map((item) => [`list<${item}>.${name}(): ${result(item)}`, run]));
 }
 

@@ -13,6 +13,7 @@ import { invalidValue } from '../field-errors.ts';
 export interface ExpressionScope {
   readonly hasParams: boolean;
   readonly hasAuthorizer: boolean;
+  readonly hasPatchTypes?: boolean;
   /**
    * The types of the policy's variables that are declared before this expression. Absent if the expression
    * cannot use `variables`.
@@ -42,7 +43,7 @@ export function typeOfExpression(expression: string, scope: ExpressionScope): Ty
 
 function compile(
   expression: string,
-  { hasParams, hasAuthorizer, variables }: ExpressionScope,
+  { hasParams, hasAuthorizer, hasPatchTypes, variables }: ExpressionScope,
   results: readonly Type[],
 ): CompileOutcome {
   return compileRule(expression, {
@@ -56,6 +57,7 @@ function compile(
       ...(variables === undefined ? {} : { variables: variablesType(variables) }),
     },
     results,
+    hasPatchTypes,
     functions: authorizerFunctions,
   });
 }

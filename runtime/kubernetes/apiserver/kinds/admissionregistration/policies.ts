@@ -66,9 +66,21 @@ export const validatingAdmissionPolicies = kindStrategy<ValidatingAdmissionPolic
 });
 
 function checkSpec(spec: ValidatingAdmissionPolicySpec, name: string): FieldError[] {
+  const scope = {
+    hasParams: Boolean(spec.paramKind),
+    hasAuthorizer: true,
+    variables: new Map<string, Type>(),
+  };
+  return [...checkPolicyBasics(spec, scope), ...checkOutcomes(spec, name, scope)];
+}
+
+/** Checks the fields that mutating policies have too, and adds the variables to `scope`. */
+export function checkPolicyBasics(
+  spec: ValidatingAdmissionPolicySpec,
+  scope: ExpressionScope & { readonly variables: Map<string, Type> },
+): FieldError[] {
   const { failurePolicy, paramKind, matchConstraints: match } = spec;
   const rules = 'spec.matchConstraints.resourceRules';
-  const scope = { hasParams: Boolean(paramKind), hasAuthorizer: true, variables: new Map<string, Type>() };
   return [
     ...((failurePolicy ?? null) === null
       ? [required('spec.failurePolicy')]
@@ -78,7 +90,6 @@ function checkSpec(spec: ValidatingAdmissionPolicySpec, name: string): FieldErro
     ...when(Boolean(match) && (match?.resourceRules ?? []).length === 0, required(rules)),
     ...checkMatchConditions(spec.matchConditions, 'spec.matchConditions', scope),
     ...inList(spec.variables, 'spec.variables', (variable, field) => checkVariable(variable, field, scope)),
-    ...checkOutcomes(spec, name, scope),
   ];
 }
 

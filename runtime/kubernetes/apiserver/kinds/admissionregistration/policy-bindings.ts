@@ -37,16 +37,19 @@ export const validatingAdmissionPolicyBindings = kindStrategy<ValidatingAdmissio
   takesPlainFinalizers: true,
   setDefaults: (object) =>
     withChanged(object, { spec: (spec) => withChanged(spec, { matchResources: setMatchDefaults }) }),
-  check: ({ spec }) => checkSpec(spec ?? {}),
+  check: ({ spec = {} }) => [
+    ...checkBindingBasics(spec),
+    ...checkActions(spec.validationActions ?? [], 'spec.validationActions'),
+  ],
 });
 
-function checkSpec(spec: ValidatingAdmissionPolicyBindingSpec): FieldError[] {
-  const { policyName, paramRef, matchResources, validationActions } = spec;
+/** Checks the fields that the bindings of mutating policies have too. */
+export function checkBindingBasics(spec: ValidatingAdmissionPolicyBindingSpec): FieldError[] {
+  const { policyName, paramRef, matchResources } = spec;
   return [
     ...checkFilledName(dnsSubdomain, policyName, 'spec.policyName'),
     ...(paramRef ? checkParamRef(paramRef, 'spec.paramRef') : []),
     ...(matchResources ? checkMatch(matchResources, 'spec.matchResources') : []),
-    ...checkActions(validationActions ?? [], 'spec.validationActions'),
   ];
 }
 

@@ -50,21 +50,30 @@ export const webhookConfigurations = printer([
   age,
 ]);
 
+const paramKind = column('ParamKind', (object) => {
+  const kind = objectAt(object, 'spec', 'paramKind');
+  if (!isSet(object, 'spec', 'paramKind')) return '<unset>';
+  return `${stringAt(kind, 'apiVersion')}/${stringAt(kind, 'kind')}`;
+});
+
+export const mutatingAdmissionPolicies = printer([
+  name,
+  column('Mutations', (object) => listAt(object, 'spec', 'mutations').length, { type: 'integer' }),
+  paramKind,
+  age,
+]);
+
 export const validatingAdmissionPolicies = printer([
   name,
   column('Validations', (object) => listAt(object, 'spec', 'validations').length, {
     type: 'integer',
     description: 'Validations indicates the number of validation rules defined in this configuration',
   }),
-  column('ParamKind', (object) => {
-    const kind = objectAt(object, 'spec', 'paramKind');
-    if (!isSet(object, 'spec', 'paramKind')) return '<unset>';
-    return `${stringAt(kind, 'apiVersion')}/${stringAt(kind, 'kind')}`;
-  }),
+  paramKind,
   age,
 ]);
 
-export const validatingAdmissionPolicyBindings = printer([
+export const admissionPolicyBindings = printer([
   name,
   text('PolicyName', 'spec.policyName'),
   column('ParamRef', (object) => {
