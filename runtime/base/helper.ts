@@ -31,6 +31,8 @@ export type HelperRequest =
       readonly pageBytes: number;
       readonly mode: number;
     }
+  /** Mounts a read-only overlay. `layers` are directories, the top one first, separated by colons. */
+  | { readonly operation: 'mountLayers'; readonly path: string; readonly layers: string }
   /** Like `bind`, but the source may be anywhere. `options` are mount options, separated by commas. */
   | {
       readonly operation: 'bindHostPath';

@@ -19,6 +19,7 @@ let served: { readonly release: Release; readonly minor: number } = {
   release: oldestRelease,
   minor: minorOf(oldestRelease),
 };
+const changes = new EventTarget();
 
 export function servedRelease(): Release {
   return served.release;
@@ -26,6 +27,12 @@ export function servedRelease(): Release {
 
 export function serveRelease(release: Release): void {
   served = { release, minor: minorOf(release) };
+  changes.dispatchEvent(new Event('change'));
+}
+
+/** Calls the listener after each `serveRelease`, until the signal aborts. */
+export function onRelease(listener: () => void, signal: AbortSignal): void {
+  changes.addEventListener('change', listener, { signal });
 }
 
 /** Whether a change applies that Kubernetes 1.MINOR has made, or has switched on by default. */
@@ -36,7 +43,7 @@ export function since(minor: number): boolean {
 /** Runs synchronous work under the rules of another release. */
 export function underRelease<T>(release: Release, work: () => T): T {
   const before = served;
-  serveRelease(release);
+  served = { release, minor: minorOf(release) };
   try {
     return work();
   } finally {

@@ -1,7 +1,9 @@
 /**
  * Computes the replicas that one metric asks for. (pkg/controller/podautoscaler/replica_calculator.go) Pure.
  */
+import { nanosOf } from '../../kubernetes/api/quantities.ts';
 import type {
+  HorizontalPodAutoscalerSpec,
   MetricSpec,
   MetricTarget,
   MetricValueStatus,
@@ -20,6 +22,8 @@ import {
 } from './autoscaler.ts';
 
 export interface Workload {
+  /** Of the autoscaler. */
+  readonly spec?: Pick<HorizontalPodAutoscalerSpec, 'behavior'>;
   /** `spec.replicas` of the scale. */
   readonly replicas: number;
   /** `status.replicas` of the scale. */
@@ -33,7 +37,7 @@ export type Recommendation =
   | { readonly kind: 'replicas'; readonly replicas: number; readonly current: MetricValueStatus }
   | Failure;
 
-/** A metric within this fraction of its target changes nothing. */
+/** A metric within this fraction of its target changes nothing, unless the autoscaler sets its own. */
 export const tolerance = 0.1;
 /** For this long after its start, a pod's processor time counts only since the pod became ready. */
 const startUpMilliseconds = 300_000;
@@ -64,13 +68,13 @@ export function recommend(metric: MetricSpec, reading: Reading, workload: Worklo
       state: stateOf(pod, sample, workload.wallMilliseconds),
     });
   }
-  return forPods(shares, { goal, isPercent }, workload.replicas);
+  return forPods(shares, { goal, isPercent }, workload);
 }
 
 function forTotal(
   value: number,
   target: MetricTarget,
-  { replicas, existing, pods }: Workload,
+  { replicas, existing, pods, spec }: Workload,
 ): Recommendation {
   const isAverage = target.value === undefined || (target.type === 'AverageValue' && !!target.averageValue);
   const ratio = value / amountOf(isAverage ? target.averageValue : target.value);
@@ -79,12 +83,12 @@ function forTotal(
     const current = { averageValue: quantityOf(Math.ceil(value / Math.max(1, existing))) };
     return {
       kind: 'replicas',
-      replicas: isTolerated(ratio / replicas) ? replicas : Math.ceil(ratio),
+      replicas: isTolerated(ratio / replicas, spec) ? replicas : Math.ceil(ratio),
       current,
     };
   }
   const current = { value: quantityOf(value) };
-  if (isTolerated(ratio)) return { kind: 'replicas', replicas, current };
+  if (isTolerated(ratio, spec)) return { kind: 'replicas', replicas, current };
   if (pods.length === 0) return failure('the target has no pods');
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && readinessOf(pod)?.status === 'True');
   return { kind: 'replicas', replicas: towards(ratio, ready.length, replicas), current };
@@ -100,7 +104,7 @@ interface Share {
 function forPods(
   shares: readonly Share[],
   { goal, isPercent }: { readonly goal: number; readonly isPercent: boolean },
-  replicas: number,
+  { replicas, spec }: Workload,
 ): Recommendation {
   const unit = isPercent ? 100 : 1;
   const valueOfAll = (all: readonly Share[]) => sum(all.map(({ value }) => value));
@@ -117,7 +121,7 @@ function forPods(
       ? [...starting, ...missing].map((one) => ({ ...one, value: 0 }))
       : missing.map((one) => ({ ...one, value: one.weight * Math.max(1, goal / unit) }));
   const ratio = levelOf([...measured, ...assumed]) / goal;
-  const isUnsure = isTolerated(ratio) || Math.sign(ratio - 1) !== Math.sign(level - goal);
+  const isUnsure = isTolerated(ratio, spec) || Math.sign(ratio - 1) !== Math.sign(level - goal);
   const averageValue = quantityOf(valueOfAll(measured) / measured.length);
   return {
     kind: 'replicas',
@@ -134,12 +138,16 @@ function towards(ratio: number, pods: number, replicas: number): number {
   return (ratio > 1 ? Math.max : Math.min)(replicas, Math.ceil(ratio * pods));
 }
 
-function isTolerated(ratio: number): boolean {
-  return ratio >= 1 - tolerance && ratio <= 1 + tolerance;
+function isTolerated(ratio: number, spec: Workload['spec']): boolean {
+  const own = spec?.behavior?.[ratio > 1 ? 'scaleUp' : 'scaleDown']?.tolerance;
+  const allowed = own === undefined ? tolerance : Number(nanosOf(own)) / 1e9;
+  return ratio >= 1 - allowed && ratio <= 1 + allowed;
 }
 
 function requestOf({ metadata, spec }: Pod, { resource, containerResource }: MetricSpec): number | Failure {
   const name = (resource ?? containerResource)?.name ?? '';
+  const ofPod = containerResource ? undefined : spec?.resources?.requests?.[name];
+  if (ofPod !== undefined) return amountOf(ofPod);
   const all = [...(spec?.containers ?? []), ...(spec?.initContainers ?? []).filter(isSidecar)];
   const counted = all.filter((one) => !containerResource || one.name === containerResource.container);
   const lacking = counted.find(({ resources }) => resources?.requests?.[name] === undefined);

@@ -23,7 +23,7 @@ export function openContext(options: ContextOptions): ControllerContext {
 }
 
 export function clientAs(
-  { server, userAgent = 'kube-controller-manager/v1.32' }: ClientOptions,
+  { server, userAgent = 'kube-controller-manager' }: ClientOptions,
   user: UserInfo,
 ): ApiClient {
   return apiClient({ server, user, userAgent });

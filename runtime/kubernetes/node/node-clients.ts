@@ -21,12 +21,11 @@ export function nodeClients(
   nodeName: string,
   quorum: Quorum,
 ): NodeClients {
-  const as = (user: UserInfo, userAgent = 'kubelet/v1.32') =>
-    quorum.guard(apiClient({ server, user, userAgent }));
+  const as = (user: UserInfo, userAgent = 'kubelet') => quorum.guard(apiClient({ server, user, userAgent }));
   const ofAccount = [groups.serviceAccounts, `${groups.serviceAccounts}:kube-system`];
   return {
     api: as(userOf(`system:node:${nodeName}`, [groups.nodes])),
-    reader: as(userOf('system:kube-proxy', []), 'kube-proxy/v1.32'),
+    reader: as(userOf('system:kube-proxy', []), 'kube-proxy'),
     volumes: as(userOf('system:serviceaccount:kube-system:persistent-volume-binder', ofAccount)),
     master: as(masterUser),
   };

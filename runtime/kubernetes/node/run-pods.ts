@@ -8,6 +8,7 @@ import { availableParallelism } from 'node:os';
 import path from 'node:path';
 import type { Clock } from '../../base/clock.ts';
 import type { AskHelper } from '../../base/helper.ts';
+import { onRelease } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import { messageOf } from '../../base/message-of.ts';
 import type { Pod, Service } from '../api/schemas/generated/types/api-core-v1.ts';
@@ -67,12 +68,14 @@ import { PodEnds } from './pressure/pod-ends.ts';
 import type { UseReports } from './pressure/resource-use.ts';
 import { Probes } from './probes/run-probes.ts';
 import type { EngineGuard } from './repair/engine-guard.ts';
+import { PodSizes } from './resize/pod-sizes.ts';
 import { PodRecords, type StatsSources } from './stats/pod-records.ts';
 import { openWorkMeters } from './stats/work-meters.ts';
 import { PodNotices } from './status/pod-notices.ts';
 import { isOutage, maxRetryMilliseconds, StatusWriter } from './status/status-writer.ts';
 import { StuckPods } from './status/stuck-pods.ts';
 import { VolumeSources } from './volumes/follow-sources.ts';
+import { ImageVolumes } from './volumes/image-volumes.ts';
 import { PodVolumes } from './volumes/pod-volumes.ts';
 import type { VolumeDrivers } from './volumes/volume-driver.ts';
 
@@ -90,6 +93,8 @@ export interface RunPodsOptions {
   /** The EndpointSlices of the cluster. */
   readonly endpointSlices: Informer<EndpointSlice>;
   readonly engine: CriClient;
+  /** For containerd's own API. */
+  readonly engineSocket: string;
   readonly shims: ShimPaths;
   /** Default: the engine is not checked. */
   readonly guard?: Pick<EngineGuard, 'usable' | 'recordImages'>;
@@ -147,7 +152,9 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const engine = meters.engine(options.engine);
   const ask = meters.helper(options.ask);
   const apiOrCopy = copy.withFallback(copy.recording(api));
-  const allPods = () => pods.lister.all();
+  const allocatable = () => options.node().allocatable;
+  const sizes = new PodSizes({ pods: () => pods.lister.all(), allocatable, now: clock.now });
+  const allPods = () => pods.lister.all().map((pod) => sizes.sized(pod));
   const findPod = (uid: string): Pod | null =>
     pods.lister.all().find(({ metadata }) => metadata.uid === uid) ?? null;
 
@@ -172,7 +179,6 @@ export function runPods(options: RunPodsOptions): RunningPods {
   const { allowedSysctls = [] } = options;
   const earlier = new EarlierWorkloads(directories, tell);
   const admission = new PodAdmission({ api, nodeName, pods: allPods, allowedSysctls, earlier, tell });
-  const allocatable = () => options.node().allocatable;
   const volumes = new PodVolumes({
     api: apiOrCopy,
     ask,
@@ -181,6 +187,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
     earlier,
     allocatable,
     drivers: options.volumeDrivers,
+    provideImage: (...what) => actor.imageVolumes.provide(...what),
     timed: meters.mount,
   });
   const notices = new PodNotices(tell);
@@ -194,6 +201,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
   });
   const observer = {
     findPod,
+    sizes,
     admission,
     volumes,
     podEngine,
@@ -233,6 +241,8 @@ export function runPods(options: RunPodsOptions): RunningPods {
     : null;
   const actor: PodActorParts = {
     ceilings,
+    sizes,
+    imageVolumes: new ImageVolumes({ engine, socket: options.engineSocket, images }),
     engine,
     api: apiOrCopy,
     startSources,
@@ -274,6 +284,7 @@ export function runPods(options: RunPodsOptions): RunningPods {
           startSources,
           podEnds,
           admission,
+          sizes,
           volumes,
           notices,
           records,
@@ -322,7 +333,12 @@ export function runPods(options: RunPodsOptions): RunningPods {
     if (next?.metadata.deletionTimestamp !== undefined || next === null) images.cancel(uid);
     queue.add(uid);
   });
-  for (const uid of podsWithFiles(directories)) queue.add(uid);
+  const queueAll = (): void => {
+    for (const uid of podsWithFiles(directories)) queue.add(uid);
+  };
+  queueAll();
+  // The status of a pod has other fields in another release.
+  onRelease(queueAll, signal);
   void expireTokens({ ...duties, tokens, keyIds: options.tokenKeyIds });
   const all = () => meters.relist(podEngine.all());
   void followEngine({ engine, podEngine: { ...podEngine, all }, clock, signal }, onChange);

@@ -295,6 +295,7 @@ async function start(
     ...objects.forPods,
     volumeReader: volumes,
     volumeDrivers: state.volumeDrivers,
+    engineSocket: paths.engine,
     shims: { state: path.dirname(paths.engine), root: '/' },
     engine,
     ask,

@@ -61,7 +61,11 @@ function followPod(
       queue.remove(keyOf(next));
       onGone(uid);
     }
-    if (state.putPod(podFacts(next), nodeName)) queue.wake('podPlaced');
+    const facts = podFacts(next);
+    if (!state.putPod(facts, nodeName)) return;
+    queue.wake('podPlaced');
+    // A resize can free resources.
+    if (old !== null && !isDeepStrictEqual(podFacts(old).requests, facts.requests)) queue.wake('podRemoved');
   } else if (assumed.has(uid)) {
     // The binding is being written. If it fails, the scheduler tries again.
   } else if (profileFor(profiles, next) === null) {

@@ -44,7 +44,7 @@ export function runScheduler(
   meter: SchedulerMeter = measureScheduler(),
 ): void {
   const { clock, log, random, signal, informers } = context;
-  const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler/v1.32' });
+  const client = apiClient({ server, user: schedulerUser, userAgent: 'kube-scheduler' });
   const recorders = new Map<string, RecordEvent>();
   /** Events name the profile of the pod as their source. */
   const recorderFor = (pod: ApiObject): RecordEvent => {

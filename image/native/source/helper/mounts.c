@@ -72,6 +72,27 @@ bool mount_huge_pages(const struct json *request, struct problem *problem) {
   return mount_memory(&type, request, problem);
 }
 
+bool mount_layers(const struct json *request, struct problem *problem) {
+  struct place place;
+  if (!find_place(json_member(request, "path")->string, &place, problem)) return false;
+  int target = open_place(&place, problem);
+  if (target < 0) return false;
+  if (is_mount_point(target)) {
+    struct statfs status;
+    return (fstatfs(target, &status) == 0 && status.f_type == OVERLAYFS_SUPER_MAGIC) ||
+           is_occupied(&place, problem);
+  }
+  const char *layers = json_member(request, "layers")->string;
+  if (strchr(layers, ',')) return fail(problem, EINVAL, "The directories of layers cannot contain a comma");
+  /* mount(2) takes a page of options. fsconfig(2) would take only 255 bytes. */
+  char options[4096], opened[32];
+  if (snprintf(options, sizeof options, "lowerdir=%s", layers) >= (int)sizeof options)
+    return fail(problem, E2BIG, "The image has too many layers for a volume. Use at most 40");
+  snprintf(opened, sizeof opened, "/proc/self/fd/%d", target);
+  return mount("overlay", opened, "overlay", MS_RDONLY | MS_NOSUID | MS_NODEV, options) == 0 ||
+         fail_at(&place, problem);
+}
+
 /* Opens the target of a bind mount. Creates it if it is missing, as a file or directory like the source. */
 static int open_target(const struct place *target, bool is_directory, struct problem *problem) {
   int parent = open_parent(target, problem);

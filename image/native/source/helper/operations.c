@@ -22,6 +22,7 @@ static const struct operation operations[] = {
     {"mountTmpfs", mount_tmpfs, {{"path", PATH}, {"sizeBytes", SIZE}, {"mode", MODE}}},
     {"bind", bind_mount, {{"source", PATH}, {"target", PATH}, {"readOnly", FLAG, true}}},
     {"mountHugePages", mount_huge_pages, {{"path", PATH}, {"pageBytes", SIZE}, {"mode", MODE}}},
+    {"mountLayers", mount_layers, {{"path", PATH}, {"layers", TEXT}}},
     {"bindHostPath", bind_host_path, {{"source", PATH}, {"target", PATH}, {"options", TEXT}}},
     {"bindSubPath", bind_sub_path, {{"volume", PATH}, {"subPath", TEXT}, {"target", PATH}}},
     {"mountNfs", mount_nfs, {{"source", TEXT}, {"target", PATH}, {"options", TEXT}}},

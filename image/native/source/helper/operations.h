@@ -20,6 +20,7 @@ extern long long measured_files;
  */
 bool mount_tmpfs(const struct json *request, struct problem *problem);
 bool bind_mount(const struct json *request, struct problem *problem);
+bool mount_layers(const struct json *request, struct problem *problem);
 bool mount_huge_pages(const struct json *request, struct problem *problem);
 bool bind_host_path(const struct json *request, struct problem *problem);
 bool bind_sub_path(const struct json *request, struct problem *problem);

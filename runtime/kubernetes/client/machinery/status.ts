@@ -7,7 +7,10 @@ export function isSameStatus(a: unknown, b: unknown): boolean {
 }
 
 function withoutDefaults(status: unknown): object {
-  const fields = Object.entries((status ?? {}) as object).filter(([, value]) => !isDefault(value));
+  const fields = Object.entries((status ?? {}) as object).filter(
+    // Without this number, it is unknown how many pods are terminating.
+    ([name, value]) => !isDefault(value) || (name === 'terminatingReplicas' && value === 0),
+  );
   return Object.fromEntries(fields);
 }
 

@@ -31,7 +31,7 @@ const recheckPauseMilliseconds = 5_000;
  *   resolves when the check is done and a changed status is written.
  */
 export function reportUnreachable({ server, log, check, clock = realClock }: ReportOptions) {
-  const client = apiClient({ server, user: reporter, userAgent: 'kube-aggregator/v1.32' });
+  const client = apiClient({ server, user: reporter, userAgent: 'kube-aggregator' });
   const asked = new Map<string, number>();
   return async (name: string): Promise<void> => {
     if (clock.now() - (asked.get(name) ?? -recheckPauseMilliseconds) < recheckPauseMilliseconds) return;

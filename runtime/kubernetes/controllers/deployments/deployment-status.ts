@@ -5,6 +5,7 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
+import { since } from '../../../base/kubernetes-release.ts';
 import type {
   Deployment,
   DeploymentCondition,
@@ -34,7 +35,7 @@ export function deploymentStatus(facts: StatusFacts): DeploymentStatus {
   const { deployment, next, sets, total } = facts;
   const sum = (
     of: readonly ReplicaSet[],
-    field: 'replicas' | 'readyReplicas' | 'availableReplicas',
+    field: 'replicas' | 'readyReplicas' | 'availableReplicas' | 'terminatingReplicas',
   ): number => of.reduce((all, { status }) => all + (status?.[field] ?? 0), 0);
   const updated = sets.filter(({ metadata }) => metadata?.name === next);
   const available = sum(sets, 'availableReplicas');
@@ -44,6 +45,7 @@ export function deploymentStatus(facts: StatusFacts): DeploymentStatus {
     updatedReplicas: sum(updated, 'replicas'),
     readyReplicas: sum(sets, 'readyReplicas'),
     availableReplicas: available,
+    ...(since(35) && { terminatingReplicas: sum(sets, 'terminatingReplicas') }),
     unavailableReplicas: Math.max(0, total - available),
     ...(deployment.status?.collisionCount === undefined
       ? {}

@@ -78,7 +78,13 @@ function endpointOf(
   const ready = publishNotReadyAddresses === true || (isServing && !isTerminating);
   const zone = zones.get(nodeName ?? '');
   const isNear =
-    trafficDistribution === 'PreferClose' && !wantsZoneHints(service) && ready && zone !== undefined;
+    ready && /^Prefer(Close|SameZone|SameNode)$/.test(trafficDistribution ?? '') && !wantsZoneHints(service);
+  const hints = {
+    ...(isNear && zone !== undefined && { forZones: [{ name: zone }] }),
+    ...(isNear &&
+      nodeName !== null &&
+      trafficDistribution === 'PreferSameNode' && { forNodes: [{ name: nodeName }] }),
+  };
   return {
     addresses: [one.address],
     conditions: { ready, serving: isServing, terminating: isTerminating },
@@ -86,6 +92,6 @@ function endpointOf(
     ...(hostname === null ? {} : { hostname }),
     ...(nodeName === null ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),
-    ...(isNear ? { hints: { forZones: [{ name: zone }] } } : {}),
+    ...(hints.forZones || hints.forNodes ? { hints } : {}),
   };
 }

@@ -2,6 +2,7 @@
  * Plans the deletion of a namespace. First all objects in it are deleted, then the status reports what
  * remains, and in the end the finalizer is removed. (pkg/controller/namespace/deletion) Pure.
  */
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { NamespaceCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -44,7 +45,7 @@ export function planNamespaceDeletion(observed: ObservedNamespace): readonly Nam
   const { namespace, contents, stale, now } = observed;
   if (namespace === null || !isDeleted(namespace)) return [];
   const { name = '' } = namespace.metadata;
-  const removals = contents
+  const removals = dueContents(observed)
     .filter(isToRemove)
     .map(({ of }): NamespaceAction => ({ kind: 'removeAll', of, namespace: name }));
   // Write no status yet. The status should report only the objects that remain after the first round of
@@ -62,8 +63,14 @@ function isToRemove({ items }: Content): boolean {
   return items.some((item) => !isDeleted(item));
 }
 
-function isFirstAttempt({ contents }: ObservedNamespace): boolean {
-  return contents.some((content) => isToRemove(content) && content.failure === '');
+/** Pods go first, so that none runs on without its NetworkPolicies. */
+function dueContents({ contents }: ObservedNamespace): readonly Content[] {
+  const pods = contents.filter(({ of }) => of.group === '' && of.resource === 'pods');
+  return since(33) && pods.length > 0 ? pods : contents;
+}
+
+function isFirstAttempt(observed: ObservedNamespace): boolean {
+  return dueContents(observed).some((content) => isToRemove(content) && content.failure === '');
 }
 
 function finalize(namespace: ApiObject): readonly NamespaceAction[] {

@@ -4,6 +4,7 @@
  */
 
 import { isIP } from 'node:net';
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { NodeCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { canonicalQuantity } from '../../api/schemas/quantity.ts';
@@ -143,10 +144,18 @@ export function statusOf(observation: NodeObservation, before: readonly NodeCond
       kernelVersion: observation.kernelVersion,
       containerRuntimeVersion: observation.containerRuntime,
       kubeletVersion: observation.kubeletVersion,
-      kubeProxyVersion: observation.kubeletVersion,
+      kubeProxyVersion: since(33) ? '' : observation.kubeletVersion,
     },
+    ...(since(36) && { declaredFeatures }),
   };
 }
+
+/** The API and schedulers look for these names before they let a pod use such a feature. Sorted. */
+const declaredFeatures = [
+  'InPlacePodLevelResourcesVerticalScaling',
+  'InPlacePodVerticalScalingInitContainers',
+  'RestartAllContainersOnContainerExits',
+];
 
 /** Writes the capacity as quantities. Memory and storage are in Ki, as in a kubelet's report. */
 export function quantitiesOf({

@@ -116,7 +116,7 @@ async function report(
   { withLease, isResuming }: { readonly withLease: boolean; readonly isResuming: boolean },
 ): Promise<void> {
   const { name } = observation;
-  const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet/v1.32' });
+  const client = apiClient({ server, user: userOf(name), userAgent: 'kubelet' });
   const ref = { ...resources.nodes, namespace: '', name };
   const nowMilliseconds = clock.wallNow();
   const findMarked = async () => {

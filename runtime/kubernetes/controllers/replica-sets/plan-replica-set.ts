@@ -4,14 +4,15 @@
  */
 
 import { timeOf } from '../../../base/clock.ts';
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject, ObjectLike } from '../../api/objects/object-bytes.ts';
-import { isSet } from '../../api/objects/read-path.ts';
+import { isSet, stringAt } from '../../api/objects/read-path.ts';
 import type {
   ReplicaSet,
   ReplicaSetCondition,
   ReplicaSetStatus,
 } from '../../api/schemas/generated/types/api-apps-v1.ts';
-import { claimOwned, matcherOf } from '../../client/machinery/ownership.ts';
+import { claimOwned, isControlledBy, matcherOf } from '../../client/machinery/ownership.ts';
 import { availableInMilliseconds, isActive, isReady } from '../../client/machinery/pod-state.ts';
 import { isSameStatus } from '../../client/machinery/status.ts';
 import { resources } from '../../client/object-ref.ts';
@@ -45,7 +46,13 @@ export function planReplicaSet({
   const isDeleted = isSet(set.metadata, 'deletionTimestamp');
   const { spec } = set;
   const missing = isDeleted ? 0 : (spec?.replicas ?? 1) - owned.length;
-  const status = statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds });
+  const status = {
+    ...statusOf(set, owned, { failure: missing === 0 ? null : failure, nowMilliseconds }),
+    ...(since(35) &&
+      set.kind === 'ReplicaSet' && {
+        terminatingReplicas: pods.filter((pod) => isTerminating(pod) && isControlledBy(pod, set)).length,
+      }),
+  };
   const isKept = isSameStatus(status, set.status);
   const object = { ...set, status };
   return [
@@ -54,6 +61,13 @@ export function planReplicaSet({
     ...(missing === 0 && failure !== null ? [{ kind: 'forget failure', owner: set } as const] : []),
     ...changeOf(set, missing, () => surplusPods({ pods: owned, related, nowMilliseconds, count: -missing })),
   ];
+}
+
+function isTerminating(pod: ApiObject): boolean {
+  return (
+    isSet(pod.metadata, 'deletionTimestamp') &&
+    !['Succeeded', 'Failed'].includes(stringAt(pod, 'status', 'phase'))
+  );
 }
 
 function statusWrite(owner: ApiObject, object: ApiObject): PodAction {

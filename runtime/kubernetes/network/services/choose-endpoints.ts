@@ -15,6 +15,8 @@ export interface Candidate extends Target {
   readonly isLeaving: boolean;
   /** The zones that should use the endpoint. Empty if the control plane gave no hint. */
   readonly zones: readonly string[];
+  /** Whether this node should use the endpoint. Missing if the control plane gave no hint about nodes. */
+  readonly isForThisNode?: boolean;
 }
 
 /** The properties of this node and of the cluster that affect the choice of endpoints. */
@@ -55,6 +57,7 @@ export function candidatesOf(
         isReady,
         isLeaving: conditions?.terminating === true && (conditions.serving ?? isReady),
         zones: (hints?.forZones ?? []).map(({ name }) => name),
+        ...(hints?.forNodes && { isForThisNode: hints.forNodes.some(({ name }) => name === view.nodeName) }),
       };
     });
   });
@@ -66,6 +69,8 @@ export function candidatesOf(
 /** Returns the endpoints for connections that may go to any node. */
 export function chooseAnywhere(candidates: readonly Candidate[], zone: string): readonly Candidate[] {
   const serving = chooseServing(candidates);
+  const here = serving.filter(({ isForThisNode }) => isForThisNode);
+  if (here.length > 0 && serving.every(({ isForThisNode }) => isForThisNode !== undefined)) return here;
   const near = serving.filter(({ zones }) => zones.includes(zone));
   // Use the hints only if every endpoint has one. If some are missing, a controller is still changing the
   // hints.

@@ -2,10 +2,12 @@
  * The environment variables of a container: first the variables for Services, then `envFrom`, then `env`. A
  * later variable replaces an earlier one with the same name. (pkg/kubelet: makeEnvironmentVariables) Pure.
  */
+
 import type {
   ConfigMap,
   Container,
   EnvVar,
+  FileKeySelector,
   Pod,
   Secret,
   Service,
@@ -13,12 +15,15 @@ import type {
 import { ConfigError } from './config-error.ts';
 import { fieldValue, type PodContext, resourceValue } from './downward-api.ts';
 import { expand } from './expansion.ts';
+import { withPodLimits } from './resources.ts';
 import { serviceVariables } from './service-variables.ts';
 
 /** The objects from which the values of variables are read. */
 export interface PodSources {
   configMap(name: string): ConfigMap | null;
   secret(name: string): Secret | null;
+  /** Returns null if an optional file or key is missing. */
+  readonly fileKey?: (ref: FileKeySelector) => string | null;
   /** The services of the pod's namespace, and `default/kubernetes`. */
   readonly services: readonly Service[];
 }
@@ -70,13 +75,14 @@ function valueOfVariable(
   earlier: ReadonlyMap<string, string>,
 ): string | null {
   if (valueFrom === undefined) return expand(value, earlier);
-  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
+  const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, fileKeyRef } = valueFrom;
+  if (fileKeyRef !== undefined) return sources.fileKey?.(fileKeyRef) ?? null;
   if (fieldRef !== undefined) return fieldValue(pod, fieldRef.fieldPath, around);
   if (resourceFieldRef !== undefined) {
     const { containerName = container.name } = resourceFieldRef;
     const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     return resourceValue(
-      all.find(({ name }) => name === containerName) ?? container,
+      withPodLimits(pod.spec, all.find(({ name }) => name === containerName) ?? container),
       resourceFieldRef,
       around,
     );

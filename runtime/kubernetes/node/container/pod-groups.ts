@@ -47,8 +47,8 @@ export function groupsFor(
 }
 
 /**
- * Returns the limits and the weight of a pod's cgroup. A pod has a limit only if each of its containers has a
- * limit.
+ * Returns the limits and the weight of a pod's cgroup. Without a limit of its own, a pod has one only if
+ * each of its containers has one.
  */
 function settingsOf(spec: PodSpec): Readonly<Record<string, string>> {
   const totals = totalsOf(spec);
@@ -66,7 +66,8 @@ export function memoryLimitOf(spec: PodSpec): number {
   return areLimited(spec, 'memory') ? bytesOf(totalsOf(spec)['limits.memory']) : 0;
 }
 
-function areLimited({ initContainers = [], containers }: PodSpec, resource: string): boolean {
+function areLimited({ initContainers = [], containers, resources: own }: PodSpec, resource: string): boolean {
+  if (milliOf(own?.limits?.[resource]) > 0) return true;
   return [...initContainers, ...containers].every(
     ({ resources }) => milliOf(resources?.limits?.[resource]) > 0,
   );

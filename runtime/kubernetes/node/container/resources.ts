@@ -32,12 +32,22 @@ export interface Machine {
   readonly maxProcesses?: number | undefined;
 }
 
+/** A container without a limit of its own has that of the whole pod. */
+export function withPodLimits(spec: PodSpec | undefined, container: Container): Container {
+  if (!spec?.resources?.limits) return container;
+  const own = Object.entries(container.resources?.limits ?? {}).filter(([, amount]) => nanosOf(amount) > 0n);
+  return {
+    ...container,
+    resources: { ...container.resources, limits: { ...spec.resources.limits, ...Object.fromEntries(own) } },
+  };
+}
+
 export function resourcesOf(
   spec: PodSpec,
   container: Container,
   { memoryBytes, hasUnifiedGroups }: Machine,
 ): ContainerResources {
-  const { limits = {}, requests = {} } = container.resources ?? {};
+  const { limits = {}, requests = {} } = withPodLimits(spec, container).resources ?? {};
   return {
     cpuPeriod: quotaPeriod,
     cpuQuota: quotaOf(milliOf(limits.cpu)),
@@ -95,10 +105,18 @@ function oomScoreOf(spec: PodSpec, requestedBytes: number, memoryBytes: number):
 /**
  * Returns the memory request that counts for `oomScoreAdj`. A sidecar must not be killed before its users.
  */
-function protectedBytes({ containers }: PodSpec, container: Container): number {
+function protectedBytes(
+  { containers, initContainers = [], resources }: PodSpec,
+  container: Container,
+): number {
   const requestOf = ({ resources }: Container): number => bytesOf(resources?.requests?.memory);
-  const least = container.restartPolicy === 'Always' ? Math.min(...containers.map(requestOf)) : 0;
-  return Math.max(requestOf(container), least);
+  const isSidecar =
+    container.restartPolicy === 'Always' && !containers.some(({ name }) => name === container.name);
+  const least = isSidecar ? Math.min(...containers.map(requestOf)) : 0;
+  // The containers share the part of the pod's request that none of them has requested.
+  const all = [...containers, ...initContainers];
+  const rest = all.reduce((left, one) => left - requestOf(one), bytesOf(resources?.requests?.memory));
+  return Math.max(requestOf(container), least) + (rest > 0 ? Math.floor(rest / all.length) : 0);
 }
 
 /** The priority of `system-cluster-critical`. The priority of `system-node-critical` is higher. */

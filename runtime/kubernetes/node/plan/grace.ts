@@ -10,6 +10,7 @@ export function graceSecondsOf(
   container: Container | null,
   { containerId, cause }: Extract<EndAction, { readonly kind: 'endContainer' }>,
 ): number {
+  if (cause === 'allRestart') return 0;
   const ofDeletion = cause === 'podEnds' ? metadata?.deletionGracePeriodSeconds : undefined;
   if (cause === 'podEnds' && end?.graceSeconds != null) return end.graceSeconds;
   const { livenessProbe, startupProbe } = container ?? {};

@@ -1,5 +1,7 @@
 /** The observed state of a pod: its object in the API, and its containers in the container engine. */
+
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Sizing } from '../resize/pod-size.ts';
 
 /** The environment that the containers of a pod share: the network, process namespaces and the cgroup. */
 export interface ObservedSandbox {
@@ -41,6 +43,10 @@ export interface ObservedContainer {
   readonly wantedImage: string;
   /** Whether the node ended this run in order to start a new one. The exit code then does not count. */
   readonly mustRestart?: boolean;
+  /** Whether this run began before the last restart of all containers (`plan-restart-all.ts`). */
+  readonly isSuperseded?: boolean;
+  /** The `fixedAmounts` with which the container was created. */
+  readonly fixedAmounts?: string | undefined;
 }
 
 /** The results of a container's probes. A container without a probe counts as started, alive and ready. */
@@ -72,7 +78,10 @@ export interface PodEnd {
 }
 
 export interface ObservedPod {
+  /** With the resources that this node has allocated, which can differ from those in the API. */
   readonly pod: Pod;
+  /** Undefined under a release of Kubernetes that cannot resize pods. */
+  readonly sizing?: Sizing | undefined;
   readonly sandboxes: readonly ObservedSandbox[];
   /** All containers of the pod, including those from earlier runs and earlier sandboxes. */
   readonly containers: readonly ObservedContainer[];

@@ -42,7 +42,7 @@ export function phaseOf(seen: ObservedPod): Phase {
     return hasStopped(seen) ? 'Failed' : ((pod.status?.phase as Phase | undefined) ?? 'Pending');
   const spec = pod.spec ?? { containers: [] };
   const policy = spec.restartPolicy ?? 'Always';
-  if (hasFailedInit(seen, spec, policy)) return 'Failed';
+  if (hasFailedInit(seen, spec)) return 'Failed';
   const runs = spec.containers.map(({ name }) => lastRun(seen.containers, name));
   const started = runs.filter(
     (run) => run !== null && run.state !== 'created',
@@ -55,7 +55,8 @@ export function phaseOf(seen: ObservedPod): Phase {
     if (pod.metadata?.deletionTimestamp !== undefined) return result;
     // The pod has lost its sandbox, for example in a power failure. If its policy forbids a restart, the pod
     // is finished, even if some containers have never started.
-    if (policy === 'Never' && started.length > 0) return result;
+    const restartsByOwnRule = ended.some((run) => mayRestart(pod, { ...run, mustRestart: false }));
+    if (policy === 'Never' && started.length > 0 && !restartsByOwnRule) return result;
   }
   if (!isComplete) return 'Pending';
   const isRunning = ended.length < started.length || ended.some((run) => mayRestart(pod, run));
@@ -71,11 +72,10 @@ function hasStopped({ sandboxes, containers }: ObservedPod): boolean {
  * Returns whether an init container has failed, and the restart policy forbids a restart. The pod then fails
  * too.
  */
-function hasFailedInit(seen: ObservedPod, spec: PodSpec, policy: string): boolean {
-  if (policy !== 'Never') return false;
+function hasFailedInit(seen: ObservedPod, spec: PodSpec): boolean {
   return ordinaryInits(spec).some(({ name }) => {
     const run = lastRun(seen.containers, name);
-    return run?.state === 'exited' && run.exitCode !== 0;
+    return run?.state === 'exited' && run.exitCode !== 0 && !mayRestart(seen.pod, run);
   });
 }
 
@@ -94,7 +94,7 @@ export function isInitialized(seen: ObservedPod): boolean {
 /** Returns whether an init container has succeeded in the newest sandbox, or a sidecar has started there. */
 export function isInitDone(seen: ObservedPod, container: Container): boolean {
   const run = lastRun(seen.containers, container.name);
-  if (run === null || run.sandboxId !== newestSandbox(seen)?.id) return false;
+  if (run === null || run.isSuperseded || run.sandboxId !== newestSandbox(seen)?.id) return false;
   if (isSidecar(container)) return run.state === 'running' && hasStarted(seen, run);
   return run.state === 'exited' && run.exitCode === 0;
 }

@@ -13,7 +13,7 @@ export type EndAction =
       readonly kind: 'endContainer';
       readonly containerId: string;
       readonly name: string;
-      readonly cause: 'podEnds' | 'probeFailed' | 'hookFailed' | 'imageChanged';
+      readonly cause: 'podEnds' | 'probeFailed' | 'hookFailed' | 'imageChanged' | 'resized' | 'allRestart';
       /** Whether the container starts again, whatever its exit code. */
       readonly mustRestart: boolean;
     }

@@ -3,8 +3,11 @@
  * observes and plans the pod again, until nothing is left to do. (pkg/kubelet/kuberuntime: computePodActions)
  * Pure.
  */
+
 import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { fixedAmounts } from '../resize/pod-size.ts';
 import {
+  allContainersOf,
   isSidecar,
   lastRun,
   newestSandbox,
@@ -15,11 +18,14 @@ import {
 import { isInitDone, isOver } from './phase.ts';
 import { type EndAction, planEnd } from './plan-end.ts';
 import { planLeftovers, type RemovalAction } from './plan-leftovers.ts';
+import { planRestartAll, type SupersedeAction } from './plan-restart-all.ts';
 import { backOffLeft, mayRestart, restartPolicyOf, shortRunsBefore } from './restarts.ts';
 
 export type PodAction =
   | EndAction
   | RemovalAction
+  | SupersedeAction
+  | { readonly kind: 'applySize' }
   /** Updates the files in the volumes of a running pod. */
   | { readonly kind: 'refreshVolumes' }
   | { readonly kind: 'startSandbox'; readonly attempt: number }
@@ -39,6 +45,8 @@ export interface PodPlan {
 }
 
 const nothing: PodPlan = { actions: [], againInMilliseconds: null };
+/** How often a deferred resize looks for room. */
+const deferredMilliseconds = 2_000;
 
 export function planPod(seen: ObservedPod): PodPlan {
   if (isOver(seen)) return { actions: planEnd(seen), againInMilliseconds: null };
@@ -57,8 +65,10 @@ export function planPod(seen: ObservedPod): PodPlan {
       againInMilliseconds: null,
     };
   }
+  const restartAll = planRestartAll(seen, sandbox.id);
   const plans: readonly PodPlan[] = [
-    ...planContainers(seen, seen.pod.spec ?? { containers: [] }, sandbox.id),
+    planResize(seen),
+    ...(restartAll ? [restartAll] : planContainers(seen, seen.pod.spec ?? { containers: [] }, sandbox.id)),
     { actions: planLeftovers(seen), againInMilliseconds: null },
     // Refresh the volumes last, because a refresh fails while the API does not answer, and containers must
     // start even then.
@@ -72,6 +82,31 @@ export function planPod(seen: ObservedPod): PodPlan {
     actions: plans.flatMap(({ actions }) => actions),
     againInMilliseconds: again.length === 0 ? null : Math.min(...again),
   };
+}
+
+/** The new size waits for the containers that must restart, because they may not fit into it. */
+function planResize(seen: ObservedPod): PodPlan {
+  const { due = null, postponed } = seen.sizing ?? {};
+  if (due === null)
+    return {
+      actions: [],
+      againInMilliseconds: postponed?.reason === 'Deferred' ? deferredMilliseconds : null,
+    };
+  if (due.inMilliseconds > 0) return { actions: [], againInMilliseconds: due.inMilliseconds };
+  const waits = allContainersOf(seen.pod).some((one) =>
+    isResized(seen, one, lastRun(seen.containers, one.name)),
+  );
+  return waits ? nothing : { actions: [{ kind: 'applySize' }], againInMilliseconds: null };
+}
+
+/** Whether the run has other amounts of a resource whose `resizePolicy` is `RestartContainer`. */
+function isResized(
+  { pod, sizing }: ObservedPod,
+  container: Container,
+  run: ObservedContainer | null,
+): boolean {
+  const wanted = fixedAmounts(pod, container);
+  return !!sizing?.due && wanted !== '' && run?.state === 'running' && run.fixedAmounts !== wanted;
 }
 
 function planRefresh({ containers, refreshInMilliseconds }: ObservedPod, sandboxId: string): PodPlan {
@@ -154,7 +189,8 @@ function planStart(seen: ObservedPod, container: Container, sandboxId: string): 
  * Ends a container if its liveness probe or its `postStart` hook has failed, or if its image was changed in
  * the pod. A new image starts under every restart policy, but does not interrupt an init container.
  */
-function planRunning(seen: ObservedPod, { image = '' }: Container, run: ObservedContainer): PodPlan {
+function planRunning(seen: ObservedPod, container: Container, run: ObservedContainer): PodPlan {
+  const { image = '' } = container;
   const cause =
     seen.probes.get(run.id)?.alive === false
       ? 'probeFailed'
@@ -162,10 +198,14 @@ function planRunning(seen: ObservedPod, { image = '' }: Container, run: Observed
         ? 'hookFailed'
         : run.wantedImage !== image && roleOf(seen.pod, run.name) !== 'init'
           ? 'imageChanged'
-          : null;
+          : isResized(seen, container, run)
+            ? 'resized'
+            : null;
   if (cause === null) return nothing;
   const mustRestart =
-    cause === 'imageChanged' || (cause === 'probeFailed' && restartPolicyOf(seen.pod, run.name) !== 'Never');
+    cause === 'imageChanged' ||
+    cause === 'resized' ||
+    (cause === 'probeFailed' && restartPolicyOf(seen.pod, run.name) !== 'Never');
   return {
     actions: [{ kind: 'endContainer', containerId: run.id, name: run.name, cause, mustRestart }],
     againInMilliseconds: null,
@@ -179,8 +219,9 @@ function isStarting({ startHooks }: ObservedPod, { lifecycle }: Container, plan:
 }
 
 function runIn({ containers }: ObservedPod, name: string, sandboxId: string): ObservedContainer | null {
-  return lastRun(
+  const run = lastRun(
     containers.filter((one) => one.sandboxId === sandboxId),
     name,
   );
+  return run?.isSuperseded ? null : run;
 }

@@ -1,20 +1,33 @@
 /** Decides whether and when an ended container restarts. (pkg/kubelet/container) Pure. */
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { type ObservedContainer, roleOf } from './observed.ts';
+import { allContainersOf, type ObservedContainer, roleOf } from './observed.ts';
 
 const firstBackOffMilliseconds = 10_000;
 const maxBackOffMilliseconds = 300_000;
 /** If a container runs for at least this long, its back-off is reset. */
 const longRunMilliseconds = 600_000;
 
-export function mayRestart(pod: Pod, { name, exitCode, mustRestart = false }: ObservedContainer): boolean {
+export function mayRestart(pod: Pod, run: ObservedContainer): boolean {
+  const { name, exitCode, mustRestart = false } = run;
+  if (ruleFor(pod, run) !== undefined) return true;
   const policy = restartPolicyOf(pod, name);
   return mustRestart || policy === 'Always' || (policy === 'OnFailure' && exitCode !== 0);
 }
 
+/** Returns the action of the container's first restart rule that matches the exit code. */
+export function ruleFor(pod: Pod, { name, exitCode }: ObservedContainer): string | undefined {
+  return declaredAs(pod, name)?.restartPolicyRules?.find(
+    ({ exitCodes }) => (exitCodes?.values ?? []).includes(exitCode) === (exitCodes?.operator === 'In'),
+  )?.action;
+}
+
+function declaredAs(pod: Pod, name: string): Container | undefined {
+  return allContainersOf(pod).find((one) => one.name === name);
+}
+
 /** Returns the restart policy that applies to one container of the pod. */
 export function restartPolicyOf(pod: Pod, name: string): string {
-  const policy = pod.spec?.restartPolicy ?? 'Always';
+  const policy = declaredAs(pod, name)?.restartPolicy ?? pod.spec?.restartPolicy ?? 'Always';
   const ofInit = policy === 'Never' ? 'Never' : 'OnFailure';
   return { main: policy, init: ofInit, sidecar: 'Always', ephemeral: 'Never' }[roleOf(pod, name)];
 }

@@ -13,7 +13,9 @@ import type { StartHooks } from '../hooks/start-hooks.ts';
 import type { Images } from '../images/provide-image.ts';
 import type { PolicyGate } from '../network/policy-gate.ts';
 import type { MemoryCeilings } from '../pressure/memory-ceilings.ts';
+import type { PodSizes } from '../resize/pod-sizes.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
+import type { ImageVolumes } from '../volumes/image-volumes.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
 import type { ExitCodes } from './exit-codes.ts';
 import type { PodDirectories } from './paths.ts';
@@ -27,6 +29,8 @@ export interface PodActorParts {
   readonly api: ApiClient;
   readonly startSources: StartSources;
   readonly sources: VolumeSources;
+  readonly sizes: PodSizes;
+  readonly imageVolumes: ImageVolumes;
   readonly volumes: PodVolumes;
   /** Null without cgroups v2. */
   readonly ceilings: MemoryCeilings | null;

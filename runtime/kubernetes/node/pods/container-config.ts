@@ -2,13 +2,20 @@
  * Creates the configuration of a container for the container engine.
  * (pkg/kubelet/kuberuntime: generateContainerConfig) Pure.
  */
+
 import type { Container, Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { expand } from '../container/expansion.ts';
-import { hugePageLimits, type Machine, resourcesOf } from '../container/resources.ts';
+import { hugePageLimits, type Machine, resourcesOf, withPodLimits } from '../container/resources.ts';
 import { type SecurityOptions, securityOf } from '../container/security.ts';
 import type { CriDraft } from '../engine/cri-messages.ts';
 import type { Image } from '../images/provide-image.ts';
-import { labelsOfContainer, shortRunsAnnotation, wantedImageAnnotation } from './labels.ts';
+import { fixedAmounts } from '../resize/pod-size.ts';
+import {
+  fixedAmountsAnnotation,
+  labelsOfContainer,
+  shortRunsAnnotation,
+  wantedImageAnnotation,
+} from './labels.ts';
 import { logPath, type PodPaths } from './paths.ts';
 
 export interface ContainerStart extends SecurityOptions {
@@ -46,6 +53,7 @@ export function containerConfig(start: ContainerStart): CriDraft<'ContainerConfi
     annotations: {
       [shortRunsAnnotation]: String(start.shortRuns),
       [wantedImageAnnotation]: container.image ?? '',
+      ...(container.resizePolicy && { [fixedAmountsAnnotation]: fixedAmounts(pod, container) }),
     },
     logPath: logPath(name, restarts),
     stdin: container.stdin ?? false,
@@ -54,7 +62,7 @@ export function containerConfig(start: ContainerStart): CriDraft<'ContainerConfi
     linux: {
       resources: {
         ...resourcesOf(spec, container, start.machine),
-        hugepageLimits: hugePageLimits(container, start.allocatable),
+        hugepageLimits: hugePageLimits(withPodLimits(spec, container), start.allocatable),
       },
       securityContext: {
         ...security,

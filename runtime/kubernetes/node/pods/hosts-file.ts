@@ -19,6 +19,7 @@ export const maxHostname = 64;
  * Returns the pod's short name, and its name in the cluster's DNS. Without a subdomain, both are the same.
  */
 export function hostnamesOf({ metadata, spec }: Pod): { readonly short: string; readonly full: string } {
+  if (spec?.hostnameOverride) return { short: spec.hostnameOverride, full: spec.hostnameOverride };
   const short = spec?.hostname || (metadata?.name ?? '').slice(0, maxLabel).replace(/[-.]+$/, '');
   return {
     short,

@@ -16,6 +16,8 @@ export const shortRunsAnnotation = 'trivet/short-runs';
  * names another image, the container is replaced.
  */
 export const wantedImageAnnotation = 'trivet/wanted-image';
+/** The amounts whose change restarts the container (`resize/pod-size.ts`). */
+export const fixedAmountsAnnotation = 'trivet/fixed-amounts';
 /** The pod's grace period, in case the pod disappears from the API. */
 export const graceAnnotation = 'trivet/grace-seconds';
 

@@ -1,6 +1,7 @@
 /**
  * Observes one pod of this node: its object in the API, its containers, and the results of probes and hooks.
  */
+
 import { existsSync } from 'node:fs';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { PodAdmission } from '../admission/pod-admission.ts';
@@ -8,6 +9,7 @@ import type { StartHooks } from '../hooks/start-hooks.ts';
 import { addressOf, allContainersOf, type ObservedPod } from '../plan/observed.ts';
 import type { PodEnds } from '../pressure/pod-ends.ts';
 import type { Probes } from '../probes/run-probes.ts';
+import type { PodSizes } from '../resize/pod-sizes.ts';
 import type { VolumeSources } from '../volumes/follow-sources.ts';
 import { isPublished } from '../volumes/kubelet-layout.ts';
 import type { PodVolumes } from '../volumes/pod-volumes.ts';
@@ -25,6 +27,7 @@ export interface PodObserverParts {
   /** The pod in the API; null if there is none with this UID. */
   readonly findPod: (uid: string) => Pod | null;
   readonly admission: PodAdmission;
+  readonly sizes: PodSizes;
   readonly volumes: PodVolumes;
   readonly podEngine: PodEngine;
   readonly exits: ExitCodes;
@@ -43,15 +46,20 @@ export interface PodObserverParts {
 export async function observePod(parts: PodObserverParts, uid: string): Promise<ObservedPod | null> {
   const { findPod, podEngine, directories, probes, startHooks, problems } = parts;
   const found = await podEngine.observe(uid);
-  const pod = findPod(uid) ?? found.lostPod;
+  const inApi = findPod(uid);
+  const sizing = inApi === null ? undefined : parts.sizes.observe(inApi);
+  const pod = inApi === null ? found.lostPod : parts.sizes.sized(inApi);
   if (pod === null) return null;
   const paths = podPathsOf(directories, pod);
   const declared = allContainersOf(pod);
+  const hasRules = declared.some(({ restartPolicyRules }) => restartPolicyRules);
   const corrected = found.containers.map((run) => parts.exits.complete(pod, run));
-  const containers = (await parts.runs.complete(pod, corrected)).map((one) => {
+  const containers = (await parts.runs.complete(pod, corrected)).map((run) => {
+    const isSuperseded = hasRules && existsSync(paths.supersededMark(run.name, run.restarts));
+    const one = isSuperseded ? { ...run, isSuperseded } : run;
     const container = declared.find(({ name }) => name === one.name);
     if (one.state !== 'exited') return one;
-    const mustRestart = existsSync(paths.restartMark(one.name, one.restarts));
+    const mustRestart = isSuperseded || existsSync(paths.restartMark(one.name, one.restarts));
     return { ...one, mustRestart, message: terminationMessage(one, container, paths) };
   });
   const { sandboxes } = found;
@@ -62,6 +70,7 @@ export async function observePod(parts: PodObserverParts, uid: string): Promise<
   const probed = containers.filter(({ id }) => !hooks.has(id));
   return {
     pod,
+    sizing,
     sandboxes,
     containers,
     hasFiles,

@@ -29,6 +29,8 @@ export interface PodPaths {
   readonly terminationMessage: (container: string, restarts: number) => string;
   /** This file exists if the node has ended a run in order to start a new one. */
   readonly restartMark: (container: string, restarts: number) => string;
+  /** This file exists if all containers of the pod have been restarted since this run began. */
+  readonly supersededMark: (container: string, restarts: number) => string;
 }
 
 export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }: Pod): PodPaths {
@@ -47,6 +49,8 @@ export function podPathsOf({ pods, logs, kubelet }: PodDirectories, { metadata }
     part: (container, mount) => path.join(parts, container, String(mount)),
     terminationMessage: (container, restarts) =>
       path.join(directory, 'containers', container, String(restarts)),
+    supersededMark: (container, restarts) =>
+      path.join(directory, 'containers', container, `${restarts}.superseded`),
     restartMark: (container, restarts) =>
       path.join(directory, 'containers', container, `${restarts}.restart`),
   };

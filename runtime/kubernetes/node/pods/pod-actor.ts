@@ -1,4 +1,5 @@
 /** Carries out single actions from the plan of a pod (`planPod`). */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
@@ -8,6 +9,7 @@ import { fullFiles } from '../logs/log-files.ts';
 import { graceSecondsOf } from '../plan/grace.ts';
 import { addressOf, allContainersOf, type ObservedContainer, type ObservedPod } from '../plan/observed.ts';
 import type { PodAction } from '../plan/plan-pod.ts';
+import { applySize } from '../resize/apply-size.ts';
 import { unpublishPod } from '../volumes/kubelet-layout.ts';
 import type { PodActorParts } from './actor-parts.ts';
 import { logPath, type PodPaths, podPathsOf } from './paths.ts';
@@ -32,6 +34,11 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
       return await startContainer(parts, seen, action);
     case 'endContainer':
       return endContainer(parts, seen, action);
+    case 'applySize':
+      return await applySize(parts, seen);
+    case 'supersede':
+      for (const { name, restarts } of action.runs) writeFileSync(paths.supersededMark(name, restarts), '');
+      return;
     case 'refreshVolumes':
       return refresh(parts, seen);
     case 'stopSandbox':
@@ -55,11 +62,13 @@ export async function actOnPod(parts: PodActorParts, seen: ObservedPod, action: 
       await engine.removeContainer({ containerId: action.containerId });
       return;
     case 'removeVolumes':
+      await parts.imageVolumes.release(pod, paths);
       await unpublishPod(paths, parts.ask);
       for (const directory of paths.volumeDirectories)
         await parts.ask({ operation: 'remove', path: directory, unmount: true });
       return;
     case 'removeFiles':
+      await parts.imageVolumes.release(pod, paths);
       await unpublishPod(paths, parts.ask);
       await parts.ask({ operation: 'remove', path: paths.directory, unmount: true });
       await removeGroup(parts, pod);
@@ -100,7 +109,7 @@ async function refresh(parts: PodActorParts, seen: ObservedPod): Promise<void> {
 
 /** Removes the logs and the termination messages of runs whose containers were removed. */
 function removeRuns(
-  { logs, terminationMessage, restartMark }: PodPaths,
+  { logs, terminationMessage, restartMark, supersededMark }: PodPaths,
   runs: readonly ObservedContainer[],
 ): void {
   for (const { name, restarts } of runs) {
@@ -108,6 +117,7 @@ function removeRuns(
     for (const file of [log, ...fullFiles(log).map((number) => `${log}.${number}`)])
       rmSync(file, { force: true });
     rmSync(terminationMessage(name, restarts), { force: true });
+    rmSync(supersededMark(name, restarts), { force: true });
     rmSync(restartMark(name, restarts), { force: true });
   }
 }
@@ -125,6 +135,8 @@ function endContainer(parts: PodActorParts, seen: ObservedPod, action: EndContai
     podEnds: `Stopping container ${name}`,
     probeFailed: `Container ${name} failed ${probe} probe`,
     hookFailed: `Container ${name} failed its postStart hook`,
+    resized: `Container ${name} resize requires restart`,
+    allRestart: `Container ${name} ends because of the rule RestartAllContainers`,
     imageChanged: `Container ${name} definition changed`,
   };
   parts.ends.end({

@@ -5,7 +5,13 @@ import type { CriClient } from '../engine/cri-client.ts';
 import { CriError } from '../engine/cri-error.ts';
 import { type CriMessage, cri } from '../engine/cri-messages.ts';
 import type { ObservedContainer, ObservedSandbox } from '../plan/observed.ts';
-import { lostPod, podUidLabel, shortRunsAnnotation, wantedImageAnnotation } from './labels.ts';
+import {
+  fixedAmountsAnnotation,
+  lostPod,
+  podUidLabel,
+  shortRunsAnnotation,
+  wantedImageAnnotation,
+} from './labels.ts';
 import { groupAnnotation } from './shim-groups.ts';
 
 export interface EngineParts {
@@ -137,6 +143,7 @@ function containerOf(status: CriMessage<'ContainerStatus'>, endedForMilliseconds
     endedForMilliseconds,
     image: status.image?.image ?? '',
     imageId: status.imageRef,
+    fixedAmounts: status.annotations[fixedAmountsAnnotation],
     wantedImage: status.annotations[wantedImageAnnotation] ?? '',
   };
 }

@@ -56,7 +56,8 @@ export class RunRecords {
     if (last.length === 0 || deletionTimestamp !== undefined) return all;
     // A full disk must not stop the work for the pod. The next observation tries again.
     const written = file.write(schema.parse(last)).catch(() => {});
-    if (pod.spec?.restartPolicy !== 'Always') await written;
+    if (pod.spec?.restartPolicy !== 'Always' || pod.spec.containers.some((one) => one.restartPolicy))
+      await written;
     return all;
   }
 

@@ -1,10 +1,12 @@
 /** Starts a container of a pod, with its image, volumes and variables. */
+
 import { chmodSync, existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { messageOf } from '../../../base/message-of.ts';
-import type { Container } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, FileKeySelector } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { ApiError } from '../../api/status.ts';
 import { ConfigError } from '../container/config-error.ts';
+import { readFileKey } from '../container/env-file.ts';
 import { environmentOf } from '../container/environment.ts';
 import { withDevices } from '../devices/device-grant.ts';
 import { CriError } from '../engine/cri-error.ts';
@@ -71,12 +73,19 @@ async function gather(
   const podAddresses = pod.spec?.hostNetwork === true ? hostAddresses : sandbox.addresses;
   parts.sources.follow(pod);
   const sources = await parts.startSources.read(pod, parts.services());
+  const paths = podPathsOf(parts.directories, pod);
+  const fileKey = (ref: FileKeySelector) => readFileKey(paths.volume(ref.volumeName), ref);
   return {
     pod,
     container,
-    paths: podPathsOf(parts.directories, pod),
+    paths,
     volumes: await parts.volumes.provide(pod, sources, 'container'),
-    environment: environmentOf(pod, container, sources, { hostAddresses, podAddresses, allocatable }),
+    environment: environmentOf(
+      pod,
+      container,
+      { ...sources, fileKey },
+      { hostAddresses, podAddresses, allocatable },
+    ),
     ask: parts.ask,
     refuse: (message) => parts.earlier.refuse(pod, message),
   };

@@ -1,6 +1,8 @@
 /** Sends the HTTP request of a probe or hook, and follows redirects. (pkg/probe/http) */
+
 import http from 'node:http';
 import https from 'node:https';
+import { servedRelease } from '../../../base/kubernetes-release.ts';
 import type { HTTPGetAction, HTTPHeader } from '../../api/schemas/generated/types/api-core-v1.ts';
 import { type Probed, portOf } from './probed.ts';
 
@@ -30,7 +32,7 @@ export async function getHttp(
     purpose = 'probe',
   }: { readonly signal?: AbortSignal; readonly purpose?: 'probe' | 'lifecycle' } = {},
 ): Promise<Answer | string> {
-  const headers = headersOf(httpHeaders, `kube-${purpose}/1.32`);
+  const headers = headersOf(httpHeaders, `kube-${purpose}/${servedRelease()}`);
   let target: Target = {
     isSecure: scheme === 'HTTPS',
     host: host || probed.host,

@@ -27,6 +27,11 @@ export function containerStatus(seen: ObservedPod, container: Container): Contai
     imageID: run?.imageId ?? '',
     containerID: run === null ? undefined : `containerd://${run.id}`,
     started: role === 'ephemeral' ? undefined : started,
+    ...(seen.sizing &&
+      role !== 'ephemeral' && {
+        allocatedResources: seen.sizing.allocated.containers.get(container.name)?.requests,
+        resources: seen.sizing.applied.containers.get(container.name),
+      }),
     volumeMounts: container.volumeMounts?.length ? container.volumeMounts.map(mountStatus) : undefined,
   };
 }

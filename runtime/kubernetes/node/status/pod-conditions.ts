@@ -1,7 +1,9 @@
 /** Creates the conditions in the status of a pod. (pkg/kubelet/status) Pure. */
+
 import type { ContainerStatus, Pod, PodCondition } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { isSidecar, newestSandbox, type ObservedPod } from '../plan/observed.ts';
-import { isFinal, isInitDone, isInitialized, type Phase } from '../plan/phase.ts';
+import { allContainersOf, isSidecar, newestSandbox, type ObservedPod } from '../plan/observed.ts';
+import { isFinal, isInitDone, isInitialized, isOver, type Phase } from '../plan/phase.ts';
+import { planRestartAll } from '../plan/plan-restart-all.ts';
 
 type Verdict = Omit<PodCondition, 'type'>;
 
@@ -28,9 +30,33 @@ export function podConditions(
     ...(end !== null && disruptions.includes(end.reason)
       ? [{ type: 'DisruptionTarget', ...holds, reason: 'TerminationByKubelet', message: end.message }]
       : []),
+    ...resizeConditions(seen),
+    ...restartConditions(seen),
   ];
-  const others = before.filter(({ type }) => !own.some((one) => one.type === type));
-  return [...others, ...own.map((one) => sinceWhen(one, before, now))];
+  const others = before.filter(
+    ({ type }) =>
+      !own.some((one) => one.type === type) && !(seen.sizing && /^PodResize(Pending|InProgress)$/.test(type)),
+  );
+  const observed = seen.sizing?.generation ? { observedGeneration: seen.sizing.generation } : {};
+  return [...others, ...own.map((one) => sinceWhen({ ...one, ...observed }, before, now))];
+}
+
+function resizeConditions(seen: ObservedPod): readonly PodCondition[] {
+  const { postponed, due } = seen.sizing ?? {};
+  if (!(postponed || due) || isOver(seen)) return [];
+  const failure = due?.error ? { reason: 'Error', message: due.error } : {};
+  return [
+    ...(postponed ? [{ type: 'PodResizePending', ...holds, ...postponed }] : []),
+    ...(due ? [{ type: 'PodResizeInProgress', ...holds, ...failure }] : []),
+  ];
+}
+
+function restartConditions(seen: ObservedPod): readonly PodCondition[] {
+  const rules = allContainersOf(seen.pod).flatMap(({ restartPolicyRules = [] }) => restartPolicyRules);
+  if (!rules.some(({ action }) => action === 'RestartAllContainers')) return [];
+  const isRestarting = !isOver(seen) && planRestartAll(seen, newestSandbox(seen)?.id ?? '') !== null;
+  const verdict = isRestarting ? { ...holds, reason: 'RestartAllContainersStarted' } : { status: 'False' };
+  return [{ type: 'AllContainersRestarting', ...verdict }];
 }
 
 function containersReady({ spec }: Pod, phase: Phase, statuses: readonly ContainerStatus[]): Verdict {

@@ -13,7 +13,7 @@ export interface StatusContext {
 }
 
 export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusContext): PodStatus {
-  const { pod, end } = seen;
+  const { pod, end, sizing } = seen;
   const spec = pod.spec ?? { containers: [] };
   const before = pod.status ?? {};
   const phase = reportedPhase(seen);
@@ -33,6 +33,11 @@ export function podStatus(seen: ObservedPod, { hostAddresses, now }: StatusConte
     ...(end === null || phase !== 'Failed' || isFinal(before.phase)
       ? {}
       : { reason: end.reason, message: end.message }),
+    ...(sizing?.generation && { observedGeneration: sizing.generation }),
+    ...(sizing?.applied.pod && {
+      allocatedResources: sizing.allocated.pod?.requests,
+      resources: sizing.applied.pod,
+    }),
     hostIP: hostAddresses[0],
     hostIPs: hostAddresses.slice(0, 2).map((ip) => ({ ip })),
     podIP: addresses[0],

@@ -95,6 +95,7 @@ export async function openNode(
       nodeName: 'n1',
       api: around(api),
       engine: engine.client,
+      engineSocket: engine.containerd.socket,
       shims: {
         state: path.join(engine.containerd.directory, 'state'),
         root: `/proc/${engine.containerd.host.pid}/root`,

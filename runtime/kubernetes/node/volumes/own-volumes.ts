@@ -62,7 +62,9 @@ async function provideEmptyDirectory(
 
 function pageBytesOf(pod: Pod, medium: string): number | null {
   const [, size] = medium.split('-');
-  const all = allContainersOf(pod).flatMap(({ resources }) => [...hugePagesOf(resources?.limits).keys()]);
+  const all = [{ resources: pod.spec?.resources }, ...allContainersOf(pod)].flatMap(({ resources }) => [
+    ...hugePagesOf(resources?.limits).keys(),
+  ]);
   const [only = null, other] = new Set(all.filter((bytes) => size === undefined || bytes === bytesOf(size)));
   return other === undefined ? only : null;
 }

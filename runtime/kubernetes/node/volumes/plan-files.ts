@@ -2,6 +2,7 @@
  * Plans the files of a volume whose content comes from the API: ConfigMaps, Secrets, fields of the pod,
  * tokens, or several of them (`projected`). (pkg/volume/projected, util) Pure.
  */
+
 import type {
   ConfigMap,
   DownwardAPIVolumeFile,
@@ -14,6 +15,7 @@ import type {
 import { ConfigError } from '../container/config-error.ts';
 import { fieldValue, type PodContext, resourceValue } from '../container/downward-api.ts';
 import type { PodSources } from '../container/environment.ts';
+import { withPodLimits } from '../container/resources.ts';
 
 export interface PlannedFile {
   readonly content: Uint8Array;
@@ -114,7 +116,9 @@ function fieldOf(
   if (fieldRef !== undefined) return fieldValue(pod, fieldRef.fieldPath, around);
   const all = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
   const container = all.find(({ name }) => name === resourceFieldRef?.containerName);
-  return resourceFieldRef === undefined ? '' : resourceValue(container ?? {}, resourceFieldRef, around);
+  return resourceFieldRef === undefined
+    ? ''
+    : resourceValue(container ? withPodLimits(pod.spec, container) : {}, resourceFieldRef, around);
 }
 
 type Contents = ReadonlyMap<string, Uint8Array>;

@@ -34,6 +34,7 @@ export interface PodVolumesOptions {
   readonly earlier: EarlierWorkloads;
   readonly allocatable: () => Readonly<Record<string, string>>;
   readonly drivers?: VolumeDrivers | undefined;
+  readonly provideImage: (context: VolumeContext, volume: Volume) => Promise<ProvidedVolume>;
   /** Measures the set-up of a volume. */
   readonly timed: (plugin: string, work: Promise<ProvidedVolume>) => Promise<ProvidedVolume>;
 }
@@ -74,8 +75,9 @@ export class PodVolumes {
       const context = this.#contextOf(pod, volume, occasion);
       try {
         if (occasion !== 'refresh' && provided.get(volume.name)?.isRevocable) provided.delete(volume.name);
+        const make = volume.image ? this.#options.provideImage : setUp;
         const one =
-          provided.get(volume.name) ?? (await this.#options.timed(pluginOf(volume), setUp(context, volume)));
+          provided.get(volume.name) ?? (await this.#options.timed(pluginOf(volume), make(context, volume)));
         provided.set(volume.name, one);
         if (one.kind === 'files') await updateFiles(context, volume, sources);
       } catch (error) {
@@ -133,6 +135,7 @@ const plugins = {
   emptyDir: 'empty-dir',
   ephemeral: 'local-volume',
   hostPath: 'host-path',
+  image: 'image',
   nfs: 'nfs',
   persistentVolumeClaim: 'local-volume',
   projected: 'projected',

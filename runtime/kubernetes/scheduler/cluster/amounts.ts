@@ -3,7 +3,7 @@
  */
 
 import { nanosOf, type Quantities } from '../../api/quantities.ts';
-import type { Container, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
+import type { Container, Pod, PodSpec } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 /**
  * Amounts by the names of resources. CPU is in thousandths of a CPU, and everything else in whole units or
@@ -47,7 +47,41 @@ export function podRequests(spec: PodSpec, missing: Amounts): Amounts {
     maxStart = combine(maxStart, atOnce, Math.max);
   }
   const running = containers.map(of).reduce((sum, one) => combine(sum, one, add), sidecars);
-  return combine(combine(running, maxStart, Math.max), amountsOf(overhead), add);
+  const ofContainers = combine(running, maxStart, Math.max);
+  // A request of the whole pod replaces those of its containers.
+  const whole = spec.resources
+    ? new Map([...ofContainers, ...amountsOf(spec.resources.requests)])
+    : ofContainers;
+  return combine(whole, amountsOf(overhead), add);
+}
+
+/**
+ * Like `podRequests`. While a pod is resized, it holds the larger of its old and new amounts, unless its node
+ * has refused the new ones for good.
+ */
+export function heldRequests(
+  { spec = { containers: [] }, status }: Pick<Pod, 'spec' | 'status'>,
+  missing: Amounts,
+): Amounts {
+  const wanted = podRequests(spec, missing);
+  if (!status?.containerStatuses?.[0]?.resources) return wanted;
+  const statuses = [...status.containerStatuses, ...(status.initContainerStatuses ?? [])];
+  const reported = (one: Container): Container => ({
+    ...one,
+    resources: statuses.find(({ name }) => name === one.name)?.resources ?? one.resources,
+  });
+  const containers = {
+    containers: spec.containers.map(reported),
+    initContainers: spec.initContainers?.map(reported),
+  };
+  const applied = podRequests(
+    { ...spec, ...containers, resources: status.resources ?? spec.resources },
+    missing,
+  );
+  const isRefused = status.conditions?.some(
+    ({ type, reason }) => type === 'PodResizePending' && reason === 'Infeasible',
+  );
+  return isRefused ? applied : combine(wanted, applied, Math.max);
 }
 
 function combine(a: Amounts, b: Amounts, both: (first: number, second: number) => number): Amounts {

@@ -8,6 +8,8 @@ export interface NodeFacts {
   readonly name: string;
   readonly labels: Labels;
   readonly isUnschedulable: boolean;
+  /** The release of Kubernetes that the node reports, if it runs Trivet. */
+  readonly release?: string | undefined;
   readonly taints: readonly Taint[];
   readonly allocatable: Amounts;
   /** The sizes in bytes of the container images on the node, by name. */
@@ -23,6 +25,7 @@ export function nodeFacts(object: ObjectLike<Node>): NodeFacts {
     name: metadata?.name ?? '',
     labels: metadata?.labels ?? {},
     isUnschedulable: spec?.unschedulable === true,
+    release: /^v(1\.\d+)\.\d+\+trivet/.exec(status?.nodeInfo?.kubeletVersion ?? '')?.[1],
     taints: taintsOf(object as unknown as Node),
     allocatable: amountsOf(status?.allocatable ?? status?.capacity),
     images: new Map(images),

@@ -5,7 +5,7 @@ import type { Affinity, Pod, PodSpec } from '../../api/schemas/generated/types/a
 import type { Labels } from '../../api/selectors/label-selector.ts';
 import { type HostPort, hostPortsOf } from '../../apiserver/kinds/core/pods/host-ports.ts';
 import { claimsOf } from '../../controllers/volumes/plan-protection.ts';
-import { type Amounts, podRequests } from './amounts.ts';
+import { type Amounts, heldRequests } from './amounts.ts';
 
 export interface PodFacts {
   readonly uid: string;
@@ -52,8 +52,8 @@ export function podFacts(object: ObjectLike<Pod>): PodFacts {
     priority: spec.priority ?? 0,
     spec,
     affinity: spec.affinity ?? {},
-    requests: podRequests(spec, nothing),
-    expected: podRequests(spec, estimates),
+    requests: heldRequests(object, nothing),
+    expected: heldRequests(object, estimates),
     hostPorts: hostPortsOf(spec),
     claims: claimsOf(object),
   };

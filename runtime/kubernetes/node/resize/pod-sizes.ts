@@ -1,0 +1,104 @@
+/**
+ * Allocates the new sizes of running pods. After a restart, the agent continues from the pod's status, and
+ * repeats the last step. So it needs no file. (pkg/kubelet/allocation)
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { since } from '../../../base/kubernetes-release.ts';
+import type { Pod } from '../../api/schemas/generated/types/api-core-v1.ts';
+import { amountsOf, podRequests } from '../../scheduler/cluster/amounts.ts';
+import { isFinal } from '../plan/phase.ts';
+import { type PodSize, type Postponed, reportedSize, type Sizing, wantedSize, withSize } from './pod-size.ts';
+
+interface Options {
+  /** All pods that are assigned to this node. */
+  readonly pods: () => readonly Pod[];
+  readonly allocatable: () => Readonly<Record<string, string>>;
+  /** Monotonic milliseconds. */
+  readonly now: () => number;
+}
+
+interface State {
+  allocated: PodSize;
+  applied: PodSize;
+  due: { readonly error: string; readonly atMilliseconds: number } | null;
+  /** The last pod whose size was found to equal `allocated`. */
+  equal?: Pod;
+}
+
+const retryMilliseconds = 5_000;
+const atOnce = { error: '', atMilliseconds: 0 };
+
+export class PodSizes {
+  readonly #options: Options;
+  readonly #states = new Map<string, State>();
+
+  constructor(options: Options) {
+    this.#options = options;
+  }
+
+  /** Returns the pod with the size that it holds on this node. */
+  sized(pod: Pod): Pod {
+    if (!since(33)) return pod;
+    const state = this.#states.get(pod.metadata?.uid ?? '');
+    const size = state?.allocated ?? reportedSize(pod);
+    return size === null || state?.equal === pod ? pod : withSize(pod, size);
+  }
+
+  /** Allocates the pod's size if it fits. Returns undefined if the cluster's release cannot resize. */
+  observe(pod: Pod): Sizing | undefined {
+    if (!since(33)) return undefined;
+    const [state, wanted] = [this.#stateOf(pod), wantedSize(pod)];
+    const isSame = isDeepStrictEqual(wanted, state.allocated);
+    const postponed = isSame ? null : this.#findShortage(pod, state.allocated);
+    if (postponed === null)
+      Object.assign(state, { equal: pod }, isSame ? {} : { allocated: wanted, due: atOnce });
+    const { allocated, applied, due } = state;
+    return {
+      generation: Number(pod.metadata?.generation) || undefined,
+      allocated,
+      applied,
+      postponed,
+      due: due && { error: due.error, inMilliseconds: Math.max(0, due.atMilliseconds - this.#options.now()) },
+    };
+  }
+
+  /** @param error null if the allocated size is applied now */
+  record(pod: Pod, error: string | null): void {
+    const state = this.#stateOf(pod);
+    state.due = error === null ? null : { error, atMilliseconds: this.#options.now() + retryMilliseconds };
+    if (error === null) state.applied = state.allocated;
+  }
+
+  forget(uid: string): void {
+    this.#states.delete(uid);
+  }
+
+  #stateOf(pod: Pod): State {
+    const { uid = '', generation = 0 } = pod.metadata ?? {};
+    const known = this.#states.get(uid);
+    if (known !== undefined) return known;
+    const size = reportedSize(pod) ?? wantedSize(pod);
+    const isUnsure = generation > (pod.status?.observedGeneration ?? 1);
+    const state = { allocated: size, applied: size, due: isUnsure ? atOnce : null };
+    this.#states.set(uid, state);
+    return state;
+  }
+
+  #findShortage(pod: Pod, allocated: PodSize): Postponed | null {
+    const { pods, allocatable } = this.#options;
+    const others = pods().filter(
+      ({ metadata, status }) => metadata?.uid !== pod.metadata?.uid && !isFinal(status?.phase),
+    );
+    const shortages = ['cpu', 'memory'].flatMap((name): Postponed[] => {
+      const of = ({ spec = { containers: [] } }: Pod): number => podRequests(spec, new Map()).get(name) ?? 0;
+      const [requested, capacity] = [of(pod), amountsOf(allocatable()).get(name) ?? 0];
+      const used = others.reduce((sum, one) => sum + of(this.sized(one)), 0);
+      // A pod may always shrink, even on a node that is overbooked.
+      if (requested <= of(withSize(pod, allocated)) || used + requested <= capacity) return [];
+      const unit = name === 'cpu' ? 'm' : '';
+      const message = `The node has too little ${name}: the pod requests ${requested}${unit}, and other pods hold ${used}${unit} of ${capacity}${unit}.`;
+      return [{ reason: requested > capacity ? 'Infeasible' : 'Deferred', message }];
+    });
+    return shortages.find(({ reason }) => reason === 'Infeasible') ?? shortages[0] ?? null;
+  }
+}
