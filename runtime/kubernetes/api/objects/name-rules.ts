@@ -19,6 +19,16 @@ export const dnsSubdomain: NameRule = makeRule(
   ['example.com'],
 );
 
+const labelWithUnderscores = '_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?';
+
+/** For the search domains of pods. */
+export const dnsSubdomainWithUnderscores: NameRule = makeRule(
+  253,
+  `${labelWithUnderscores}(\\.${labelWithUnderscores})*`,
+  "a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character",
+  ['example.com'],
+);
+
 const plainLabel = makeRule(
   63,
   label,

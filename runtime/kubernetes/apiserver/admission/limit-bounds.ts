@@ -9,6 +9,7 @@ import type {
   LimitRangeItem,
   PersistentVolumeClaim,
   Pod,
+  PodSpec,
 } from '../../api/schemas/generated/types/api-core-v1.ts';
 
 type Amounts = Readonly<Record<string, string>>;
@@ -27,7 +28,7 @@ export function checkPod({ spec }: Pod, range: LimitRange): readonly string[] {
     if (limit.type === 'Container') {
       return [...containers, ...initContainers].flatMap((container) => checkAll(limit, askingOf(container)));
     }
-    return limit.type === 'Pod' ? checkAll(limit, wholePod(containers, initContainers)) : [];
+    return limit.type === 'Pod' ? checkAll(limit, wholePod(spec)) : [];
   });
 }
 
@@ -102,16 +103,17 @@ function askingOf({ resources }: Container): Asking {
 
 /**
  * The requests and limits of the whole pod: for each resource, the sum of the main containers or the largest
- * init container, whichever is more. Init containers run one at a time, before the main containers.
+ * init container, whichever is more. Init containers run one at a time, before the main containers. The pod's
+ * own amounts take precedence.
  */
-function wholePod(containers: readonly Container[], initContainers: readonly Container[]): Asking {
+function wholePod({ containers, initContainers = [], resources }: PodSpec): Asking {
   const [main, initial] = [containers.map(askingOf), initContainers.map(askingOf)];
   const add = (list: 'requests' | 'limits'): Amounts => {
     const sums = sumOfAll(main.map((asking) => asking[list]));
     for (const [name, amount] of initial.flatMap((asking) => Object.entries(asking[list]))) {
       if (sums[name] === undefined || nanosOf(amount) > nanosOf(sums[name])) sums[name] = amount;
     }
-    return sums;
+    return { ...sums, ...resources?.[list] };
   };
   return { requests: add('requests'), limits: add('limits') };
 }

@@ -2,7 +2,6 @@
  * Applies the LimitRanges of a namespace: sets the defaults of pods, then checks the bounds of pods and of
  * claims. (plugin/pkg/admission/limitranger)
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type {
   LimitRange,
@@ -25,7 +24,7 @@ export function limitRanger(reads: Reads): Plugin {
     validate: async (asked) => {
       if (!isLimited(asked)) return;
       for (const range of await rangesOf(reads, asked)) {
-        const complaints = isOf(asked, 'pods')
+        const complaints = isOf(asked, 'pods', 'pods/resize')
           ? checkPod(objectOf<Pod>(asked), range)
           : checkClaim(objectOf<PersistentVolumeClaim>(asked), range);
         if (complaints.length > 0) throw refuse(asked, joinComplaints(complaints));
@@ -35,14 +34,16 @@ export function limitRanger(reads: Reads): Plugin {
 }
 
 /**
- * Updates of pods are not checked, because a pod's requests cannot change. Objects that are being deleted are
- * not checked either.
+ * Updates of pods are not checked, because only `pods/resize` changes requests. Objects that are being
+ * deleted are not checked either.
  */
 function isLimited(asked: Asked): boolean {
   const { operation, old } = asked;
   if (operation !== 'CREATE' && operation !== 'UPDATE') return false;
   if (old !== null && (old.metadata.deletionTimestamp ?? null) !== null) return false;
-  return isOf(asked, 'persistentvolumeclaims') || (isOf(asked, 'pods') && operation === 'CREATE');
+  return (
+    isOf(asked, 'persistentvolumeclaims', 'pods/resize') || (isOf(asked, 'pods') && operation === 'CREATE')
+  );
 }
 
 async function rangesOf(reads: Reads, { namespace }: Asked): Promise<readonly LimitRange[]> {

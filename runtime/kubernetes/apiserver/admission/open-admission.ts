@@ -2,7 +2,6 @@
  * Creates all admission plugins once, and runs them for every write, in the order of kube-apiserver.
  * (pkg/kubeapiserver/options/plugins.go)
  */
-
 import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import type { Authorizer } from '../authorization/authorizer.ts';
@@ -14,6 +13,7 @@ import { limitRanger } from './limit-ranger.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import type { Asked, Plugin } from './plugin.ts';
+import { podTopologyLabels, refuseInfeasibleResize } from './pod-nodes.ts';
 import { podSecurity } from './pod-security/pod-security.ts';
 import { type MutatingOptions, mutatingPolicies } from './policies/mutating-policies.ts';
 import type { FindParams } from './policies/params.ts';
@@ -101,6 +101,8 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(reads),
+    ...(since(35) ? [podTopologyLabels(reads)] : []),
+    ...(since(36) ? [refuseInfeasibleResize(reads)] : []),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),
     ...more,
   ];

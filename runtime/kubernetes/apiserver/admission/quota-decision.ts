@@ -2,11 +2,12 @@
  * Calculates by how much a request increases the usage in its namespace, and decides whether a quota allows
  * the increase. Clients receive the messages unchanged. Pure.
  */
-
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { compareQuantities, type Quantities } from '../../api/quantities.ts';
 import type { Pod, ResourceQuota } from '../../api/schemas/generated/types/api-core-v1.ts';
 import type { GroupResource } from '../../api/status.ts';
+import { hasPodResources } from '../kinds/core/pods/pod-resources.ts';
 import { addQuantities, moreThan } from '../kinds/quota/amounts.ts';
 import { containerUsage } from '../kinds/quota/pod-usage.ts';
 import { countsFor, usageOf } from '../kinds/quota/usage.ts';
@@ -19,6 +20,8 @@ export interface Charge {
   readonly names: readonly string[];
   /** The increase in usage, only for those resources whose usage grows. */
   readonly more: Quantities;
+  /** For an update: the old object, and the whole usage, for quotas whose scope the object enters. */
+  readonly entering?: { readonly old: ApiObject; readonly usage: Quantities };
 }
 
 export type ChargeDecision =
@@ -29,17 +32,25 @@ export type ChargeDecision =
 /** Returns null if quotas do not count the request. */
 export function chargeOf(asked: Asked, nowMilliseconds: number): Charge | null {
   const { operation, resource, object, old, subresource } = asked;
-  const grows = isOf(asked, 'services', 'persistentvolumeclaims', 'pods/resize');
+  const grows = isOf(asked, 'services', 'persistentvolumeclaims', 'pods/resize') || getsDeadline(asked);
   const isCounted = (operation === 'CREATE' && subresource === '') || (operation === 'UPDATE' && grows);
   if (object === null || !isCounted) return null;
   const usage = usageOf(resource, object, nowMilliseconds);
   const before = old === null ? {} : usageOf(resource, old, nowMilliseconds);
-  return { of: resource, object, names: Object.keys(usage), more: moreThan(usage, before) };
+  const entering = old !== null && since(33) ? { entering: { old, usage } } : {};
+  return { of: resource, object, names: Object.keys(usage), more: moreThan(usage, before), ...entering };
+}
+
+/** A pod that gets a deadline enters the scope `Terminating`. */
+function getsDeadline(asked: Asked): boolean {
+  const has = (pod: ApiObject | null) => (pod as Pod | null)?.spec?.activeDeadlineSeconds !== undefined;
+  return since(33) && isOf(asked, 'pods') && has(asked.object) && !has(asked.old);
 }
 
 export function decideCharge(quota: ResourceQuota, charge: Charge): ChargeDecision {
   const { metadata, status } = quota;
-  const { of, object, more } = charge;
+  const { of, object, entering } = charge;
+  const more = entering && !countsFor(quota, of, entering.old) ? entering.usage : charge.more;
   const { hard = {}, used = {} } = status ?? {};
   const name = metadata?.name ?? '';
   const bound = Object.keys(hard).filter((resource) => concerns(charge, resource));
@@ -95,12 +106,13 @@ const podResources: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * If a quota covers CPU or memory requests or limits, every container must specify those values. Returns the
- * missing requests and limits, or null if there are none.
+ * If a quota covers CPU or memory requests or limits, every container must specify those values, unless the
+ * pod has its own. Returns the missing requests and limits, or null if there are none.
  */
 function missingOf({ of, object }: Charge, bound: readonly string[]): string | null {
   if (of.group !== '' || of.resource !== 'pods') return null;
   const { spec } = object as unknown as Pod;
+  if (spec !== undefined && hasPodResources(spec)) return null;
   const containers = [...(spec?.containers ?? []), ...(spec?.initContainers ?? [])];
   const lacking = [...bound]
     .filter((resource) => needed.has(resource))

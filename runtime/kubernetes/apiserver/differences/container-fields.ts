@@ -1,5 +1,5 @@
 /** Trivet's support for the fields of containers and security contexts. Pure. */
-import { type Difference, featureOff, type SupportTable } from './support.ts';
+import { type Difference, featureOff, offUntil, refusedInPods, type SupportTable } from './support.ts';
 
 const otherSystems: readonly Difference[] = [
   { fields: 'seLinuxOptions', text: 'has no effect, because Trivet does not use SELinux' },
@@ -11,20 +11,25 @@ export const containerFields: SupportTable = {
     implemented: `name image command args workingDir ports envFrom env resources restartPolicy
       volumeMounts volumeDevices livenessProbe readinessProbe startupProbe lifecycle
       terminationMessagePath terminationMessagePolicy imagePullPolicy securityContext stdin
-      stdinOnce tty`,
-    warned: [featureOff('resizePolicy', 'InPlacePodVerticalScaling')],
+      stdinOnce tty resizePolicy restartPolicyRules`,
+    warned: [offUntil(33, 'resizePolicy', 'InPlacePodVerticalScaling')],
   },
   ContainerPort: { implemented: 'name hostPort containerPort protocol hostIP' },
   EnvFromSource: { implemented: 'prefix configMapRef secretRef' },
   ConfigMapEnvSource: { implemented: 'optional' },
   SecretEnvSource: { implemented: 'optional' },
   EnvVar: { implemented: 'name value valueFrom' },
-  EnvVarSource: { implemented: 'fieldRef resourceFieldRef configMapKeyRef secretKeyRef' },
+  EnvVarSource: { implemented: 'fieldRef resourceFieldRef configMapKeyRef secretKeyRef fileKeyRef' },
+  FileKeySelector: { implemented: 'volumeName path key optional' },
+  ContainerResizePolicy: { implemented: 'resourceName restartPolicy' },
+  ContainerRestartRule: { implemented: 'action exitCodes' },
+  ContainerRestartRuleOnExitCodes: { implemented: 'operator values' },
   ConfigMapKeySelector: { implemented: 'key optional' },
   SecretKeySelector: { implemented: 'key optional' },
   ResourceRequirements: {
     implemented: 'limits requests',
-    warned: [featureOff('claims', 'DynamicResourceAllocation')],
+    refused: [{ fields: 'claims', text: "needs the pod's resourceClaims, which are refused", from: 34 }],
+    warned: [offUntil(34, 'claims', 'DynamicResourceAllocation')],
   },
   VolumeMount: {
     implemented: 'name readOnly recursiveReadOnly mountPath subPath mountPropagation subPathExpr',
@@ -40,7 +45,7 @@ export const containerFields: SupportTable = {
   HTTPHeader: { implemented: 'name value' },
   TCPSocketAction: { implemented: 'port host' },
   GRPCAction: { implemented: 'port service' },
-  Lifecycle: { implemented: 'postStart preStop' },
+  Lifecycle: { implemented: 'postStart preStop', warned: [featureOff('stopSignal', 'ContainerStopSignals')] },
   LifecycleHandler: {
     implemented: 'exec httpGet sleep',
     warned: [{ fields: 'tcpSocket', text: 'does nothing in a hook; use exec, httpGet or sleep' }],
@@ -49,7 +54,15 @@ export const containerFields: SupportTable = {
   SecurityContext: {
     implemented: `capabilities privileged runAsUser runAsGroup runAsNonRoot readOnlyRootFilesystem
       allowPrivilegeEscalation seccompProfile appArmorProfile`,
-    warned: [...otherSystems, featureOff('procMount', 'ProcMountType', (value) => value !== 'Default')],
+    refused: [
+      {
+        fields: 'procMount',
+        text: 'Unmasked needs hostUsers: false, which is refused',
+        when: (value) => value !== 'Default',
+        from: 33,
+      },
+    ],
+    warned: [...otherSystems, offUntil(33, 'procMount', 'ProcMountType', (value) => value !== 'Default')],
   },
   Capabilities: { implemented: 'add drop' },
   SeccompProfile: { implemented: 'type localhostProfile' },
@@ -73,19 +86,29 @@ export const containerFields: SupportTable = {
       stdinOnce tty`,
     refused: [
       {
-        fields: 'ports resources restartPolicy livenessProbe readinessProbe startupProbe lifecycle',
+        fields: `ports resources resizePolicy restartPolicy restartPolicyRules livenessProbe readinessProbe
+          startupProbe lifecycle`,
         text: 'an ephemeral container cannot have these fields, as in Kubernetes',
       },
     ],
-    warned: [featureOff('resizePolicy', 'InPlacePodVerticalScaling')],
+    warned: [offUntil(33, 'resizePolicy', 'InPlacePodVerticalScaling')],
   },
   PodSecurityContext: {
     implemented: `runAsUser runAsGroup runAsNonRoot supplementalGroups fsGroup sysctls fsGroupChangePolicy
       seccompProfile appArmorProfile`,
     warned: [
       ...otherSystems,
-      featureOff('supplementalGroupsPolicy', 'SupplementalGroupsPolicy', (value) => value !== 'Merge'),
-      featureOff('seLinuxChangePolicy', 'SELinuxChangePolicy'),
+      offUntil(33, 'supplementalGroupsPolicy', 'SupplementalGroupsPolicy', (value) => value !== 'Merge'),
+      offUntil(33, 'seLinuxChangePolicy', 'SELinuxChangePolicy'),
+      { fields: 'seLinuxChangePolicy', text: 'has no effect, because Trivet does not use SELinux', from: 33 },
+    ],
+    refused: [
+      {
+        fields: 'supplementalGroupsPolicy',
+        text: refusedInPods.supplementalGroupsPolicy,
+        when: (value) => value !== 'Merge',
+        from: 33,
+      },
     ],
   },
   Sysctl: { implemented: 'name value' },

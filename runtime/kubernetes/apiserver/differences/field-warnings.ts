@@ -6,15 +6,17 @@ import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isObject, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
 import type { ApiType } from '../../api/schemas/registry.ts';
 import { fieldTable, shortName } from './field-table.ts';
-import { namesIn } from './support.ts';
+import { describeDifference, isCurrent, namesIn } from './support.ts';
 
 /** Warnings above this number are only counted, because clients limit the size of headers. */
 const maxWarnings = 20;
 
 const warnedFields = new Map(
-  Object.entries(fieldTable).map(([type, { warned = [] }]) => [
+  Object.entries(fieldTable).map(([type, { warned = [], refused = [] }]) => [
     type,
-    warned.flatMap((difference) => namesIn(difference.fields).map((name) => ({ name, ...difference }))),
+    [...warned, ...refused.filter(({ from }) => from !== undefined)].flatMap((difference) =>
+      namesIn(difference.fields).map((name) => ({ name, ...difference })),
+    ),
   ]),
 );
 
@@ -57,7 +59,8 @@ export function warningsOfFields(
       const value = object[name] ?? null;
       return !isEmpty(value) && (when?.(value, object, root) ?? true);
     })
-    .map(({ name, text }) => `${prefix}${name}: ${text}`);
+    .filter(isCurrent)
+    .map((one) => `${prefix}${one.name}: ${describeDifference(one)}`);
 }
 
 /** Adds the warnings to `found`, and returns this list. */

@@ -1,5 +1,5 @@
 /** Trivet's support for the fields of a pod, except those of its containers and volumes. Pure. */
-import { featureOff, type SupportTable } from './support.ts';
+import { featureOff, offUntil, refusedInPods, type SupportTable } from './support.ts';
 
 export const podFields: SupportTable = {
   Pod: { implemented: 'metadata spec status' },
@@ -10,11 +10,16 @@ export const podFields: SupportTable = {
       hostPID hostIPC shareProcessNamespace securityContext imagePullSecrets hostname
       subdomain affinity schedulerName tolerations hostAliases priorityClassName priority
       dnsConfig readinessGates runtimeClassName enableServiceLinks preemptionPolicy overhead
-      topologySpreadConstraints setHostnameAsFQDN os schedulingGates`,
+      topologySpreadConstraints setHostnameAsFQDN os schedulingGates resources hostnameOverride`,
+    refused: [
+      { fields: 'hostUsers', text: refusedInPods.hostUsers, when: (value) => value === false, from: 33 },
+      { fields: 'resourceClaims', text: refusedInPods.resourceClaims, from: 34 },
+    ],
     warned: [
-      featureOff('hostUsers', 'UserNamespacesSupport', (value) => value === false),
-      featureOff('resourceClaims', 'DynamicResourceAllocation'),
-      featureOff('resources', 'PodLevelResources'),
+      offUntil(33, 'hostUsers', 'UserNamespacesSupport', (value) => value === false),
+      offUntil(34, 'resourceClaims', 'DynamicResourceAllocation'),
+      offUntil(34, 'resources', 'PodLevelResources'),
+      featureOff('schedulingGroup', 'GenericWorkload'),
     ],
   },
   Affinity: { implemented: 'nodeAffinity podAffinity podAntiAffinity' },
@@ -51,21 +56,33 @@ export const podFields: SupportTable = {
   PodSchedulingGate: { implemented: 'name' },
   PodStatus: {
     implemented: `phase conditions message reason nominatedNodeName hostIP hostIPs podIP podIPs startTime
-      initContainerStatuses containerStatuses qosClass ephemeralContainerStatuses`,
+      initContainerStatuses containerStatuses qosClass ephemeralContainerStatuses observedGeneration
+      resize allocatedResources resources`,
     warned: [
-      featureOff('resize', 'InPlacePodVerticalScaling'),
-      featureOff('resourceClaimStatuses', 'DynamicResourceAllocation'),
+      offUntil(33, 'resize', 'InPlacePodVerticalScaling'),
+      offUntil(34, 'resourceClaimStatuses', 'DynamicResourceAllocation'),
+      {
+        fields: 'resourceClaimStatuses extendedResourceClaimStatus',
+        text: 'has no effect, because Trivet does not allocate devices to claims',
+        from: 34,
+      },
+      featureOff('nodeAllocatableResourceClaimStatuses', 'DRANodeAllocatableResources'),
     ],
   },
-  PodCondition: { implemented: 'type status lastProbeTime lastTransitionTime reason message' },
+  PodCondition: {
+    implemented: 'type status observedGeneration lastProbeTime lastTransitionTime reason message',
+  },
   HostIP: { implemented: 'ip' },
   PodIP: { implemented: 'ip' },
   ContainerStatus: {
-    implemented: 'name state lastState ready restartCount image imageID containerID started volumeMounts',
+    implemented: `name state lastState ready restartCount image imageID containerID started volumeMounts
+      allocatedResources resources`,
     warned: [
-      featureOff('allocatedResources resources', 'InPlacePodVerticalScaling'),
-      featureOff('user', 'SupplementalGroupsPolicy'),
-      featureOff('allocatedResourcesStatus', 'ResourceHealthStatus'),
+      offUntil(33, 'allocatedResources resources', 'InPlacePodVerticalScaling'),
+      offUntil(33, 'user', 'SupplementalGroupsPolicy'),
+      offUntil(36, 'allocatedResourcesStatus', 'ResourceHealthStatus'),
+      { fields: 'user allocatedResourcesStatus', text: "Trivet's nodes do not report this", from: 36 },
+      featureOff('stopSignal', 'ContainerStopSignals'),
     ],
   },
   ContainerState: { implemented: 'waiting running terminated' },
@@ -74,7 +91,10 @@ export const podFields: SupportTable = {
   ContainerStateTerminated: {
     implemented: 'exitCode signal reason message startedAt finishedAt containerID',
   },
-  VolumeMountStatus: { implemented: 'name mountPath readOnly recursiveReadOnly' },
+  VolumeMountStatus: {
+    implemented: 'name mountPath readOnly recursiveReadOnly',
+    warned: [featureOff('volumeStatus', 'ImageVolumeWithDigest')],
+  },
   RollingUpdateStatefulSetStrategy: {
     implemented: 'partition',
     warned: [featureOff('maxUnavailable', 'MaxUnavailableStatefulSet')],

@@ -22,6 +22,7 @@ export const requestFields: SupportTable = {
         text: 'has no effect without watch',
         when: (_, options) => options.watch !== true,
       },
+      featureOff('shardSelector', 'ShardedListAndWatch'),
     ],
   },
   CreateOptions: { implemented: 'dryRun fieldManager fieldValidation' },

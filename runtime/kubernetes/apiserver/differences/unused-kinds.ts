@@ -5,6 +5,7 @@
  */
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, stringAt } from '../../api/objects/read-path.ts';
+import { refusedInPods } from './support.ts';
 
 export interface UnusedKind {
   readonly kinds: readonly string[];
@@ -24,8 +25,17 @@ interface Cluster {
 
 export const unusedKinds: readonly UnusedKind[] = [
   {
-    kinds: ['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment'],
+    kinds: ['CSIDriver', 'CSINode', 'CSIStorageCapacity', 'VolumeAttachment', 'VolumeAttributesClass'],
     text: 'Trivet does not call CSI drivers, so pods cannot mount their volumes; use the StorageClass "local"',
+  },
+  {
+    kinds: ['DeviceClass', 'ResourceClaim', 'ResourceClaimTemplate', 'ResourceSlice'],
+    text: refusedInPods.resourceClaims,
+  },
+  {
+    kinds: ['ServiceCIDR'],
+    text: 'Services get no addresses from this range, because nodes route only the range of the ServiceCIDR "kubernetes"',
+    when: { words: 'it is a further one', applies: ({ metadata }) => metadata.name !== 'kubernetes' },
   },
   {
     kinds: ['Ingress'],

@@ -1,7 +1,7 @@
 /** Trivet's support for the fields of a pod's volumes, of PersistentVolumes and of claims. Pure. */
 import { stringAt, stringsAt } from '../../api/objects/read-path.ts';
 import type { JsonObject } from '../../api/schemas/protobuf/json-value.ts';
-import { featureOff, namesIn, type SupportTable } from './support.ts';
+import { type Difference, featureOff, namesIn, offUntil, type SupportTable } from './support.ts';
 
 const mountOptions = namesIn('ro rw exec noexec nosuid nodev noatime nodiratime relatime strictatime');
 const csi = {
@@ -12,7 +12,8 @@ const csi = {
 export const volumeFields: SupportTable = {
   Volume: { implemented: 'name' },
   VolumeSource: {
-    implemented: `hostPath nfs emptyDir secret persistentVolumeClaim downwardAPI configMap projected ephemeral`,
+    implemented: `hostPath nfs emptyDir secret persistentVolumeClaim downwardAPI configMap projected ephemeral
+      image`,
     warned: [
       csi,
       {
@@ -22,8 +23,8 @@ export const volumeFields: SupportTable = {
         text: 'Trivet cannot mount this kind of volume, so the pod does not start; use a claim of the StorageClass "local", nfs or hostPath',
       },
     ],
-    refused: [{ fields: 'image', text: 'the feature ImageVolume is off, as by default in Kubernetes 1.32' }],
   },
+  ImageVolumeSource: { implemented: 'reference pullPolicy' },
   HostPathVolumeSource: { implemented: 'path type' },
   EmptyDirVolumeSource: { implemented: 'medium sizeLimit' },
   SecretVolumeSource: { implemented: 'secretName items defaultMode optional' },
@@ -38,7 +39,10 @@ export const volumeFields: SupportTable = {
   ProjectedVolumeSource: { implemented: 'sources defaultMode' },
   VolumeProjection: {
     implemented: 'secret downwardAPI configMap serviceAccountToken',
-    warned: [featureOff('clusterTrustBundle', 'ClusterTrustBundleProjection')],
+    warned: [
+      featureOff('clusterTrustBundle', 'ClusterTrustBundleProjection'),
+      featureOff('podCertificate', 'PodCertificateRequest'),
+    ],
   },
   SecretProjection: { implemented: 'items optional' },
   DownwardAPIProjection: { implemented: 'items' },
@@ -70,7 +74,7 @@ export const volumeFields: SupportTable = {
         text: "Trivet's provisioner copies no data, so the new volume is empty; copy the data with a Job",
         when: (_, claim) => isLocal(claim),
       },
-      featureOff('volumeAttributesClassName', 'VolumeAttributesClass'),
+      ...ofAttributesClasses('volumeAttributesClassName'),
     ],
   },
   VolumeResourceRequirements: {
@@ -100,7 +104,7 @@ export const volumeFields: SupportTable = {
             (spec.local === undefined ||
               stringsAt(spec, 'mountOptions').some((one) => !mountOptions.includes(one)))),
       },
-      featureOff('volumeAttributesClassName', 'VolumeAttributesClass'),
+      ...ofAttributesClasses('volumeAttributesClassName'),
     ],
   },
   PersistentVolumeSource: {
@@ -131,7 +135,7 @@ export const volumeFields: SupportTable = {
   PersistentVolumeClaim: { implemented: 'metadata spec status' },
   PersistentVolumeClaimStatus: {
     implemented: 'phase accessModes capacity conditions allocatedResources allocatedResourceStatuses',
-    warned: [featureOff('currentVolumeAttributesClassName modifyVolumeStatus', 'VolumeAttributesClass')],
+    warned: ofAttributesClasses('currentVolumeAttributesClassName modifyVolumeStatus'),
   },
   PersistentVolumeClaimCondition: {
     implemented: 'type status lastProbeTime lastTransitionTime reason message',
@@ -148,4 +152,11 @@ function isLocal({ storageClassName = 'local', volumeName }: JsonObject): boolea
 
 function isProvisioned(volume: JsonObject): boolean {
   return stringAt(volume, 'metadata', 'annotations', 'pv.kubernetes.io/provisioned-by') !== '';
+}
+
+function ofAttributesClasses(fields: string): readonly Difference[] {
+  return [
+    offUntil(34, fields, 'VolumeAttributesClass'),
+    { fields, text: 'has no effect, because Trivet does not call CSI drivers', from: 34 },
+  ];
 }

@@ -99,7 +99,8 @@ t.test('the API refuses the fields of ephemeral containers that the table lists 
   };
   const names = namesIn(fieldTable.EphemeralContainerCommon?.refused?.[0]?.fields);
   t.ok(names.length > 0);
-  for (const name of names) {
+  // 1.32 drops these two fields. The cases of 1.36 cover them.
+  for (const name of names.filter((one) => one !== 'resizePolicy' && one !== 'restartPolicyRules')) {
     const spec = { ephemeralContainers: [{ ...container, name: 'e', [name]: values[name] ?? action }] };
     await t.rejects(
       send('PATCH', `${core}/pods/a/ephemeralcontainers`, { spec }, 'merge-patch+json'),

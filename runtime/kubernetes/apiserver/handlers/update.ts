@@ -2,7 +2,6 @@
  * Replaces or patches an object. The new object is computed from the stored one, and computed again if
  * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
-
 import { checkMetadata, checkMetadataUpdate } from '../../api/objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { isSameJson, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
@@ -13,8 +12,10 @@ import { accountUpdate, withoutNewTimes } from './account.ts';
 import { allocated, type FreeClaims, withAllocation } from './allocate.ts';
 import { asApiObject, checkBody } from './check-body.ts';
 import type { WriteDependencies, WriteOptions } from './dependencies.ts';
+import { checkRatcheted } from './ratchet.ts';
 import { normalized, type ServedKind, type Strategy, storageKeyOf } from './served-kind.ts';
 import { finalizersOf, withServerFields } from './server-fields.ts';
+import { inServedForm } from './stored-form.ts';
 
 export interface UpdateRequest extends WriteOptions {
   /** '' for cluster-scoped resources. */
@@ -38,7 +39,7 @@ export async function updateObject(
   let wanted: ApiObject | null = null;
   const write = (free: FreeClaims) => {
     const decide = async (current: ApiObject): Promise<Decision> => {
-      const decided = await decideUpdate(kind, request, current, dependencies, free);
+      const decided = await decideUpdate(kind, request, inServedForm(kind, current), dependencies, free);
       wanted = decided.wanted;
       return decided.decision;
     };
@@ -69,7 +70,7 @@ async function decideUpdate(
   const prepared = stamped(kind, request, prepare(kind, request, admitted, current), current, dependencies);
   const chosen = request.subresource === '' ? allocated(kind, prepared, dependencies, free) : prepared;
   const next = withoutNewTimes(raiseGeneration(kind, request, chosen, current), current);
-  const errors = checkAll(kind, request, next, current);
+  const errors = checkRatcheted((object) => checkAll(kind, request, object, current), next, current);
   if (errors.length > 0) throw invalid(kind.resource, request.name, errors);
   if (request.subresource === '') {
     for (const sentence of kind.strategy.warn?.(next, current) ?? []) request.warn(sentence);

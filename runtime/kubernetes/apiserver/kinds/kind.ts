@@ -1,9 +1,8 @@
 /**
  * Lets a strategy use the generated type of its kind, so that the compiler checks the names of fields. Pure.
  */
-
 import type { FieldError } from '../../api/status.ts';
-import type { Strategy } from '../handlers/served-kind.ts';
+import type { Strategy, Writer } from '../handlers/served-kind.ts';
 
 type Flags = Pick<
   Strategy,
@@ -25,6 +24,9 @@ interface KindStrategy<T> extends Flags {
   readonly prepareCreate?: (object: T, sent: T) => T;
   readonly prepareUpdate?: (next: T, old: T) => T;
   readonly prepareStatusUpdate?: (next: T, old: T) => T;
+  readonly stamp?: (next: T, old: T | null, writer: Writer) => T;
+  readonly claimsOf?: (object: T) => readonly string[];
+  readonly claimError?: (object: T, claim: string) => FieldError;
   readonly check?: (object: T) => readonly FieldError[];
   readonly checkCreate?: (object: T) => readonly FieldError[];
   readonly checkUpdate?: (next: T, old: T) => readonly FieldError[];

@@ -1,5 +1,4 @@
 /** The strategies of all groups except the core group. */
-
 import type { Strategy } from '../handlers/served-kind.ts';
 import {
   mutatingAdmissionPolicies,
@@ -30,14 +29,18 @@ import { priorityLevels } from './flowcontrol/priority-levels.ts';
 import { ingressClasses } from './networking/ingress-classes.ts';
 import { ingresses } from './networking/ingresses.ts';
 import { networkPolicies } from './networking/network-policies.ts';
+import { ipAddresses, serviceCidrs } from './networking/service-addresses.ts';
 import { runtimeClasses } from './node/runtime-classes.ts';
 import { podDisruptionBudgets } from './policy/pod-disruption-budgets.ts';
 import { clusterRoleBindings, clusterRoles, roleBindings, roles } from './rbac/roles.ts';
+import { deviceClasses } from './resource/device-classes.ts';
+import { resourceClaims, resourceClaimTemplates } from './resource/resource-claims.ts';
+import { resourceSlices } from './resource/resource-slices.ts';
 import { priorityClasses } from './scheduling/priority-classes.ts';
 import { csiDrivers } from './storage/csi-drivers.ts';
 import { csiNodes } from './storage/csi-nodes.ts';
 import { csiStorageCapacities } from './storage/csi-storage-capacities.ts';
-import { storageClasses } from './storage/storage-classes.ts';
+import { storageClasses, volumeAttributesClasses } from './storage/storage-classes.ts';
 import { volumeAttachments } from './storage/volume-attachments.ts';
 
 /** The keys are `GROUP/RESOURCE`, with the group as in requests. */
@@ -67,16 +70,23 @@ export const otherStrategies: Readonly<Record<string, Strategy>> = {
   'networking.k8s.io/ingressclasses': ingressClasses,
   'networking.k8s.io/ingresses': ingresses,
   'networking.k8s.io/networkpolicies': networkPolicies,
+  'networking.k8s.io/ipaddresses': ipAddresses,
+  'networking.k8s.io/servicecidrs': serviceCidrs,
   'node.k8s.io/runtimeclasses': runtimeClasses,
   'policy/poddisruptionbudgets': podDisruptionBudgets,
   'rbac.authorization.k8s.io/clusterrolebindings': clusterRoleBindings,
   'rbac.authorization.k8s.io/clusterroles': clusterRoles,
   'rbac.authorization.k8s.io/rolebindings': roleBindings,
   'rbac.authorization.k8s.io/roles': roles,
+  'resource.k8s.io/deviceclasses': deviceClasses,
+  'resource.k8s.io/resourceclaims': resourceClaims,
+  'resource.k8s.io/resourceclaimtemplates': resourceClaimTemplates,
+  'resource.k8s.io/resourceslices': resourceSlices,
   'scheduling.k8s.io/priorityclasses': priorityClasses,
   'storage.k8s.io/csidrivers': csiDrivers,
   'storage.k8s.io/csinodes': csiNodes,
   'storage.k8s.io/csistoragecapacities': csiStorageCapacities,
   'storage.k8s.io/storageclasses': storageClasses,
   'storage.k8s.io/volumeattachments': volumeAttachments,
+  'storage.k8s.io/volumeattributesclasses': volumeAttributesClasses,
 };

@@ -88,13 +88,16 @@ export function differenceWithBelow(a: FieldSet, b: FieldSet): FieldSet {
   };
 }
 
+/** Stands for every item of a list, in the second set of `intersectionWithBelow`. */
+export const anyElement: Element = 'f:*';
+
 /** The paths of `a` that are in `b` or below a path in `b`. */
 export function intersectionWithBelow(a: FieldSet, b: FieldSet): FieldSet {
   return {
     members: keep(a.members, (element) => b.members.has(element)),
     children: mapChildren(a, (set, element) => {
       if (b.members.has(element)) return set;
-      const other = b.children.get(element);
+      const other = b.children.get(element) ?? b.children.get(anyElement);
       return other === undefined ? emptySet : intersectionWithBelow(set, other);
     }),
   };

@@ -3,7 +3,7 @@
  * (rest.ResetFieldsStrategy) Pure.
  */
 import { fieldElement } from './element.ts';
-import { differenceWithBelow, type FieldSet, intersectionWithBelow, setOf } from './field-set.ts';
+import { anyElement, differenceWithBelow, type FieldSet, intersectionWithBelow, setOf } from './field-set.ts';
 import type { Settable } from './ownership.ts';
 
 /** @param paths the fields that cannot be set, such as `metadata.labels`, with everything below them */
@@ -14,7 +14,7 @@ export function settableWithout(paths: readonly string[]): Settable {
 
 /**
  * @param paths the only fields that can be set, such as `spec.ephemeralContainers`, with everything below
- * them
+ * them. `*` stands for every item of a list
  */
 export function settableOnly(paths: readonly string[]): Settable {
   const own = fieldsAt(paths);
@@ -22,5 +22,7 @@ export function settableOnly(paths: readonly string[]): Settable {
 }
 
 function fieldsAt(paths: readonly string[]): FieldSet {
-  return setOf(paths.map((path) => path.split('.').map(fieldElement)));
+  return setOf(
+    paths.map((path) => path.split('.').map((name) => (name === '*' ? anyElement : fieldElement(name)))),
+  );
 }

@@ -28,6 +28,10 @@ function parse([given, isLenient]: readonly Value[], budget: Budget): Version | 
   };
 }
 
+export function isSemanticVersion(text: string): boolean {
+  return parse([text], { left: Number.POSITIVE_INFINITY }) !== null;
+}
+
 function compareWords(left: Version['preRelease'], right: Version['preRelease']): number {
   const index = left.findIndex((word, at) => word !== right[at]);
   const [a, b] = [left[index], right[index]];

@@ -106,6 +106,6 @@ export function checkQuantities(
  * Whether this is a vendor's resource. Quotas name it with the prefix `requests.`, so its name must also be
  * valid with this prefix.
  */
-function isExtended(name: string): boolean {
+export function isExtended(name: string): boolean {
   return !isNative(name) && !name.startsWith('requests.') && labelKey(`requests.${name}`).length === 0;
 }

@@ -12,14 +12,15 @@ export function checkRequirements(
   requirements: ResourceRequirements | undefined,
   field: string,
   claims: readonly string[],
+  checkKey = checkContainerResourceName,
 ): readonly FieldError[] {
   const { limits = {}, requests = {} } = requirements ?? {};
   const names = [...Object.keys(limits), ...Object.keys(requests)];
   const needsOther = names.some(isHugePages) && !names.some((name) => name === 'cpu' || name === 'memory');
   return [
-    ...checkQuantities(limits, `${field}.limits`, checkContainerResourceName),
+    ...checkQuantities(limits, `${field}.limits`, checkKey),
     ...checkHugePages(limits, `${field}.limits`),
-    ...checkQuantities(requests, `${field}.requests`, checkContainerResourceName),
+    ...checkQuantities(requests, `${field}.requests`, checkKey),
     ...checkAgainstLimits(requests, limits, field),
     ...checkHugePages(requests, `${field}.requests`),
     ...when(needsOther, forbiddenField(field, 'HugePages require cpu or memory')),

@@ -1,17 +1,75 @@
 /** Validates IP addresses and ranges. (k8s.io/apimachinery/pkg/util/validation/ip.go) Pure. */
+import { addressText } from '../../../../base/cluster-network.ts';
 import { readAddress, readRange } from '../../../../base/ip-address.ts';
+import { since } from '../../../../base/kubernetes-release.ts';
+import type { NameRule } from '../../../api/objects/name-rules.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue } from '../field-errors.ts';
-import { when } from './field-checks.ts';
+import { checkName, when } from './field-checks.ts';
 
+/** Since 1.36, also refuses forms that programs read in different ways. */
 export function checkAddress(text: string | undefined, field: string): readonly FieldError[] {
-  const why = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
-  return when(readAddress(text ?? '') === null, invalidValue(field, text ?? '', why));
+  return checkName(addressRule, text, field);
 }
 
 export function checkRangeOfAddresses(text: string | undefined, field: string): readonly FieldError[] {
-  const why = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
-  return when(readRange(text ?? '') === null, invalidValue(field, text ?? '', why));
+  return checkName(rangeRule, text, field);
+}
+
+function addressRule(text: string): readonly string[] {
+  const address = readAddress(text);
+  if (address === null) return ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'];
+  if (!since(36)) return [];
+  if (hasLeadingZero(text)) return ['must not have leading 0s'];
+  return address.family === 4 && text.includes(':') ? ['must not be an IPv4-mapped IPv6 address'] : [];
+}
+
+function rangeRule(text: string): readonly string[] {
+  const range = readRange(text);
+  if (range === null) return ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'];
+  if (!since(36)) return [];
+  if (hasLeadingZero(text)) return ['must not have leading 0s in IP or prefix length'];
+  if (range.family === 4 && text.includes(':')) return ['must not have an IPv4-mapped IPv6 address'];
+  const size = 1n << BigInt((range.family === 4 ? 32 : 128) - range.length);
+  return range.bits % size === 0n ? [] : ['must not have bits set beyond the prefix length'];
+}
+
+/** Only decimal parts count: those of an IPv4 address, and the length of the prefix. */
+function hasLeadingZero(text: string): boolean {
+  return /[./]0\d|(^|:)0\d+\./.test(text);
+}
+
+/** For newer fields, which allow only one way to write each value. */
+export const canonicalAddress = onlyCanonical(addressRule);
+export const canonicalRange = onlyCanonical(rangeRule);
+/** Like a range, but the bits after the prefix may be set. */
+export const interfaceAddress = onlyCanonical((text) =>
+  readRange(text) === null
+    ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
+    : [],
+);
+
+function onlyCanonical(rule: NameRule): NameRule {
+  return (text) => {
+    const [faults, form] = [rule(text), canonicalForm(text)];
+    return faults.length > 0 || form === text ? faults : [`must be in canonical form ("${form}")`];
+  };
+}
+
+/** Returns the standard form of an address or a range. Other text stays as it is. */
+export function canonicalForm(text: string): string {
+  const [first = '', length] = text.split('/');
+  const address = readAddress(first);
+  if (address === null) return text;
+  const form = address.family === 6 ? formatIpv6(address.bits) : addressText(Number(address.bits));
+  return length === undefined ? form : `${form}/${Number(length)}`;
+}
+
+/** Warns of a range in a form that is not standard, or that only older objects may have. */
+export function warnOfRange(text: string, field: string): readonly string[] {
+  return since(33)
+    ? canonicalRange(text).map((why) => `${field}: non-standard CIDR value ${JSON.stringify(text)}: ${why}`)
+    : [];
 }
 
 /**
@@ -50,6 +108,13 @@ export function isDualStack(families: readonly (4 | 6 | undefined)[]): boolean {
 export function warnOfAddress(text: string, field: string): readonly string[] {
   const address = readAddress(text);
   if (address === null || text === '') return [];
+  if (since(33)) {
+    const form = canonicalForm(text);
+    if (form === text) return [];
+    return address.family === 4
+      ? [`${field}: non-standard IP address "${text}" is invalid: use "${form}"`]
+      : [`${field}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${form}")`];
+  }
   if (!text.includes(':')) {
     const hasZero = text.split('.').some((part) => part.length > 1 && part.startsWith('0'));
     const why = `ParseAddr(${JSON.stringify(text)}): IPv4 field has octet with leading zero`;

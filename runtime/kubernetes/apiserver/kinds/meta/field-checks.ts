@@ -5,7 +5,15 @@
 import type { NameRule } from '../../../api/objects/name-rules.ts';
 import { isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
-import { duplicate, invalidShown, invalidValue, notSupported, required } from '../field-errors.ts';
+import {
+  duplicate,
+  invalidShown,
+  invalidValue,
+  notSupported,
+  required,
+  tooLong,
+  tooMany,
+} from '../field-errors.ts';
 import { goText } from './go-syntax.ts';
 
 /** Returns the errors if the condition is true, else an empty list. */
@@ -152,4 +160,33 @@ export function repeatedIndexes<T>(items: readonly T[]): ReadonlySet<number> {
     seen.add(item);
   }
   return repeated;
+}
+
+/** Runs a check unless the value is absent. */
+export function ifSet<T>(
+  value: T | null | undefined,
+  field: string,
+  check: (value: T, field: string) => readonly FieldError[],
+): readonly FieldError[] {
+  return value === undefined || value === null ? [] : check(value, field);
+}
+
+/** Like `inList`, but refuses a longer list as a whole. With `keyOf`, also refuses repeated keys. */
+export function inShortList<T>(
+  items: readonly T[] | null | undefined,
+  field: string,
+  maxItems: number,
+  check: (item: T, field: string, index: number) => readonly FieldError[],
+  keyOf?: (item: T) => string,
+): readonly FieldError[] {
+  if (items && items.length > maxItems) return [tooMany(field, items.length, maxItems)];
+  return [...inList(items, field, check), ...(keyOf ? checkUnique(items, field, keyOf) : [])];
+}
+
+export function checkLength(
+  text: string | undefined,
+  field: string,
+  maxBytes: number,
+): readonly FieldError[] {
+  return when(Buffer.byteLength(text ?? '') > maxBytes, tooLong(field, maxBytes));
 }

@@ -2,7 +2,6 @@
  * Adds quantities as Go does. The first nonzero quantity decides whether the sum has a binary unit, such as
  * `Mi`. (k8s.io/apiserver/pkg/quota/v1) Pure.
  */
-
 import { binaryUnits } from '../../../../base/quantity-units.ts';
 import { nanosOf, type Quantities } from '../../../api/quantities.ts';
 import { canonicalQuantity } from '../../../api/schemas/quantity.ts';
@@ -45,7 +44,7 @@ export function wholeQuantity(quantity: string): string {
 function combine(a: Quantities, b: Quantities, both: (first: string, second: string) => string): Quantities {
   const result: Record<string, string> = { ...a };
   for (const [name, quantity] of Object.entries(b)) {
-    const first = result[name];
+    const first = Object.hasOwn(result, name) ? result[name] : undefined;
     result[name] = first === undefined ? quantity : both(first, quantity);
   }
   return result;

@@ -2,7 +2,6 @@
  * Computes how much of a quota a pod uses, and whether a quota's scopes include it.
  * (pkg/quota/v1/evaluator/core/pods.go) Pure.
  */
-
 import type { Quantities } from '../../../api/quantities.ts';
 import type {
   Container,
@@ -10,17 +9,19 @@ import type {
   PodSpec,
   ScopedResourceSelectorRequirement,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import { podTotal } from '../core/pods/pod-resources.ts';
 import { qosClassOf } from '../core/pods/qos-class.ts';
 import { isHugePages, isNative } from '../core/resource-names.ts';
-import { addQuantities, maxQuantities } from './amounts.ts';
+import { each, withChanged } from '../meta/set-defaults.ts';
+import { maxQuantities } from './amounts.ts';
 
 /** @param nowMilliseconds milliseconds since 1970 */
 export function podUsage(pod: Pod, nowMilliseconds: number): Quantities {
   // Every stored pod counts as an object, even if it has ended.
   const stored = { 'count/pods': '1' };
   if (isOver(pod, nowMilliseconds)) return stored;
-  const requests = podTotal(pod.spec ?? noSpec, 'requests');
-  const limits = podTotal(pod.spec ?? noSpec, 'limits');
+  const spec = withHeldResources(pod);
+  const [requests, limits] = [podTotal(spec, 'requests'), podTotal(spec, 'limits')];
   return { ...stored, pods: '1', ...namedByQuotas(requests, limits) };
 }
 
@@ -61,29 +62,22 @@ function namedByQuotas(requests: Quantities, limits: Quantities): Quantities {
   return named;
 }
 
-/**
- * Returns the largest amount of each resource that the pod needs at any time, with the pod's overhead. The
- * peak is reached either when all containers and sidecars run, or when an init container runs together with
- * the sidecars that started before it.
- * (k8s.io/component-helpers/resource)
- */
-function podTotal(
-  { containers = [], initContainers = [], overhead = {} }: PodSpec,
-  list: 'requests' | 'limits',
-): Quantities {
-  const of = ({ resources }: Container): Quantities => resources?.[list] ?? {};
-  let sidecars: Quantities = {};
-  let maxStart: Quantities = {};
-  for (const container of initContainers) {
-    const atOnce = addQuantities(of(container), sidecars);
-    if (container.restartPolicy === 'Always') sidecars = atOnce;
-    maxStart = maxQuantities(maxStart, atOnce);
-  }
-  const running = containers.map(of).reduce(addQuantities, sidecars);
-  const total = maxQuantities(running, maxStart);
-  // Add no overhead to a limit that is not set, because the pod then has no limit.
-  const extra = Object.entries(overhead).filter(([name]) => list === 'requests' || total[name] !== undefined);
-  return addQuantities(total, Object.fromEntries(extra));
+/** During a resize, a container counts with the larger of its wanted and its actual size. */
+function withHeldResources({ spec = noSpec, status }: Pod): PodSpec {
+  const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
+  const held = (container: Container): Container => {
+    const { resources, allocatedResources = {} } = statuses.find(({ name }) => name === container.name) ?? {};
+    if (resources === undefined) return container;
+    const { requests = {}, limits = {} } = container.resources ?? {};
+    return {
+      ...container,
+      resources: {
+        requests: [requests, resources.requests ?? {}, allocatedResources].reduce(maxQuantities),
+        limits: maxQuantities(limits, resources.limits ?? {}),
+      },
+    };
+  };
+  return withChanged(spec, { containers: each(held), initContainers: each(held) });
 }
 
 /** Whether a quota with this scope counts the pod. */
@@ -104,7 +98,7 @@ export function podIsInScope(
     case 'NotBestEffort':
       return qosClassOf(spec) !== 'BestEffort';
     case 'PriorityClass':
-      return isSelected(spec.priorityClassName ?? '', operator ?? '', values);
+      return isClassSelected(spec.priorityClassName ?? '', operator ?? '', values);
     case 'CrossNamespacePodAffinity':
       return looksIntoOtherNamespaces(spec);
     default:
@@ -112,17 +106,17 @@ export function podIsInScope(
   }
 }
 
-/** Whether a quota selects pods with this priority class. '' means that the pod has no priority class. */
-function isSelected(priorityClass: string, operator: string, values: readonly string[]): boolean {
+/** Whether a quota's scope selects objects of this class. '' means that the object has no class. */
+export function isClassSelected(name: string, operator: string, values: readonly string[]): boolean {
   switch (operator) {
     case 'In':
-      return priorityClass !== '' && values.includes(priorityClass);
+      return name !== '' && values.includes(name);
     case 'NotIn':
-      return priorityClass === '' || !values.includes(priorityClass);
+      return name === '' || !values.includes(name);
     case 'Exists':
-      return priorityClass !== '';
+      return name !== '';
     default:
-      return operator === 'DoesNotExist' && priorityClass === '';
+      return operator === 'DoesNotExist' && name === '';
   }
 }
 

@@ -14,7 +14,7 @@ import type {
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import { formatGroupResource, type GroupResource } from '../../../api/status.ts';
 import { maxQuantities, wholeQuantity } from './amounts.ts';
-import { podIsInScope, podUsage } from './pod-usage.ts';
+import { isClassSelected, podIsInScope, podUsage } from './pod-usage.ts';
 
 /** @param nowMilliseconds milliseconds since 1970 */
 export function usageOf(of: GroupResource, object: ApiObject, nowMilliseconds: number): Quantities {
@@ -107,13 +107,28 @@ function resourceOf(name: string): GroupResource | null {
   return oldNames.has(name) ? { group: '', resource: name } : null;
 }
 
-/** Whether a quota counts an object. A quota with scopes counts only pods. */
+/** Whether a quota counts an object. A quota with scopes counts only pods or volume claims. */
 export function countsFor({ spec }: ResourceQuota, of: GroupResource, object: ApiObject): boolean {
   const scopes: readonly ScopedResourceSelectorRequirement[] = [
     ...(spec?.scopes ?? []).map((scopeName) => ({ scopeName, operator: 'Exists' })),
     ...(spec?.scopeSelector?.matchExpressions ?? []),
   ];
   if (scopes.length === 0) return true;
+  if (of.group === '' && of.resource === 'persistentvolumeclaims')
+    return scopes.every((scope) => claimIsInScope(object as unknown as PersistentVolumeClaim, scope));
   if (of.group !== '' || of.resource !== 'pods') return false;
   return scopes.every((scope) => podIsInScope(object as unknown as Pod, scope));
+}
+
+function claimIsInScope(
+  { spec, status }: PersistentVolumeClaim,
+  { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
+): boolean {
+  if (scopeName !== 'VolumeAttributesClass') return false;
+  const names = [
+    spec?.volumeAttributesClassName,
+    status?.currentVolumeAttributesClassName,
+    status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
+  ].flatMap((name) => name || []);
+  return (names.length === 0 ? [''] : names).some((name) => isClassSelected(name, operator, values));
 }

@@ -1,13 +1,19 @@
-/** Storage classes. (pkg/apis/storage, pkg/registry/storage/storageclass) Pure. */
+/**
+ * Storage classes, and classes of volume attributes. (pkg/apis/storage, pkg/registry/storage/storageclass)
+ * Pure.
+ */
 import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type { TopologySelectorTerm } from '../../../api/schemas/generated/types/api-core-v1.ts';
-import type { StorageClass } from '../../../api/schemas/generated/types/api-storage-v1.ts';
+import type {
+  StorageClass,
+  VolumeAttributesClass,
+} from '../../../api/schemas/generated/types/api-storage-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { oldNodeLabels } from '../core/node-selector.ts';
 import { duplicate, forbiddenField, invalidValue, required, tooLong } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import {
-  checkFilled,
+  checkFilledName,
   checkName,
   checkOptionalOneOf,
   checkUnchanged,
@@ -33,10 +39,7 @@ export const storageClasses = kindStrategy<StorageClass>({
     volumeBindingMode: object.volumeBindingMode ?? 'Immediate',
   }),
   check: ({ provisioner = '', parameters, reclaimPolicy, volumeBindingMode, allowedTopologies }) => [
-    ...checkFilled(provisioner, 'provisioner'),
-    ...(provisioner === ''
-      ? []
-      : labelKey(provisioner.toLowerCase()).map((why) => invalidValue('provisioner', provisioner, why))),
+    ...checkFilledName(provisionerName, provisioner, 'provisioner'),
     ...checkParameters(parameters ?? {}),
     ...(reclaimPolicy === '' ? [] : checkOptionalOneOf(reclaimPolicy, 'reclaimPolicy', reclaimPolicies)),
     ...checkOptionalOneOf(volumeBindingMode, 'volumeBindingMode', bindingModes),
@@ -50,6 +53,26 @@ export const storageClasses = kindStrategy<StorageClass>({
   ],
   warn: ({ allowedTopologies }) => (allowedTopologies ?? []).flatMap(warnOfTerm),
 });
+
+export const volumeAttributesClasses = kindStrategy<VolumeAttributesClass>({
+  name: dnsSubdomain,
+  countsGenerations: false,
+  hasStatus: false,
+  check: ({ driverName, parameters }) => [
+    ...checkFilledName(provisionerName, driverName, 'driverName'),
+    ...(parameters
+      ? checkParameters(parameters)
+      : [required('parameters', 'must contain at least one key/value pair')]),
+  ],
+  checkUpdate: (next, old) => [
+    ...checkKept(next.driverName === old.driverName, 'driverName'),
+    ...checkKept(isSame(next.parameters, old.parameters), 'parameters'),
+  ],
+});
+
+function provisionerName(name: string): readonly string[] {
+  return labelKey(name.toLowerCase());
+}
 
 function warnOfTerm({ matchLabelExpressions }: TopologySelectorTerm, term: number): readonly string[] {
   return (matchLabelExpressions ?? []).flatMap(({ key }, index) =>

@@ -2,6 +2,7 @@
  * Checks the fields `affinity` and `topologySpreadConstraints` of a pod. These fields decide on which nodes,
  * and near which other pods, the pod runs. (pkg/apis/core/validation) Pure.
  */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { labelKey } from '../../../../api/objects/name-rules.ts';
 import type {
   Affinity,
@@ -132,7 +133,9 @@ export function checkSpread(
       ...when(hasDomains && action !== 'DoNotSchedule', invalidValue(`${at}.minDomains`, minDomains, only)),
       ...checkOptionalOneOf(constraint.nodeAffinityPolicy, `${at}.nodeAffinityPolicy`, policies),
       ...checkOptionalOneOf(constraint.nodeTaintsPolicy, `${at}.nodeTaintsPolicy`, policies),
-      ...checkSpreadKeys(constraint, `${at}.matchLabelKeys`),
+      ...(since(34)
+        ? [...checkKeys(constraint, 'matchLabelKeys', at), ...checkKeysInSelector(constraint, at)]
+        : checkSpreadKeys(constraint, `${at}.matchLabelKeys`)),
       ...checkLabelSelector(constraint.labelSelector as JsonObject | undefined, `${at}.labelSelector`),
     ];
   });

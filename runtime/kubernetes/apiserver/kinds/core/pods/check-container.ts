@@ -23,10 +23,11 @@ import { portName } from '../../meta/names.ts';
 import { protocols } from '../endpoints.ts';
 import { checkRequirements } from '../resource-requirements.ts';
 import { checkDevices, checkMounts, type Volumes } from './check-mounts.ts';
+import { checkResizePolicy } from './check-restarts.ts';
 import { checkContainerSecurity } from './check-security.ts';
 import { checkVariableSources, checkVariables } from './check-variables.ts';
 
-const pullPolicies = ['Always', 'IfNotPresent', 'Never'];
+export const pullPolicies = ['Always', 'IfNotPresent', 'Never'];
 const messagePolicies = ['File', 'FallbackToLogsOnError'];
 
 export function checkContainer(
@@ -45,12 +46,13 @@ export function checkContainer(
       messagePolicies,
     ),
     ...checkPorts(container.ports, `${field}.ports`),
-    ...checkVariables(container.env, `${field}.env`),
+    ...checkVariables(container.env, volumes, `${field}.env`),
     ...checkVariableSources(container.envFrom, `${field}.envFrom`),
     ...checkMounts(container, volumes, `${field}.volumeMounts`),
     ...checkDevices(container, volumes, `${field}.volumeDevices`),
     ...checkFilledOneOf(container.imagePullPolicy, `${field}.imagePullPolicy`, pullPolicies),
     ...checkRequirements(container.resources, `${field}.resources`, claims),
+    ...checkResizePolicy(container, spec, `${field}.resizePolicy`),
     ...checkContainerSecurity(container.securityContext, `${field}.securityContext`),
   ];
 }

@@ -2,13 +2,14 @@
  * Checks the containers of a pod, with the special rules for init containers and ephemeral containers.
  * (pkg/apis/core/validation) Pure.
  */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   Container,
   EphemeralContainer,
   PodSpec,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { duplicate, forbiddenField, notFoundValue, notSupported, required } from '../../field-errors.ts';
+import { duplicate, forbiddenField, notFoundValue, required } from '../../field-errors.ts';
 import { inList, when } from '../../meta/field-checks.ts';
 import { checkContainer, checkImageSpaces } from './check-container.ts';
 import type { Volumes } from './check-mounts.ts';
@@ -18,6 +19,7 @@ import {
   checkReadinessProbe,
   type GracePeriod,
 } from './check-probes.ts';
+import { checkInitRestarts, checkRestartRules } from './check-restarts.ts';
 
 export function checkContainers(spec: PodSpec, volumes: Volumes, field: string): readonly FieldError[] {
   return [
@@ -41,8 +43,9 @@ function checkMainContainers(spec: PodSpec, volumes: Volumes, field: string): re
         ...checkContainer(container, spec, volumes, at),
         ...when(isRepeated, duplicate(`${at}.name`, container.name)),
         ...checkHooks(container, grace, at),
+        ...(since(35) ? checkRestartRules(container, at) : []),
         ...when(
-          container.restartPolicy !== undefined,
+          container.restartPolicy !== undefined && !since(35),
           forbiddenField(`${at}.restartPolicy`, 'may not be set for non-init containers'),
         ),
       ];
@@ -68,10 +71,7 @@ function checkInitContainers(spec: PodSpec, volumes: Volumes, field: string): re
             .map((hook) => forbiddenField(`${at}.${hook}`, why));
     return [
       ...checkContainer(container, spec, volumes, at),
-      ...when(
-        restartPolicy !== undefined && restartPolicy !== 'Always',
-        notSupported(`${at}.restartPolicy`, restartPolicy, ['Always']),
-      ),
+      ...checkInitRestarts(container, at),
       ...when(isRepeated && name !== '', duplicate(`${at}.name`, name)),
       // Init containers run one after the other, so they may use the same ports. Each container is checked as
       // a list with one item, so the errors always have the index 0, as in kube-apiserver.
@@ -87,6 +87,7 @@ const notEphemeral: readonly (keyof EphemeralContainer)[] = [
   'resources',
   'resizePolicy',
   'restartPolicy',
+  'restartPolicyRules',
   'livenessProbe',
   'readinessProbe',
   'startupProbe',

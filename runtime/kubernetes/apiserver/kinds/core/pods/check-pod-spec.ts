@@ -1,14 +1,22 @@
 /** Checks the spec of a pod, or of a template for pods. (pkg/apis/core/validation, ValidatePodSpec) Pure. */
-import { dnsLabel, dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
+import { since } from '../../../../../base/kubernetes-release.ts';
+import {
+  dnsLabel,
+  dnsSubdomain,
+  dnsSubdomainWithUnderscores,
+  labelKey,
+} from '../../../../api/objects/name-rules.ts';
 import type { PodDNSConfig, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, invalidShown, invalidValue, required } from '../../field-errors.ts';
 import { checkAddress } from '../../meta/addresses.ts';
 import {
   checkFilledOneOf,
+  checkLength,
   checkName,
   checkOptionalName,
   checkRange,
+  ifSet,
   inList,
   when,
 } from '../../meta/field-checks.ts';
@@ -20,8 +28,10 @@ import { checkTolerations } from '../taints.ts';
 import { checkAffinity, checkSpread } from './check-affinity.ts';
 import { checkContainers } from './check-containers.ts';
 import { checkPodSecurity } from './check-security.ts';
+import { checkHostUsers, checkPodClaims } from './check-unsupported.ts';
 import { checkVolumes } from './check-volumes.ts';
 import { checkHostProcesses, checkSystem } from './check-windows.ts';
+import { checkPodResources } from './pod-resources.ts';
 
 const dnsPolicies = ['ClusterFirstWithHostNet', 'ClusterFirst', 'Default', 'None'];
 const maxDeadlineSeconds = 2147483647;
@@ -40,7 +50,9 @@ export function checkPodSpec(spec: PodSpec, field: string, context: PodSpecConte
       required(`${field}.terminationGracePeriodSeconds`),
     ),
     ...volumes.errors,
+    ...ifSet(spec.resourceClaims, `${field}.resourceClaims`, checkPodClaims),
     ...checkContainers(spec, volumes.valid, field),
+    ...checkPodResources(spec, `${field}.resources`),
     ...checkHostNetwork(spec, field, context.isPod),
     ...checkFilledOneOf(spec.restartPolicy, `${field}.restartPolicy`, ['Always', 'OnFailure', 'Never']),
     ...checkFilledOneOf(spec.dnsPolicy, `${field}.dnsPolicy`, dnsPolicies),
@@ -54,6 +66,8 @@ export function checkPodSpec(spec: PodSpec, field: string, context: PodSpecConte
     ...checkGates(spec, `${field}.schedulingGates`),
     ...checkSpread(spec.topologySpreadConstraints, `${field}.topologySpreadConstraints`),
     ...checkHostProcesses(spec, field),
+    ...checkHostUsers(spec, field),
+    ...checkHostnameOverride(spec, `${field}.hostnameOverride`),
     ...checkNames(spec, field),
     ...checkRange(spec.activeDeadlineSeconds, `${field}.activeDeadlineSeconds`, 1, maxDeadlineSeconds),
     ...checkTolerations(spec.tolerations, `${field}.tolerations`),
@@ -74,6 +88,21 @@ function checkNames(spec: PodSpec, field: string): readonly FieldError[] {
     ...checkOptionalName(dnsLabel, spec.subdomain, `${field}.subdomain`),
     ...checkOptionalName(dnsSubdomain, spec.priorityClassName, `${field}.priorityClassName`),
   ];
+}
+
+function checkHostnameOverride(spec: PodSpec, field: string): readonly FieldError[] {
+  return ifSet(spec.hostnameOverride, field, (name) => [
+    ...(['setHostnameAsFQDN', 'hostNetwork'] as const)
+      .filter((other) => spec[other] === true)
+      .map((other) => forbiddenField(field, `may not be specified when ${other} is true`)),
+    ...checkLength(name, field, 64),
+    ...checkName(dnsSubdomain, name, field),
+  ]);
+}
+
+function checkSearchDomain(domain: string, field: string): readonly FieldError[] {
+  if (since(33) && domain === '.') return [];
+  return checkName(since(33) ? dnsSubdomainWithUnderscores : dnsSubdomain, domain.replace(/\.$/, ''), field);
 }
 
 function checkRest(spec: PodSpec, field: string): readonly FieldError[] {
@@ -146,7 +175,7 @@ function checkDnsConfig(config: PodDNSConfig, field: string): readonly FieldErro
     ...inList(nameservers, `${field}.nameservers`, checkAddress),
     ...when(searches.length > 32, invalidShown(at, shown, 'must not have more than 32 search paths')),
     ...when(searches.join(' ').length > 2048, invalidShown(at, shown, tooWide)),
-    ...inList(searches, at, (search, place) => checkName(dnsSubdomain, search.replace(/\.$/, ''), place)),
+    ...inList(searches, at, checkSearchDomain),
     ...inList(options, `${field}.options`, ({ name = '' }, place) =>
       when(name === '', required(place, 'must not be empty')),
     ),

@@ -2,19 +2,15 @@
  * Checks the status of a pod, which the kubelet and the scheduler write. (pkg/apis/core/validation,
  * ValidatePodStatusUpdate) Pure.
  */
-
 import { readAddress } from '../../../../../base/ip-address.ts';
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
-import type {
-  ContainerStatus,
-  Pod,
-  PodSpec,
-  PodStatus,
-} from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import type { Pod, PodSpec, PodStatus } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, invalidValue } from '../../field-errors.ts';
 import { checkAddress, isDualStack } from '../../meta/addresses.ts';
-import { checkName, inList, when } from '../../meta/field-checks.ts';
+import { checkName, checkNotNegative, inList, when } from '../../meta/field-checks.ts';
+import { restartTestOf } from './check-restarts.ts';
 
 const ownConditions = ['PodScheduled', 'Ready', 'Initialized'];
 
@@ -24,8 +20,14 @@ export function checkPodStatus(next: Pod, old: Pod): readonly FieldError[] {
   const nominated = after.nominatedNodeName ?? '';
   const isNominated = nominated !== '' && nominated !== before.nominatedNodeName;
   return [
-    ...inList(after.conditions, 'metadata.conditions', ({ type }, at) =>
-      ownConditions.includes(type) ? [] : checkName(labelKey, type, `${at}.Type`),
+    ...inList(after.conditions, since(33) ? 'status.conditions' : 'metadata.conditions', (one, at) => [
+      ...checkNotNegative(one.observedGeneration, `${at}.observedGeneration`),
+      ...(ownConditions.includes(one.type) ? [] : checkName(labelKey, one.type, `${at}.Type`)),
+    ]),
+    ...checkNotNegative(after.observedGeneration, 'status.observedGeneration'),
+    ...when(
+      since(35) && isNominated && Boolean(spec.nodeName),
+      forbiddenField('status.nominatedNodeName', 'may not be set on pods that are already bound to a node'),
     ),
     ...(isNominated ? checkName(dnsSubdomain, nominated, 'status.nominatedNodeName') : []),
     ...when(
@@ -40,34 +42,25 @@ export function checkPodStatus(next: Pod, old: Pod): readonly FieldError[] {
 
 /** Refuses a status in which an ended container runs again, although its restart policy forbids that. */
 export function checkStates(after: PodStatus, before: PodStatus, spec: PodSpec): readonly FieldError[] {
-  const { restartPolicy = '', initContainers = [] } = spec;
-  const restarting = initContainers.filter((one) => one.restartPolicy === 'Always').map(({ name }) => name);
-  const check = (
-    list: 'containerStatuses' | 'initContainerStatuses' | 'ephemeralContainerStatuses',
-    policy: string,
-    exempt: readonly string[],
-  ) => checkNotRestarted(after[list] ?? [], before[list] ?? [], policy, exempt, `status.${list}`);
+  const mayRestart = restartTestOf(spec);
   return [
-    ...check('containerStatuses', restartPolicy, []),
-    ...check('initContainerStatuses', restartPolicy, restarting),
-    // Ephemeral containers are never restarted.
-    ...check('ephemeralContainerStatuses', 'Never', []),
+    ...checkNotRestarted(after, before, 'containerStatuses', mayRestart),
+    ...checkNotRestarted(after, before, 'initContainerStatuses', mayRestart),
+    ...checkNotRestarted(after, before, 'ephemeralContainerStatuses', () => false),
   ];
 }
 
 function checkNotRestarted(
-  next: readonly ContainerStatus[],
-  old: readonly ContainerStatus[],
-  policy: string,
-  exempt: readonly string[],
-  field: string,
+  next: PodStatus,
+  old: PodStatus,
+  list: 'containerStatuses' | 'initContainerStatuses' | 'ephemeralContainerStatuses',
+  mayRestart: (name: string, exitCode: number) => boolean,
 ): readonly FieldError[] {
-  if (policy === 'Always') return [];
-  const running = new Set(next.filter((one) => one.state?.terminated === undefined).map(({ name }) => name));
-  const stays = new Set(exempt);
-  return inList(old, field, ({ name, state }, at) => {
-    const mayRestart = policy === 'OnFailure' && state?.terminated?.exitCode !== 0;
-    if (state?.terminated === undefined || mayRestart || stays.has(name)) return [];
+  const running = new Set(
+    next[list]?.filter((one) => one.state?.terminated === undefined).map(({ name }) => name),
+  );
+  return inList(old[list], `status.${list}`, ({ name, state }, at) => {
+    if (state?.terminated === undefined || mayRestart(name, state.terminated.exitCode)) return [];
     const why = 'may not be transitioned to non-terminated state';
     return when(running.has(name), forbiddenField(`${at}.state`, why));
   });
@@ -101,7 +94,7 @@ function checkFamilies(addresses: readonly { readonly ip: string }[], field: str
     ...inList(addresses, field, (address, at) => {
       const isRepeated = seen.has(address.ip);
       seen.add(address.ip);
-      return when(isRepeated, duplicate(at, address));
+      return when(isRepeated && !since(33), duplicate(at, address));
     }),
   ];
 }

@@ -2,6 +2,7 @@
  * Checks the probes of a container, and the hooks that the kubelet calls when the container starts or stops.
  * Pure.
  */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   Lifecycle,
   LifecycleHandler,
@@ -124,8 +125,10 @@ function checkAction(
       return checkPort(handler.grpc!.port, `${field}.port`);
     case 'sleep': {
       const { seconds } = handler.sleep!;
-      const isWrong = grace !== undefined && (seconds <= 0 || seconds > grace);
-      const why = `must be greater than 0 and less than terminationGracePeriodSeconds (${grace}). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`;
+      const isWrong = grace !== undefined && (seconds < (since(33) ? 0 : 1) || seconds > grace);
+      const why = since(33)
+        ? `must be non-negative and less than terminationGracePeriodSeconds (${grace})`
+        : `must be greater than 0 and less than terminationGracePeriodSeconds (${grace}). Enable AllowPodLifecycleSleepActionZeroValue feature gate for zero sleep.`;
       return when(isWrong, invalidValue(field, seconds, why));
     }
   }

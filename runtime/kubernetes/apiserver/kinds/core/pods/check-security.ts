@@ -47,6 +47,11 @@ export function checkPodSecurity(spec: PodSpec, field: string): readonly FieldEr
     ...checkSeccomp(context.seccompProfile, `${field}.seccompProfile`),
     ...checkWindowsOptions(context.windowsOptions, `${field}.windowsOptions`),
     ...checkAppArmor(context.appArmorProfile, `${field}.appArmorProfile`),
+    ...checkOptionalOneOf(context.supplementalGroupsPolicy, `${field}.supplementalGroupsPolicy`, [
+      'Merge',
+      'Strict',
+    ]),
+    ...checkOptionalOneOf(context.seLinuxChangePolicy, `${field}.seLinuxChangePolicy`, ['Recursive']),
   ];
 }
 

@@ -2,25 +2,38 @@
  * Checks the environment variables of containers, and the sources of their values. (pkg/apis/core/validation)
  * Pure.
  */
-import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
+import { since } from '../../../../../base/kubernetes-release.ts';
+import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type {
   ConfigMapKeySelector,
   EnvFromSource,
   EnvVar,
+  FileKeySelector,
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
-import { invalidValue } from '../../field-errors.ts';
-import { checkFilledName, checkName, checkOptionalName, inList } from '../../meta/field-checks.ts';
+import { invalidValue, notFoundValue } from '../../field-errors.ts';
+import {
+  checkFilled,
+  checkFilledName,
+  checkName,
+  checkOptionalName,
+  inList,
+  when,
+} from '../../meta/field-checks.ts';
 import { configKey, variableName } from '../../meta/names.ts';
+import { hasBacksteps } from '../volumes/paths.ts';
+import type { Volumes } from './check-mounts.ts';
 import { checkFieldSelector, checkResourceSelector, fieldsOfVariables } from './downward-api.ts';
 
 export function checkVariables(
   variables: readonly EnvVar[] | undefined,
+  volumes: Volumes,
   field: string,
 ): readonly FieldError[] {
   return inList(variables, field, (variable, at) => [
     ...checkFilledName(variableName, variable.name, `${at}.name`),
     ...checkValueFrom(variable, `${at}.valueFrom`),
+    ...checkFileKey(variable.valueFrom?.fileKeyRef, volumes, `${at}.valueFrom.fileKeyRef`),
   ]);
 }
 
@@ -47,9 +60,11 @@ export function checkVariableSources(
 function checkValueFrom({ value = '', valueFrom }: EnvVar, field: string): readonly FieldError[] {
   if (valueFrom === undefined) return [];
   const { fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
-  const sources = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef];
+  const sources = [fieldRef, resourceFieldRef, configMapKeyRef, secretKeyRef, valueFrom.fileKeyRef];
   const count = sources.filter((source) => source !== undefined).length;
-  const words = '`fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`';
+  const words = since(35)
+    ? '`fieldRef`, `resourceFieldRef`, `configMapKeyRef`, `secretKeyRef` or `fileKeyRef`'
+    : '`fieldRef`, `resourceFieldRef`, `configMapKeyRef` or `secretKeyRef`';
   const isDouble = count > 0 && value !== '';
   return [
     ...(fieldRef === undefined ? [] : checkFieldSelector(fieldRef, fieldsOfVariables, `${field}.fieldRef`)),
@@ -69,6 +84,25 @@ function checkKey(selector: ConfigMapKeySelector | undefined, field: string): re
   return [
     ...checkName(dnsSubdomain, selector.name, `${field}.name`),
     ...checkFilledName(configKey, selector.key, `${field}.key`),
+  ];
+}
+
+function checkFileKey(
+  selector: FileKeySelector | undefined,
+  volumes: Volumes,
+  field: string,
+): readonly FieldError[] {
+  if (selector === undefined) return [];
+  const { key, volumeName, path } = selector;
+  const [volume, at] = [volumes.get(volumeName), `${field}.volumeName`];
+  return [
+    ...checkFilledName(variableName, key, `${field}.key`),
+    ...checkFilledName(dnsLabel, volumeName, at),
+    ...checkFilled(path, `${field}.path`),
+    ...when(hasBacksteps(path), invalidValue(`${field}.path`, path, "must not contain '..'")),
+    ...(volume === undefined
+      ? [notFoundValue(at, volumeName)]
+      : when(!volume.emptyDir, invalidValue(at, volumeName, 'referenced volume must be of type emptyDir'))),
   ];
 }
 

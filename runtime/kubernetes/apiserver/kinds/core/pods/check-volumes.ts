@@ -1,10 +1,18 @@
 /** Checks the volumes of a pod. (pkg/apis/core/validation, ValidateVolumes) Pure. */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import { compareQuantities } from '../../../../api/quantities.ts';
 import type { Volume, VolumeSource } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import { duplicate, forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkFilled, checkFilledName, checkOptionalName, inList, when } from '../../meta/field-checks.ts';
+import {
+  checkFilled,
+  checkFilledName,
+  checkFilledOneOf,
+  checkOptionalName,
+  inList,
+  when,
+} from '../../meta/field-checks.ts';
 import { checkInitiatorLength, checkIscsi } from '../volumes/check-iscsi.ts';
 import {
   checkAwsDisk,
@@ -30,6 +38,7 @@ import {
 } from '../volumes/check-sources.ts';
 import { checkClaimTemplate } from '../volumes/claim-spec.ts';
 import { checkDescendingPath } from '../volumes/paths.ts';
+import { pullPolicies } from './check-container.ts';
 import { checkConfigMap, checkDownwardApi, checkProjected, checkSecret } from './check-file-volumes.ts';
 import type { Volumes } from './check-mounts.ts';
 
@@ -55,7 +64,7 @@ export function checkVolumes(
   return { errors, valid };
 }
 
-type Sources = Required<Omit<VolumeSource, 'image'>>;
+type Sources = Required<VolumeSource>;
 type Check<K extends keyof Sources> = (
   source: NonNullable<Sources[K]>,
   field: string,
@@ -113,25 +122,28 @@ const checks: { readonly [K in keyof Sources]: Check<K> } = {
     volumeClaimTemplate === undefined
       ? [required(`${field}.volumeClaimTemplate`)]
       : checkClaimTemplate(volumeClaimTemplate, `${field}.volumeClaimTemplate`),
+  image: ({ pullPolicy }, field) => checkFilledOneOf(pullPolicy, `${field}.pullPolicy`, pullPolicies),
 };
 
-/**
- * The types of volumes that a pod can have. Image volumes are left out, because their feature is off by
- * default.
- */
+/** The types of volumes that a pod can have. */
 const kinds = Object.keys(checks) as readonly (keyof Sources)[];
 
 /** The odd names that kube-apiserver uses in the error for a second source. */
 const oddNames: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' };
 
 function checkSource(volume: Volume, podName: string | null, field: string): readonly FieldError[] {
-  const [first, ...others] = kinds.filter((kind) => volume[kind] !== undefined);
+  const [first, ...others] = kinds.filter(
+    (kind) => volume[kind] !== undefined && (kind !== 'image' || since(35)),
+  );
   if (first === undefined) return [required(field, 'must specify a volume type')];
   const check = checks[first] as Check<keyof Sources>;
   const claim = `${podName}-${volume.name}`;
   return [
     // In these errors, kube-apiserver writes `persistentDisk` instead of `gcePersistentDisk`.
     ...check(volume[first]!, `${field}.${first === 'gcePersistentDisk' ? 'persistentDisk' : first}`),
+    ...(first === 'image' && podName !== null
+      ? checkFilled(volume.image?.reference, `${field}.image.reference`)
+      : []),
     ...(volume.iscsi === undefined
       ? []
       : checkInitiatorLength(volume.iscsi, volume.name, `${field}.name`, volume.name)),

@@ -1,5 +1,4 @@
 /** The defaults of a container. (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go) Pure. */
-
 import { roundUpToMilli } from '../../../../api/quantities.ts';
 import type {
   Container,
@@ -44,7 +43,10 @@ export function setResourcesDefaults<T extends Pick<ResourceRequirements, 'limit
 function setVariableDefaults(variable: EnvVar): EnvVar {
   return withChanged(variable, {
     valueFrom: (from) =>
-      withChanged(from, { fieldRef: (selector) => withDefaults(selector, { apiVersion: 'v1' }) }),
+      withChanged(from, {
+        fieldRef: (selector) => withDefaults(selector, { apiVersion: 'v1' }),
+        fileKeyRef: (selector) => withDefaults(selector, { optional: false }),
+      }),
   });
 }
 

@@ -1,11 +1,11 @@
 /** The defaults in the spec of a pod, or of a template for pods. (pkg/apis/core/v1/defaults.go) Pure. */
-
 import { roundUpToMilli } from '../../../../api/quantities.ts';
 import type { Container, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { setVolumeDefaults } from '../volumes/volume-defaults.ts';
-import { setContainerDefaults } from './container-defaults.ts';
+import { setContainerDefaults, setResourcesDefaults } from './container-defaults.ts';
 import { removeDisabledFields } from './dropped-fields.ts';
+import { setPodResourcesDefaults } from './pod-resources.ts';
 
 export function setPodSpecDefaults(spec: PodSpec): PodSpec {
   // `serviceAccount` is the older name of `serviceAccountName`. Both fields get the value of
@@ -25,6 +25,7 @@ export function setPodSpecDefaults(spec: PodSpec): PodSpec {
     containers: each(setContainerDefaults<Container>),
     ephemeralContainers: each(setContainerDefaults),
     overhead: roundUpToMilli,
+    resources: setResourcesDefaults,
   });
 }
 
@@ -36,7 +37,9 @@ export function setSpecOfPodDefaults(spec: PodSpec): PodSpec {
   const setDefaults = (container: Container): Container =>
     requestsFromLimits(spec.hostNetwork === true ? withHostPorts(container) : container);
   const filled = setPodSpecDefaults(withDefaults(spec, { enableServiceLinks: true }));
-  return withChanged(filled, { containers: each(setDefaults), initContainers: each(setDefaults) });
+  return setPodResourcesDefaults(
+    withChanged(filled, { containers: each(setDefaults), initContainers: each(setDefaults) }),
+  );
 }
 
 function requestsFromLimits(container: Container): Container {

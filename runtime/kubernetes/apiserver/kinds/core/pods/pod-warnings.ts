@@ -1,5 +1,7 @@
 /** Warnings for valid pods that are probably not as intended. (pkg/api/pod/warnings.go) Pure. */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import type { PodSpec, Volume } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import { warnOfAddress } from '../../meta/addresses.ts';
 import { warnOfClaimSpec } from '../volumes/claim-spec.ts';
 import { allContainers } from './all-containers.ts';
 import { warnOfContainers, warnOfFractions } from './container-warnings.ts';
@@ -24,12 +26,35 @@ export function warnOfPodSpec(spec: PodSpec, annotations: Texts, path: string): 
     ...warnOfFractions(spec.overhead, `${field}.overhead`),
     ...warnOfProfiles(spec, annotations, ofAnnotations, path !== ''),
     ...warnOfContainers(spec, field),
+    ...(since(34) ? warnOfPortNames(spec, field) : []),
     ...(grace !== undefined && grace < 0
       ? [
           `${field}.terminationGracePeriodSeconds: must be >= 0; negative values are invalid and will be treated as 1`,
         ]
       : []),
     ...warnOfPodAffinity(spec, field),
+    ...(since(33) ? warnOfAddresses(spec, field) : []),
+  ];
+}
+
+function warnOfPortNames(spec: PodSpec, field: string): readonly string[] {
+  const firstPlaces = new Map<string, string>();
+  return allContainers(spec, field).flatMap((one) =>
+    (one.container.ports ?? []).flatMap(({ name = '' }, index) => {
+      const [at, first] = [`${one.field}.ports[${index}]`, firstPlaces.get(name)];
+      if (name !== '' && first === undefined) firstPlaces.set(name, at);
+      if (first === undefined) return [];
+      return `${at}: duplicate port name "${name}" with ${first}, services and probes that select ports by name will use ${first}`;
+    }),
+  );
+}
+
+function warnOfAddresses({ dnsConfig, hostAliases = [] }: PodSpec, field: string): readonly string[] {
+  return [
+    ...(dnsConfig?.nameservers ?? []).flatMap((ip, index) =>
+      warnOfAddress(ip, `${field}.dnsConfig.nameservers[${index}]`),
+    ),
+    ...hostAliases.flatMap(({ ip }, index) => warnOfAddress(ip, `${field}.hostAliases[${index}].ip`)),
   ];
 }
 

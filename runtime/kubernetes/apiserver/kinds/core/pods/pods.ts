@@ -1,5 +1,5 @@
 /** Pods. (pkg/registry/core/pod, pkg/apis/core/validation) Pure. */
-
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { Pod, PodStatus } from '../../../../api/schemas/generated/types/api-core-v1.ts';
@@ -7,20 +7,25 @@ import type { FieldError } from '../../../../api/status.ts';
 import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField } from '../../field-errors.ts';
 import { when } from '../../meta/field-checks.ts';
+import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { keepOwners } from '../../status-metadata.ts';
 import { ephemeralContainers } from '../ephemeral-containers.ts';
 import { annotationsOf, checkPod, checkPodAnnotationsKept, podSpecOf } from './check-pod.ts';
 import { checkPodStatus } from './check-pod-status.ts';
 import { checkPodSpecUpdate } from './check-pod-update.ts';
+import { refuseUnsupported } from './check-unsupported.ts';
 import { removeDisabledStatus } from './dropped-fields.ts';
 import { setSpecOfPodDefaults } from './pod-spec-defaults.ts';
 import { warnOfPodSpec } from './pod-warnings.ts';
 import { preparePod } from './prepare-pod.ts';
 import { checkProfilesMatch } from './profile-annotations.ts';
+import { podResize } from './resize.ts';
 
 export const pods: Strategy = {
   name: dnsSubdomain,
-  countsGenerations: false,
+  get countsGenerations() {
+    return since(33);
+  },
   hasStatus: true,
   resets: { '': ['status'], status: ['spec', 'metadata.deletionTimestamp', 'metadata.ownerReferences'] },
   setDefaults,
@@ -36,7 +41,7 @@ export const pods: Strategy = {
     ...checkPodAnnotationsKept(next, old),
     ...checkPodStatus(next as unknown as Pod, old as unknown as Pod),
   ],
-  parts: { ephemeralcontainers: ephemeralContainers },
+  parts: { ephemeralcontainers: ephemeralContainers, resize: podResize },
   warn,
   graceSeconds,
 };
@@ -91,11 +96,20 @@ function setStatusDefaults(object: ApiObject): PodStatus {
  * decided when the pod is created.
  */
 function prepareStatusUpdate(next: ApiObject, old: ApiObject): ApiObject {
-  const status = removeDisabledStatus((next as unknown as Pod).status ?? {});
+  const status = keepObserved(removeDisabledStatus((next as Pod).status ?? {}), (old as Pod).status ?? {});
   const qosClass = status.qosClass || (old as unknown as Pod).status?.qosClass;
   const kept = { ...status, ...(qosClass === undefined ? {} : { qosClass }) };
   // Keep the owner references, because old kubelets send back incomplete references.
   return keepOwners({ ...next, status: kept } as Pod, old as unknown as Pod) as ApiObject;
+}
+
+/** Clients that do not know `observedGeneration` must not erase it. */
+function keepObserved(next: PodStatus, old: PodStatus): PodStatus {
+  if (!since(34)) return next;
+  const ofConditions = new Map(old.conditions?.map((one) => [one.type, one.observedGeneration]));
+  return withChanged(withDefaults(next, { observedGeneration: old.observedGeneration }), {
+    conditions: each((one) => withDefaults(one, { observedGeneration: ofConditions.get(one.type) })),
+  });
 }
 
 function checkCreate(object: ApiObject): readonly FieldError[] {
@@ -111,6 +125,7 @@ function checkCreate(object: ApiObject): readonly FieldError[] {
       forbiddenField('spec.nodeName', 'cannot be set until all schedulingGates have been cleared'),
     ),
     ...checkProfilesMatch(annotationsOf(object), spec, 'spec'),
+    ...refuseUnsupported(spec),
   ];
 }
 

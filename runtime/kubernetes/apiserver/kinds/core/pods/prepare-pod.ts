@@ -2,6 +2,7 @@
  * Sets the fields of a new pod that the server decides. (pkg/registry/core/pod/strategy.go, PrepareForCreate)
  * Pure.
  */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type {
   AppArmorProfile,
@@ -47,8 +48,8 @@ function gatedCondition(
 }
 
 /**
- * Extends the label selector of each affinity term. The selector gets an expression for each key in
- * `matchLabelKeys` or `mismatchLabelKeys` for which this pod has a label.
+ * Extends the label selector of each affinity term and spread constraint. The selector gets an expression for
+ * each key in `matchLabelKeys` or `mismatchLabelKeys` for which this pod has a label.
  */
 function withSelectedLabels(spec: PodSpec, labels: Texts): PodSpec {
   const ofTerm = (term: PodAffinityTerm): PodAffinityTerm => withExpressions(term, labels);
@@ -62,10 +63,11 @@ function withSelectedLabels(spec: PodSpec, labels: Texts): PodSpec {
     });
   return withChanged(spec, {
     affinity: (affinity) => withChanged(affinity, { podAffinity: ofAffinity, podAntiAffinity: ofAffinity }),
+    topologySpreadConstraints: each((one) => (since(34) ? withExpressions(one, labels) : one)),
   });
 }
 
-function withExpressions(term: PodAffinityTerm, labels: Texts): PodAffinityTerm {
+function withExpressions<T extends PodAffinityTerm>(term: T, labels: Texts): T {
   const expressionsOf = (keys: readonly string[] | undefined, operator: string) =>
     (keys ?? [])
       .filter((key) => Object.hasOwn(labels, key))
@@ -95,7 +97,7 @@ function withProfiles(object: ApiObject): ApiObject {
     const annotation = Object.hasOwn(annotations, key) ? annotations[key] : undefined;
     if (annotation === undefined) {
       const text = annotationOf(own ?? ofPod);
-      if (text !== '') annotations[key] = text;
+      if (text !== '' && !since(34)) annotations[key] = text;
       return container;
     }
     const profile = own === undefined ? profileOfAnnotation(annotation) : null;

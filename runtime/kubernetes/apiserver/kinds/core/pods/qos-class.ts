@@ -2,14 +2,19 @@
  * The QoS class of a pod. When a node runs out of memory, the kernel kills containers of BestEffort pods
  * first, and containers of Guaranteed pods last. (pkg/apis/core/helper/qos) Pure.
  */
-
 import { nanosOf, type Quantities, sumInNanos } from '../../../../api/quantities.ts';
 import type { Container, PodSpec } from '../../../../api/schemas/generated/types/api-core-v1.ts';
+import { hasPodResources } from './pod-resources.ts';
+
+type Sized = Pick<Container, 'resources'>;
 
 const counted = ['cpu', 'memory'] as const;
 
 export function qosClassOf(spec: PodSpec): 'BestEffort' | 'Burstable' | 'Guaranteed' {
-  const containers = [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
+  // The pod's own resources count in place of those of its containers.
+  const containers: readonly Sized[] = hasPodResources(spec)
+    ? [spec]
+    : [...(spec.containers ?? []), ...(spec.initContainers ?? [])];
   const totals = counted.map((name) => ({
     request: totalOf(containers, name, 'requests'),
     limit: totalOf(containers, name, 'limits'),
@@ -21,7 +26,7 @@ export function qosClassOf(spec: PodSpec): 'BestEffort' | 'Burstable' | 'Guarant
   return isLimited && totals.every(({ request, limit }) => request === limit) ? 'Guaranteed' : 'Burstable';
 }
 
-function totalOf(containers: readonly Container[], name: string, list: 'requests' | 'limits'): bigint {
+function totalOf(containers: readonly Sized[], name: string, list: 'requests' | 'limits'): bigint {
   return sumInNanos(containers.map(({ resources }) => quantityOrZero(resources?.[list], name)));
 }
 

@@ -4,7 +4,6 @@
  * fails if another service already has that key. So there is no separate allocation table that could get out
  * of sync. (pkg/registry/core/service/storage/alloc.go) Pure.
  */
-
 import { type AddressRange, addressText } from '../../../../../base/cluster-network.ts';
 import { readAddress } from '../../../../../base/ip-address.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
@@ -29,7 +28,7 @@ function reservedAddresses({ size }: AddressRange): number {
 }
 
 /** Each claim of a service begins with one of these words, for example `nodeports/30001`. */
-const claimSorts = { address: 'serviceips', port: 'nodeports' } as const;
+export const claimSorts = { address: 'serviceips', port: 'nodeports' } as const;
 const noDualStack = 'this cluster is not configured for dual-stack services';
 const nodePorts = { first: 30_000, last: 32_767 };
 

@@ -2,6 +2,7 @@
  * The defaults of volumes and of PersistentVolumeClaims. (k8s.io/kubernetes/pkg/apis/core/v1/defaults.go)
  * Pure.
  */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import type {
   DownwardAPIVolumeFile,
   PersistentVolumeClaimSpec,
@@ -11,6 +12,7 @@ import type {
 } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import { each, withChanged, withDefaults } from '../../meta/set-defaults.ts';
 import { setResourcesDefaults } from '../pods/container-defaults.ts';
+import { defaultPullPolicy } from '../pods/image-name.ts';
 
 /** 0644 in octal. */
 const defaultFileMode = 420;
@@ -40,6 +42,11 @@ export function setClaimSpecDefaults(spec: PersistentVolumeClaimSpec): Persisten
 
 function setSourceDefaults(source: VolumeSource): VolumeSource {
   return withChanged(source, {
+    // 1.32 ignores `image` beside another source. A default would change such a stored template.
+    image: (volume) =>
+      since(35) && Object.keys(source).length === 1
+        ? withDefaults(volume, { pullPolicy: defaultPullPolicy(volume.reference ?? '') })
+        : volume,
     hostPath: (volume) => withDefaults(volume, hostPathDefaults),
     secret: (volume) => withDefaults(volume, { defaultMode: defaultFileMode }),
     configMap: (volume) => withDefaults(volume, { defaultMode: defaultFileMode }),
