@@ -45,6 +45,7 @@ export class ReleaseDuty {
   /** Gives a new cluster the newest release before its API starts, unless a first machine cannot serve it. */
   async begin(): Promise<void> {
     const { view } = this.#options.context.replica.machine;
+    if (!this.#options.context.settings.now.api.enabled) return;
     if (readEdition(view) === 0 || view.get(predecessorsKey) !== null) return;
     const { current, wanted = newestRelease, members: all } = this.#observe();
     const members = all.filter(({ report }) => report !== null);

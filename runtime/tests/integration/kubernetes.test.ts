@@ -26,7 +26,7 @@ t.test('kubectl works with every node, and with the remaining ones after the lea
     t.equal(version.code, 0, version.err);
     t.match(JSON.parse(version.out), {
       clientVersion: { gitVersion: 'v1.32.3' },
-      serverVersion: { major: /^1$/, minor: /^32$/, gitVersion: /^v1\.32\.3\+trivet\./ },
+      serverVersion: { major: /^1$/, minor: /^36$/, gitVersion: /^v1\.36\.4\+trivet\./ },
     });
   }
   const listed = await until('every node has a Node object', async () => {
