@@ -152,7 +152,7 @@ t.test('kubectl uses an extension API server, and reports when that server is go
   const proxy = await operator.follow(node, ['proxy', `--unix-socket=${socketPath}`]);
   await until('kubectl proxy listens', async () => proxy.said().out.includes('Starting to serve'));
   for (const [asked, said] of [
-    ['/version', /"gitVersion": "v1\.32\.3\+trivet/],
+    ['/version', /"gitVersion": "v1\.36\.4\+trivet/],
     ['/livez/ping', /^ok$/],
     [`/apis/${group}/v1alpha1/namespaces/default/widgets/one`, /"kind":"Widget"/],
   ] as const) {

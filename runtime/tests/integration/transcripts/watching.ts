@@ -92,7 +92,7 @@ export const watching: Transcript = {
 export const server: Transcript = {
   name: 'information about the server',
   lines: [
-    { command: 'version', says: [/^Client Version: v1\.32\.3$/m, /^Server Version: v1\.32\.3\+trivet\./m] },
+    { command: 'version', says: [/^Client Version: v1\.32\.3$/m, /^Server Version: v1\.36\.4\+trivet\./m] },
     {
       command: 'api-resources',
       says: [
@@ -116,7 +116,7 @@ export const server: Transcript = {
       command: 'api-versions',
       says: /^admissionregistration.k8s.io\/v1\napiextensions.k8s.io\/v1\napiregistration.k8s.io\/v1\napps\/v1\n/,
     },
-    { command: 'get --raw /version', says: /"gitVersion":\s*"v1\.32\.3\+trivet/ },
+    { command: 'get --raw /version', says: /"gitVersion":\s*"v1\.36\.4\+trivet/ },
     { command: 'get --raw /livez?verbose', says: [/\[\+\]ping ok/, /livez check passed/] },
     { command: 'get --raw /healthz', says: /^ok$/ },
     { command: 'get --raw /livez/ping', says: /^ok$/ },
