@@ -1,5 +1,4 @@
 /** Starts the Kubernetes API of this node with its controllers, and gives it to the components. */
-
 import type { ClusterStatus } from '../../admin/protocol.ts';
 import type { ApiKeys } from '../../cluster/keys/api-keys.ts';
 import type { ClusterView } from '../../components/runner/members.ts';
@@ -113,6 +112,7 @@ function startAllControllers(api: OpenServer, options: ApiServiceOptions): () =>
     claim: () => (usesClaims() ? claims.controllers : null),
     rootCa: () => credentials().caCertificate,
     kubernetesService: () => members.service(config().api.port),
+    serviceRange: () => ranges().services,
     accountTokens: api.access.accountTokens,
     certificates: cluster.signCertificate,
     checkPolicy: policyChecker(storage.registry, storage.kinds),

@@ -8,6 +8,7 @@ import type * as coordination from '../api/schemas/generated/types/api-coordinat
 import type * as core from '../api/schemas/generated/types/api-core-v1.ts';
 import type * as discovery from '../api/schemas/generated/types/api-discovery-v1.ts';
 import type * as flowcontrol from '../api/schemas/generated/types/api-flowcontrol-v1.ts';
+import type * as networking from '../api/schemas/generated/types/api-networking-v1.ts';
 import type * as node from '../api/schemas/generated/types/api-node-v1.ts';
 import type * as policy from '../api/schemas/generated/types/api-policy-v1.ts';
 import type * as rbac from '../api/schemas/generated/types/api-rbac-v1.ts';
@@ -123,6 +124,13 @@ export const resources = {
   services: defineResource<core.Service>('', 'v1', 'services'),
   endpoints: defineResource<core.Endpoints>('', 'v1', 'endpoints'),
   endpointSlices: defineResource<discovery.EndpointSlice>('discovery.k8s.io', 'v1', 'endpointslices'),
+  ipAddresses: defineResource<networking.IPAddress>('networking.k8s.io', 'v1', 'ipaddresses'),
+  serviceCidrs: defineResource<networking.ServiceCIDR>('networking.k8s.io', 'v1', 'servicecidrs'),
+  volumeAttributesClasses: defineResource<storage.VolumeAttributesClass>(
+    'storage.k8s.io',
+    'v1',
+    'volumeattributesclasses',
+  ),
   certificateRequests: defineResource<certificates.CertificateSigningRequest>(
     'certificates.k8s.io',
     'v1',

@@ -2,8 +2,8 @@
  * Starts the controllers of the Kubernetes API. One node of the cluster runs them all. If that node fails,
  * another node takes over. (cmd/kube-controller-manager)
  */
-
 import { type Clock, realClock } from '../../base/clock.ts';
+import { since } from '../../base/kubernetes-release.ts';
 import type { Log } from '../../base/logging/log.ts';
 import type { ApiServer } from '../apiserver/http/api-server.ts';
 import type { QueueMeter } from '../apiserver/metrics/queue-metrics.ts';
@@ -42,6 +42,7 @@ import { runQuotas } from './quota/count-quotas.ts';
 import { runRootCa } from './root-ca/root-ca.ts';
 import { runDefaultAccounts } from './service-accounts/default-accounts.ts';
 import { type AccountTokens, runTokenSecrets } from './service-accounts/token-secrets.ts';
+import { runServiceAddresses } from './service-addresses/run-addresses.ts';
 import { runVolumeProtection } from './volumes/protect-volumes.ts';
 
 export interface ControllersOptions extends UrgentFirstOptions {
@@ -56,6 +57,8 @@ export interface ControllersOptions extends UrgentFirstOptions {
   readonly identity: string;
   /** The service of the API; null while the cluster's members are unknown. */
   readonly kubernetesService: () => KubernetesService | null;
+  /** The cluster's range for Services; null while it is not chosen. Default: always null. */
+  readonly serviceRange?: () => string | null;
   /** The CA certificates with which clients verify the API server, in PEM. */
   readonly rootCa: () => string;
   /** The members of the cluster; null while they are unknown. Default: always null. */
@@ -155,6 +158,7 @@ function runOthers(options: ControllersOptions, context: ControllerContext): voi
   const master = clientAs(options, masterUser);
   runLocalApiServices(context, master);
   runDangling(context, master);
+  if (since(33)) runServiceAddresses(context, master, options.serviceRange ?? (() => null));
   if (options.checkApiService !== undefined) runAvailability(context, master, options.checkApiService);
   if (options.checkPolicy !== undefined) runPolicyChecks(context, options.checkPolicy);
   runAggregation(context);

@@ -2,10 +2,9 @@
  * Creates and repairs the default roles and bindings when a server starts. Several servers may do this at the
  * same time. (pkg/registry/rbac/rest/storage_rbac.go)
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { ApiError } from '../../api/status.ts';
-import { defaultBindings, defaultRoles } from '../authorization/default-roles/default-roles.ts';
+import { servedRbacDefaults } from '../authorization/default-roles/default-roles.ts';
 import { reconcileDefault } from '../authorization/reconcile-defaults.ts';
 
 /** Functions that read or write one object. Their promises reject with `ApiError`. */
@@ -30,10 +29,11 @@ const objectsAtOnce = 20;
  * @throws ApiError
  */
 export async function installDefaults(store: DefaultsStore): Promise<number> {
+  const { roles, bindings } = servedRbacDefaults();
   // Roles come first, because a binding refers to its role.
   const isWritten = [
-    ...(await eachOf(defaultRoles, (role) => install(store, role))),
-    ...(await eachOf(defaultBindings, (binding) => install(store, binding))),
+    ...(await eachOf(roles, (role) => install(store, role))),
+    ...(await eachOf(bindings, (binding) => install(store, binding))),
   ];
   return isWritten.filter(Boolean).length;
 }

@@ -2,7 +2,7 @@
  * Lets a node change only its own objects (its Node, its Lease, the pods that run on it), even if its roles
  * allow more. (plugin/pkg/admission/noderestriction)
  */
-
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, objectAt, stringAt } from '../../api/objects/read-path.ts';
 import { isSameJson, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
@@ -93,8 +93,14 @@ async function checkMirror(asked: Asked, node: string, reads: Reads): Promise<st
   if (serviceAccount !== '') return `node ${q} can not create pods that reference a service account`;
   if (secrets.length > 0) return `node ${q} can not create pods that reference secrets`;
   if (configMaps.length > 0) return `node ${q} can not create pods that reference configmaps`;
-  const claims = listAt(object, 'spec', 'volumes').some((volume) => isSet(volume, 'persistentVolumeClaim'));
-  return claims ? `node ${q} can not create pods that reference persistentvolumeclaims` : null;
+  const volumes = listAt(object, 'spec', 'volumes');
+  const referring = {
+    persistentVolumeClaim: 'persistentvolumeclaims',
+    ...(since(34) && { ephemeral: 'persistentvolumeclaims', csi: 'csidrivers', glusterfs: 'endpoints' }),
+  };
+  const [, resource] =
+    Object.entries(referring).find(([source]) => volumes.some((one) => isSet(one, source))) ?? [];
+  return resource === undefined ? null : `node ${q} can not create pods that reference ${resource}`;
 }
 
 async function checkOwner(object: ApiObject, node: string, reads: Reads): Promise<string | null> {

@@ -8,9 +8,11 @@ import type { Authorizer } from '../authorization/authorizer.ts';
 import type { Access } from '../http/api-server.ts';
 import { certificateApproval, certificateSigning, certificateSubjectRestriction } from './certificates.ts';
 import { defaultIngressClass, defaultStorageClass } from './default-classes.ts';
+import { deviceAdminAccess } from './device-access.ts';
 import { celConditions } from './expressions/evaluate-condition.ts';
 import { limitRanger } from './limit-ranger.ts';
 import { namespaceLifecycle } from './namespace-lifecycle.ts';
+import { nodeAudiences } from './node-audiences.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import type { Asked, Plugin } from './plugin.ts';
 import { podTopologyLabels, refuseInfeasibleResize } from './pod-nodes.ts';
@@ -101,6 +103,8 @@ function pluginsOf(options: AdmissionOptions): readonly Plugin[] {
     certificateSigning(authorizer),
     certificateSubjectRestriction,
     defaultIngressClass(reads),
+    ...(since(33) ? [nodeAudiences(reads, authorizer)] : []),
+    ...(since(34) ? [deviceAdminAccess(reads)] : []),
     ...(since(35) ? [podTopologyLabels(reads)] : []),
     ...(since(36) ? [refuseInfeasibleResize(reads)] : []),
     warnOfUnusedObjects(reads, options.hasLoadBalancer),

@@ -3,7 +3,6 @@
  * a volume claim is resized. (plugin/pkg/admission/defaulttolerationseconds, nodetaint,
  * storage/storageobjectinuseprotection, storage/persistentvolume/resize)
  */
-
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { booleanAt, stringsAt } from '../../api/objects/read-path.ts';
 import { nanosOf } from '../../api/quantities.ts';
@@ -70,6 +69,8 @@ export const protectVolumes: Plugin = {
     if (object === null || operation !== 'CREATE') return object;
     if (isOf(asked, 'persistentvolumes')) return withFinalizer(object, 'kubernetes.io/pv-protection');
     if (isOf(asked, 'persistentvolumeclaims')) return withFinalizer(object, 'kubernetes.io/pvc-protection');
+    if (isOf(asked, 'volumeattributesclasses.storage.k8s.io'))
+      return withFinalizer(object, 'kubernetes.io/vac-protection');
     return object;
   },
 };

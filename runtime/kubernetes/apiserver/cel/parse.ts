@@ -2,7 +2,6 @@
  * Parses the text of an expression to a syntax tree. A macro, such as `all`, becomes a single node.
  * (cel-spec, doc/langdef.md) Pure.
  */
-
 import { since } from '../../../base/kubernetes-release.ts';
 import { unescapeProperty } from './escape.ts';
 import { reserved } from './keywords.ts';
@@ -25,12 +24,12 @@ const precedence: readonly (readonly string[])[] = [
 ];
 
 /** Throws `SyntaxFault`. */
-export function parse(text: string, hasStructs = false): Node {
+export function parse(text: string, hasStructs = false, hasBind = false): Node {
   if (text.length > maxText) {
     const why = `expression code point size exceeds limit: size: ${text.length}, limit ${maxText}`;
     throw new SyntaxFault(0, why);
   }
-  const parser = new Parser(tokenize(text), hasStructs);
+  const parser = new Parser(tokenize(text), hasStructs, hasBind);
   return parser.whole();
 }
 
@@ -46,11 +45,13 @@ function made(node: Unmeasured<Node>, ...within: readonly Node[]): Node {
 class Parser {
   readonly #tokens: readonly Token[];
   readonly #hasStructs: boolean;
+  readonly #hasBind: boolean;
   #place = 0;
   #nesting = 0;
 
-  constructor(tokens: readonly Token[], hasStructs: boolean) {
+  constructor(tokens: readonly Token[], hasStructs: boolean, hasBind: boolean) {
     this.#hasStructs = hasStructs;
+    this.#hasBind = hasBind;
     this.#tokens = tokens;
   }
 
@@ -238,6 +239,14 @@ class Parser {
       args.push(this.#expression());
       if (!this.#accept(',') && !this.#is(')')) throw this.#unexpected();
     }
+    if (
+      this.#hasBind &&
+      name === 'bind' &&
+      args.length === 3 &&
+      target?.op === 'name' &&
+      target.name === 'cel'
+    )
+      return bindMacro(at, args);
     const macro = target === null ? hasMacro(name, at, args) : targetMacro(name, at, target, args);
     if (macro !== null) return macro;
     const within = target === null ? args : [target, ...args];
@@ -296,6 +305,18 @@ function targetMacro(name: string, at: number, target: Node, args: readonly Node
   const filter = rest.length === 2 ? (rest[0] as Node) : null;
   const within = filter === null ? [target, body] : [target, filter, body];
   return made({ op: 'fold', at, macro: rule.macro, range: target, names, filter, body }, ...within);
+}
+
+/** `cel.bind(name, value, body)` means `[value].map(name, body)[0]`. */
+function bindMacro(at: number, args: readonly Node[]): Node {
+  const [variable, value, body] = args as [Node, Node, Node];
+  const range = made({ op: 'list', at, items: [{ value, isOptional: false }] }, value);
+  const names = [variableName('bind', variable)];
+  const operand = made({ op: 'fold', at, macro: 'map', range, names, filter: null, body }, range, body);
+  return made(
+    { op: 'index', at, operand, index: made({ op: 'literal', at, value: 0n }), isOptional: false },
+    operand,
+  );
 }
 
 function variableName(macro: string, node: Node): string {

@@ -3,7 +3,6 @@
  * then be evaluated many times with different values. Each evaluation has a budget, so that no rule can keep
  * the server busy. This file is the entry point of the folder. Pure.
  */
-
 import { since } from '../../../base/kubernetes-release.ts';
 import { type Budget, BudgetError, EvaluationError } from './budget.ts';
 import { compileNode } from './compile.ts';
@@ -34,6 +33,8 @@ export interface Declarations {
   readonly functions?: FunctionTable;
   /** Whether the expression can use `patch-types.ts`. */
   readonly hasPatchTypes?: boolean | undefined;
+  /** Whether the expression can use `cel.bind`, as selectors of devices can. */
+  readonly hasBind?: boolean;
 }
 
 export interface Rule {
@@ -76,7 +77,7 @@ const laterFunctions = extended(firstFunctions, { ...semver, ...listExtensions }
 /** Accepts any text; errors are returned, not thrown. */
 export function compileRule(
   text: string,
-  { variables, results, functions, hasPatchTypes }: Declarations,
+  { variables, results, functions, hasPatchTypes, hasBind }: Declarations,
 ): CompileOutcome {
   const names = Object.entries(variables).map(([name, type], slot) => [name, { slot, type }] as const);
   const compiler: Compiler = {
@@ -87,7 +88,7 @@ export function compileRule(
   };
   try {
     const scope = { names: new Map(names), depth: names.length };
-    const tree = parse(text, hasPatchTypes);
+    const tree = parse(text, hasPatchTypes, hasBind);
     const { type, run } = compileNode(compiler, scope, tree);
     const message = compiler.errors.join('\n');
     if (message !== '') return { kind: 'fault', message, isResult: false };

@@ -66,6 +66,9 @@ These differences give no warning. [limits.md](limits.md) lists what else is mis
 - A node that is short of memory or disk space evicts pods, but does not reject new pods that name it in \`nodeName\`.
 - Ports with the protocol SCTP need the kernel module \`sctp\`. Add it to \`kernel.modules\` in the recipe.
 - NetworkPolicies also check a pod's connections to its own node, and [see DNS and the ingress as pods](network-policies.md).
+- A Service's IPAddress appears a moment after the Service. The ServiceCIDR \`kubernetes\` comes back if it is deleted.
+- The right to write a ResourceClaim's status suffices for all its fields. The cost of device selectors is not limited.
+- \`/flagz\` lists no flags. It and \`/statusz\` answer with text or JSON.
 - Node ports and host ports do not answer at 127.0.0.1.
 - The cluster's DNS server is part of each node's agent. There is no CoreDNS, so its ConfigMap has no effect.
 `;

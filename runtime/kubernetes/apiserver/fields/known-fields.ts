@@ -115,5 +115,6 @@ export const specialRules: ReadonlyMap<string, FieldRules> = new Map([
       refusal: (field) => `field label ${JSON.stringify(field)} not supported for Job`,
     },
   ],
+  ['resource.k8s.io/resourceslices', rules({ ...name, ...plain('spec.nodeName', 'spec.driver') })],
   ['certificates.k8s.io/certificatesigningrequests', rules({ ...name, ...plain('spec.signerName') })],
 ]);

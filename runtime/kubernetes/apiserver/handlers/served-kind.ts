@@ -1,5 +1,5 @@
 /** Defines a resource as the handlers see it: its schema and storage, and the rules of its kind. */
-
+import { since } from '../../../base/kubernetes-release.ts';
 import type { NameRule } from '../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { CodecError } from '../../api/schemas/protobuf/codec-error.ts';
@@ -50,6 +50,8 @@ export interface Strategy {
    * (DefaultGarbageCollectionPolicy)
    */
   readonly orphansDependents?: true;
+  /** A warning for every answer, from Kubernetes 1.SINCE on. */
+  readonly deprecation?: { readonly since: number; readonly text: string };
   /** Whether a PUT creates the object if there is none. */
   readonly createsOnUpdate?: boolean;
   /** Objects expire this many seconds after their last change, or up to a minute later. Default: never. */
@@ -203,7 +205,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
   const toStored = (object: ApiObject): ApiObject => options.convert(object, storage.kind);
   const ofVersions = conversionOf(options, storage.kind);
   const conversion = ofVersions ?? conversionOfConstants(options);
-  const { addConstants = (same) => same } = strategy;
+  const { deprecation, addConstants = (same) => same } = strategy;
   return {
     resource,
     strategy,
@@ -211,7 +213,7 @@ export function serveKind(options: ServedKindOptions): ServedKind {
     apiVersion,
     conversion,
     scale: null,
-    notice: null,
+    notice: deprecation && since(deprecation.since) ? deprecation.text : null,
     ended: null,
     printer: printerOfStored(printerOf(resource), ofVersions === null ? null : toStored),
     fieldRules: fieldRulesOf(resource),

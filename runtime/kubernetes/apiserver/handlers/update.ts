@@ -2,6 +2,7 @@
  * Replaces or patches an object. The new object is computed from the stored one, and computed again if
  * another write changes the stored object meanwhile. (k8s.io/apiserver/pkg/registry/rest/update.go)
  */
+import { since } from '../../../base/kubernetes-release.ts';
 import { checkMetadata, checkMetadataUpdate } from '../../api/objects/metadata-rules.ts';
 import type { ApiObject, ObjectMetadata } from '../../api/objects/object-bytes.ts';
 import { isSameJson, type JsonObject, type JsonValue } from '../../api/schemas/protobuf/json-value.ts';
@@ -153,7 +154,7 @@ function checkPreconditions(kind: ServedKind, name: string, sent: ApiObject, cur
     throw conflict(kind.resource, name, why);
   }
   if (resourceVersion === '' && kind.strategy.needsVersion) {
-    const message = 'Invalid value: 0x0: must be specified for an update';
+    const message = `Invalid value: ${since(34) ? '0' : '0x0'}: must be specified for an update`;
     const field = 'metadata.resourceVersion';
     throw invalid(kind.resource, name, [{ reason: 'FieldValueInvalid', field, message }]);
   }

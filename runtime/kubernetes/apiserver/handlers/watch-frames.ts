@@ -2,7 +2,6 @@
  * Encodes the events of a watch in the requested form: lines of JSON, or length-prefixed protobuf messages.
  * (k8s.io/apimachinery/pkg/apis/meta/v1, WatchEvent)
  */
-
 import {
   type ApiObject,
   decodeFromStore,
@@ -112,7 +111,8 @@ export function watchFrames(kind: ServedKind, options: AnswerOptions): WatchFram
       const annotations = endsInitialEvents ? { annotations: initialEventsEnd(kind, options) } : {};
       const metadata = { resourceVersion: String(revision), creationTimestamp: null, ...annotations };
       const object = { ...zero, metadata } as unknown as ApiObject;
-      if (form.as !== 'Table') return frame('BOOKMARK', inForm(object));
+      // Only a row's object can carry the annotation that ends the initial events.
+      if (form.as !== 'Table' || endsInitialEvents) return frame('BOOKMARK', inForm(object));
       const table = {
         kind: 'Table',
         apiVersion: 'meta.k8s.io/v1',

@@ -2,7 +2,7 @@
  * Serves a watch: existing objects, then events and bookmarks, until the client disconnects or the time is
  * over. (k8s.io/apiserver/pkg/endpoints/handlers/watch.go)
  */
-
+import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
 import { readFlag } from '../request/flags.ts';
@@ -49,8 +49,10 @@ export function openWatch(
 ): OpenWatch {
   const plan = planOf(request.query);
   // A streamed list ends with a blueprint, which is the list without its items. A table has no blueprint, so
-  // the answer is never a table. (handlers/rest.go, watchListEndpointRestrictions)
-  const answered = plan.kind === 'fromState' && plan.marksEnd ? { type: kind.type, hasTable: false } : kind;
+  // before 1.34, whose clients need none, the answer is never a table. (handlers/rest.go,
+  // watchListEndpointRestrictions)
+  const answered =
+    plan.kind === 'fromState' && plan.marksEnd && !since(34) ? { type: kind.type, hasTable: false } : kind;
   // An event must be a single line, so it is never indented.
   const form = { ...formOf(request, answered), pretty: false };
   const selection = readSelection(kind, request.query);

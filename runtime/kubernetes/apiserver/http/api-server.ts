@@ -2,7 +2,6 @@
  * Handles a request: authentication, impersonation, authorization, then the answer.
  * (k8s.io/apiserver/pkg/server/config.go, DefaultBuildHandlerChain)
  */
-
 import { since } from '../../../base/kubernetes-release.ts';
 import type { Store } from '../../../datastore/store.ts';
 import { ApiError } from '../../api/status.ts';
@@ -35,6 +34,7 @@ import { type HealthCheck, healthPaths, serveHealth } from './health-routes.ts';
 import { serveOpenApi } from './openapi-routes.ts';
 import { compressed, errorAnswer, rawJsonAnswer, textAnswer } from './plain-answers.ts';
 import type { MayUpgrade } from './serve-http1.ts';
+import { serveStatusPage, statusPaths } from './status-pages.ts';
 
 export interface Access {
   readonly authenticate: (request: HttpRequest) => Promise<Identity>;
@@ -230,6 +230,7 @@ async function answerPath(options: ApiServerOptions, request: HttpRequest): Prom
   const found =
     (await serveHealth(health, request, options.slis?.meter)) ??
     serveDocuments(request, options) ??
+    serveStatusPage(request, () => rootPaths(options)) ??
     (await serveMetrics(request, options)) ??
     serveOpenApi(request, { custom: kinds.openApi, remote: urls, swagger: aggregation?.swagger }) ??
     discover(
@@ -306,6 +307,7 @@ function rootPaths({
     ...(slis === undefined ? [] : ['/metrics/slis']),
     ...versions,
     ...healthPaths(health),
+    ...statusPaths(),
     ...documents().map(({ path }) => path),
   ];
   return [...new Set(paths)].sort();

@@ -4,6 +4,7 @@ import { defaultPrinter, type Printer } from './printer.ts';
 import * as access from './printers/access.ts';
 import { horizontalPodAutoscalers } from './printers/autoscalers.ts';
 import * as cluster from './printers/cluster.ts';
+import { devicePrinters } from './printers/devices.ts';
 import { events } from './printers/events.ts';
 import * as network from './printers/network.ts';
 import { pods } from './printers/pods.ts';
@@ -24,9 +25,13 @@ const byGroup: Readonly<Record<string, Readonly<Record<string, Printer>>>> = {
     pods,
     podtemplates: workloads.podTemplates,
     replicationcontrollers: workloads.replicationControllers,
-    resourcequotas: cluster.resourceQuotas,
+    get resourcequotas() {
+      return cluster.resourceQuotas();
+    },
     secrets: access.secrets,
-    serviceaccounts: access.serviceAccounts,
+    get serviceaccounts() {
+      return access.serviceAccounts();
+    },
     services: network.services,
   },
   apps: {
@@ -59,6 +64,8 @@ const byGroup: Readonly<Record<string, Readonly<Record<string, Printer>>>> = {
     ingressclasses: network.ingressClasses,
     ingresses: network.ingresses,
     networkpolicies: network.networkPolicies,
+    ipaddresses: network.ipAddresses,
+    servicecidrs: network.serviceCidrs,
   },
   'node.k8s.io': { runtimeclasses: policies.runtimeClasses },
   policy: { poddisruptionbudgets: policies.podDisruptionBudgets },
@@ -66,12 +73,14 @@ const byGroup: Readonly<Record<string, Readonly<Record<string, Printer>>>> = {
     clusterrolebindings: access.roleBindings,
     rolebindings: access.roleBindings,
   },
+  'resource.k8s.io': devicePrinters,
   'scheduling.k8s.io': { priorityclasses: policies.priorityClasses },
   'storage.k8s.io': {
     csidrivers: volumes.csiDrivers,
     csinodes: volumes.csiNodes,
     storageclasses: volumes.storageClasses,
     volumeattachments: volumes.volumeAttachments,
+    volumeattributesclasses: volumes.volumeAttributesClasses,
   },
 };
 

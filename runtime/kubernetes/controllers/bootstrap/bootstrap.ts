@@ -4,7 +4,6 @@
  * `keepDefaults` repairs all of them except roles and priority classes.
  * (pkg/controlplane: instance.go, controller/)
  */
-
 import { type Clock, pause } from '../../../base/clock.ts';
 import type { Log } from '../../../base/logging/log.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
@@ -21,7 +20,7 @@ import {
   extensionAuthenticationRef,
   planExtensionAuthentication,
 } from './extension-authentication.ts';
-import { flowControlDefaults, repairedDefault } from './flow-control.ts';
+import { flowControlDefaults, isStillDefault, repairedDefault } from './flow-control.ts';
 import { type KubernetesService, kubernetesServiceRef, planKubernetesService } from './kubernetes-service.ts';
 import { systemNamespaces } from './namespaces.ts';
 
@@ -153,7 +152,7 @@ async function installLocalClass(client: ApiClient): Promise<void> {
 }
 
 async function installFlowControl(client: ApiClient): Promise<void> {
-  await eachOf(flowControlDefaults, async (wanted) => {
+  await eachOf(flowControlDefaults.filter(isStillDefault), async (wanted) => {
     const { of, object } = wanted;
     const existing = await client.find(refIn(of, object.metadata));
     const repaired = existing === null ? null : repairedDefault(wanted, existing);

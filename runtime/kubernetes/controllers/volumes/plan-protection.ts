@@ -7,7 +7,8 @@
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
 import { isSet, listAt, stringAt } from '../../api/objects/read-path.ts';
 import type { Volume } from '../../api/schemas/generated/types/api-core-v1.ts';
-import { resources } from '../../client/object-ref.ts';
+import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
+import { type ResourceName, resources } from '../../client/object-ref.ts';
 import type { Write } from '../../client/writes.ts';
 
 const claimFinalizer = 'kubernetes.io/pvc-protection';
@@ -39,6 +40,16 @@ export function planVolume(volume: ApiObject | null): readonly Write[] {
   });
 }
 
+/** @param users the claims and volumes of the cluster */
+export function planAttributesClass(object: ApiObject | null, users: readonly ApiObject[]): readonly Write[] {
+  if (object === null) return [];
+  return planFinalizer(object, {
+    of: resources.volumeAttributesClasses,
+    finalizer: 'kubernetes.io/vac-protection',
+    isUsed: () => users.flatMap(attributesClassesOf).includes(object.metadata.name ?? ''),
+  });
+}
+
 /** Whether the claim is being deleted and still has the finalizer of this controller. */
 export function claimWaits(claim: ApiObject): boolean {
   return isSet(claim.metadata, 'deletionTimestamp') && finalizersOf(claim).includes(claimFinalizer);
@@ -53,12 +64,12 @@ export function claimsOf(pod: ApiObject): readonly string[] {
 }
 
 interface Protected {
-  readonly of: (typeof resources)['persistentVolumeClaims' | 'persistentVolumes'];
+  readonly of: ResourceName;
   readonly finalizer: string;
   readonly isUsed: () => boolean;
 }
 
-function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected): readonly Write[] {
+export function planFinalizer(object: ApiObject, { of, finalizer, isUsed }: Protected): readonly Write[] {
   const finalizers = finalizersOf(object);
   const isProtected = finalizers.includes(finalizer);
   const isDeleted = isSet(object.metadata, 'deletionTimestamp');

@@ -2,16 +2,27 @@
  * The controller that delays the deletion of claims and volumes that are in use. `plan-protection.ts` decides
  * when to add and when to remove their finalizers.
  */
+import { since } from '../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { attributesClassesOf } from '../../apiserver/kinds/core/volumes/attributes-class.ts';
 import type { ControllerContext } from '../../client/controller-context.ts';
 import { runController } from '../../client/machinery/controller.ts';
+import type { Informer } from '../../client/machinery/informer.ts';
 import { keyOf, resources } from '../../client/object-ref.ts';
 import { perform, type Write } from '../../client/writes.ts';
-import { claimsOf, claimWaits, type ObservedClaim, planClaim, planVolume } from './plan-protection.ts';
+import {
+  claimsOf,
+  claimWaits,
+  type ObservedClaim,
+  planAttributesClass,
+  planClaim,
+  planVolume,
+} from './plan-protection.ts';
 
 export function runVolumeProtection(context: ControllerContext): void {
   protectClaims(context);
   protectVolumes(context);
+  if (since(34)) protectAttributesClasses(context);
 }
 
 function protectClaims(context: ControllerContext): void {
@@ -51,6 +62,32 @@ function protectVolumes(context: ControllerContext): void {
       observe: (key) => volumes.lister.byKey(key),
       plan: planVolume,
       act: (write) => perform(client, write),
+    },
+    context,
+  );
+}
+
+function protectAttributesClasses(context: ControllerContext): void {
+  const { informers } = context;
+  const client = context.clientOf('volumeattributesclass-protection-controller');
+  const classes = informers.of(resources.volumeAttributesClasses);
+  const users: readonly Informer[] = [
+    informers.of(resources.persistentVolumes),
+    informers.of(resources.persistentVolumeClaims),
+  ];
+  runController(
+    {
+      name: 'classes of volume attributes',
+      sources: [
+        { informer: classes, keysOf: (one) => [keyOf(one)] },
+        ...users.map((informer) => ({ informer, keysOf: attributesClassesOf })),
+      ],
+      observe: (key) => ({
+        object: classes.lister.byKey(key),
+        all: users.flatMap(({ lister }) => lister.all()),
+      }),
+      plan: ({ object, all }) => planAttributesClass(object, all),
+      act: (write: Write) => perform(client, write),
     },
     context,
   );

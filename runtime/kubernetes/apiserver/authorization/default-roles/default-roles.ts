@@ -1,9 +1,12 @@
 /** All default roles and bindings as objects. (plugin/pkg/auth/authorizer/rbac/bootstrappolicy) Pure data. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
+import type { PolicyRule } from '../policy-rule.ts';
 import type { Subject } from '../rbac-index.ts';
 import { componentRoles, localRoles } from './component-roles.ts';
 import { controllerNames, controllerRoles } from './controller-roles.ts';
-import { account, bindingObject, type DefaultBinding, group, roleObject, user } from './role.ts';
+import { laterControllers, laterRules } from './later-roles.ts';
+import { account, bindingObject, clusterRole, type DefaultBinding, group, roleObject, user } from './role.ts';
 import { userRoles } from './user-roles.ts';
 
 const authenticated = group('system:authenticated');
@@ -47,21 +50,44 @@ const localBindings: readonly DefaultBinding[] = [
   ),
 ];
 
-export const defaultRoles: readonly ApiObject[] = [
-  ...[...userRoles, ...componentRoles, ...controllerRoles].map(roleObject),
-  ...localRoles.map(roleObject),
-];
+const firstRoles = [...userRoles, ...componentRoles, ...controllerRoles, ...localRoles];
+
+/** The roles and bindings of the oldest release. `servedRbacDefaults` follows the served one. */
+export const defaultRoles: readonly ApiObject[] = firstRoles.map(roleObject);
 
 export const defaultBindings: readonly ApiObject[] = [
   ...Object.entries(clusterBindings).map(([role, subjects]) =>
     bindingObject({ name: role, namespace: '', role, subjects }),
   ),
-  ...controllerNames.map((name) => {
-    const role = `system:controller:${name}`;
-    return bindingObject({ name: role, namespace: '', role, subjects: [account(name)] });
-  }),
+  ...controllerNames.map(controllerBinding),
   ...localBindings.map(bindingObject),
 ];
+
+export function servedRbacDefaults(): Record<'roles' | 'bindings', readonly ApiObject[]> {
+  if (!since(36)) return { roles: defaultRoles, bindings: defaultBindings };
+  const extended = firstRoles.map((role) => ({
+    ...role,
+    rules: [...role.rules.map(withWatch), ...(laterRules[role.name] ?? [])],
+  }));
+  const added = Object.entries(laterControllers).map(([name, rules]) =>
+    clusterRole(`system:controller:${name}`, rules),
+  );
+  return {
+    roles: [...extended, ...added].map(roleObject),
+    bindings: [...defaultBindings, ...Object.keys(laterControllers).map(controllerBinding)],
+  };
+}
+
+/** Newer clients list by a watch. */
+function withWatch(one: PolicyRule): PolicyRule {
+  const { verbs } = one;
+  return verbs.includes('list') && !verbs.includes('watch') ? { ...one, verbs: [...verbs, 'watch'] } : one;
+}
+
+function controllerBinding(name: string): ApiObject {
+  const role = `system:controller:${name}`;
+  return bindingObject({ name: role, namespace: '', role, subjects: [account(name)] });
+}
 
 function local(namespace: string, role: string, subjects: readonly Subject[]): DefaultBinding {
   return { name: role, namespace, role, subjects };

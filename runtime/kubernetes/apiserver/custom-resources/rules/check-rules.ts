@@ -3,7 +3,7 @@
  * update has not changed that value, the client gets only a warning. A broken rule that reads `oldSelf`
  * always causes an error. (k8s.io/apiextensions-apiserver/pkg/apiserver/schema/cel/validation.go) Pure.
  */
-
+import { since } from '../../../../base/kubernetes-release.ts';
 import type { ValidationRule } from '../../../api/schemas/generated/types/apiextensions-v1.ts';
 import { isObject, isSameJson, type JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -103,7 +103,8 @@ function ask(run: Run, tree: RuleTree, { source, compiled }: RuleAtPath, positio
     case 'value': {
       if (outcome.value === true) return;
       const words = messageOf(message, bindings, run.budget) ?? usualMessage(source);
-      const error = errorOf(source, path, typeName, words);
+      const scalar = typeof position.value === 'object' ? undefined : position.value;
+      const error = errorOf(source, path, since(35) ? scalar : typeName, words);
       if (usesOldSelf || !isUnchanged) run.errors.push(error);
       else run.warnings.push(`${error.field}: ${error.message}`);
     }
@@ -160,7 +161,8 @@ function messageOf(message: Rule | null, bindings: Bindings, budget: Budget): st
   return text === '' || text.includes('\n') || Buffer.byteLength(text) > maxMessageBytes ? null : text;
 }
 
-function errorOf(source: ValidationRule, path: string, typeName: string, words: string): FieldError {
+/** @param shown undefined to show no value */
+function errorOf(source: ValidationRule, path: string, shown: unknown, words: string): FieldError {
   const { fieldPath = '', reason } = source;
   const at = fieldPath === '' ? path : joined(path, fieldPath);
   switch (reason) {
@@ -169,9 +171,12 @@ function errorOf(source: ValidationRule, path: string, typeName: string, words: 
     case 'FieldValueRequired':
       return requiredAt(at, words);
     case 'FieldValueDuplicate':
-      return duplicateAt(at, typeName);
+      return { ...duplicateAt(at, shown), ...(shown === undefined && { message: 'Duplicate value' }) };
     default:
-      return invalidAt(at, typeName, words);
+      return {
+        ...invalidAt(at, shown, words),
+        ...(shown === undefined && { message: `Invalid value: ${words}` }),
+      };
   }
 }
 

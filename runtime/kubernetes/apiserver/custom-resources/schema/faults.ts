@@ -2,6 +2,7 @@
  * Creates field errors with the messages of kube-apiserver.
  * (k8s.io/apimachinery/pkg/util/validation/field/errors.go)
  */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { stringifyJson } from '../../../api/schemas/json-text.ts';
 import type { FieldError } from '../../../api/status.ts';
 
@@ -12,7 +13,7 @@ import type { FieldError } from '../../../api/status.ts';
 const maxShownLength = 10_000;
 
 function show(value: unknown): string {
-  const text = value === null || value === undefined ? '"null"' : stringifyJson(value as object);
+  const text = stringifyJson(value ?? (since(34) ? null : 'null'));
   return text.length > maxShownLength ? `${text.slice(0, maxShownLength)}...` : text;
 }
 

@@ -2,7 +2,10 @@
  * Checks text by the `format` of a schema. Unknown formats accept any text.
  * (k8s.io/apiextensions-apiserver/pkg/apiserver/validation/formats.go) Pure.
  */
+import { since } from '../../../../base/kubernetes-release.ts';
+import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import { parseDuration, parseTimestamp } from '../../cel/times.ts';
+import type { Schema } from './schema.ts';
 
 /** The longest text that can match a format other than `byte`, in characters. */
 const maxTextLength = 2048;
@@ -60,8 +63,34 @@ const formats: Readonly<Record<string, (text: string) => boolean>> = {
   duration: (text) => parseDuration(text.replaceAll(' ', '')) !== null,
 };
 
+const nameFormats = new Map([
+  ['k8sshortname', dnsLabel],
+  ['k8slongname', dnsSubdomain],
+]);
+const numberFormats = new Map([
+  ['integer', ['int32', 'int64']],
+  ['number', ['float', 'double']],
+]);
+
+/** Whether Trivet knows the format for this type. `password` only asks clients to hide the text. */
+export function isKnownFormat(format: string, type = 'string'): boolean {
+  if (type !== 'string') return numberFormats.get(type)?.includes(format) === true;
+  const name = format.replaceAll('-', '');
+  return Object.hasOwn(formats, name) || nameFormats.has(name) || name === 'password';
+}
+
+/** Whether the number is in the range of its format. */
+export function fitsFormat(value: number | bigint, { type, format }: Schema): boolean {
+  if (type === 'number') return format !== 'float' || Number.isFinite(Math.fround(Number(value)));
+  if (type !== 'integer' || (format !== 'int32' && format !== 'int64')) return true;
+  const bound = format === 'int32' ? 2 ** 31 : 2 ** 63;
+  return value >= -bound && value < bound;
+}
+
 export function hasFormat(format: string, text: string): boolean {
   const name = format.replaceAll('-', '');
+  const rule = since(34) ? nameFormats.get(name) : undefined;
+  if (rule !== undefined) return rule(text).length === 0;
   if (!Object.hasOwn(formats, name)) return true;
   if (text.length > maxTextLength && name !== 'byte') return false;
   return (formats[name] as (text: string) => boolean)(text);

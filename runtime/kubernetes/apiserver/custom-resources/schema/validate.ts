@@ -3,7 +3,7 @@
  * (k8s.io/kube-openapi/pkg/validation/validate) Pure. RE2 runs the patterns, so that no pattern can take
  * exponential time.
  */
-
+import { since } from '../../../../base/kubernetes-release.ts';
 import {
   isObject,
   isSameJson,
@@ -14,7 +14,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { compilePattern, matchesPattern } from '../../cel/functions/regex.ts';
 import { oldItems, oldProperty } from './correlate.ts';
 import { invalidAt, notOneOf, requiredAt, tooLongAt, tooManyAt, within } from './faults.ts';
-import { hasFormat } from './formats.ts';
+import { fitsFormat, hasFormat } from './formats.ts';
 import { formatGoFloat } from './go-numbers.ts';
 import { isIntOrString, itemsOf, propertyOf, type Schema, valuesOf } from './schema.ts';
 
@@ -100,6 +100,12 @@ function isSet<Value>(value: Value | null | undefined): value is Value {
 }
 
 function* checkNumber(value: number | bigint, schema: Schema, path: string): Generator<FieldError> {
+  if (since(36) && !fitsFormat(value, schema))
+    yield invalidAt(
+      path,
+      value,
+      `${path} in body must be of type ${schema.type} with format ${schema.format}`,
+    );
   // The limits are doubles, but the JSON parser returns a bigint for a large one.
   const [maximum, minimum, multipleOf] = [schema.maximum, schema.minimum, schema.multipleOf].map((limit) =>
     isSet(limit) ? Number(limit) : null,

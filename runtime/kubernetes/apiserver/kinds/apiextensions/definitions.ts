@@ -2,7 +2,7 @@
  * Definitions of custom resources. (k8s.io/apiextensions-apiserver/pkg/registry/customresourcedefinition)
  * Pure.
  */
-
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
@@ -13,6 +13,8 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { asDefinition, storedVersionOf } from '../../custom-resources/definition.ts';
 import { cleanupFinalizer, withCondition } from '../../custom-resources/plan-definition.ts';
+import { isKnownFormat } from '../../custom-resources/schema/formats.ts';
+import { type Schema, schemasWithin } from '../../custom-resources/schema/schema.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
 import { setClientDefaults } from '../admissionregistration/webhook-client.ts';
 import { invalidValue } from '../field-errors.ts';
@@ -34,11 +36,33 @@ export const customResourceDefinitionStrategy: Strategy = {
   checkCreate: (object) => check(asDefinition(object), null),
   checkUpdate: (next, old) => check(asDefinition(next), asDefinition(old)),
   checkStatusUpdate: (next) => checkStatus(asDefinition(next)),
+  warn: (next, old) => (since(34) ? warnOfFormats(next, old) : []),
   // True until the definition is marked as deleted. So a delete request only marks the definition.
   // `markDeleted` then adds a finalizer, which keeps the definition until its custom resources are deleted.
   isHeld: ({ metadata }) => (metadata.deletionTimestamp ?? null) === null,
   markDeleted: (object) => changed(object, markedDeleted),
 };
+
+/** Clients limit the size of headers. */
+const maxWarnings = 20;
+
+function warnOfFormats(next: ApiObject, old: ApiObject | null): readonly string[] {
+  const before = unknownFormats(old);
+  const added = [...unknownFormats(next)].filter((format) => !before.has(format));
+  return added
+    .slice(0, maxWarnings)
+    .map((format) => `unrecognized format ${JSON.stringify(format.slice(0, 100))}`);
+}
+
+function unknownFormats(object: ApiObject | null): Set<string> {
+  const find = (schema: Schema): readonly string[] => [
+    ...(schema.format && !isKnownFormat(schema.format, schema.type) ? [schema.format] : []),
+    ...schemasWithin(schema).flatMap(find),
+  ];
+  return new Set(
+    object && asDefinition(object).spec.versions.flatMap(({ schema }) => find(schema?.openAPIV3Schema ?? {})),
+  );
+}
 
 function changed(
   object: ApiObject,

@@ -11,7 +11,7 @@ import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goIntOrString, goPointer, goSelector, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goIntOrString, goPointer, goSelector, goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 import { isEmptySelector, selects } from '../meta/selection.ts';
@@ -121,7 +121,10 @@ function checkStrategy({ type = '', rollingUpdate }: DaemonSetUpdateStrategy): F
       if (!rollingUpdate) return [required(`${field}.rollingUpdate`)];
       return checkRollingUpdate(rollingUpdate, `${field}.rollingUpdate`);
     default: {
-      const shown = `apps.DaemonSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDaemonSet', rollingUpdate)}}`;
+      const shown = goStruct(
+        { type, rollingUpdate },
+        `apps.DaemonSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDaemonSet', rollingUpdate)}}`,
+      );
       return [notSupportedGo(field, shown, ['RollingUpdate', 'OnDelete'])];
     }
   }

@@ -11,7 +11,7 @@ import { forbiddenField, invalidShown, invalidValue, required } from '../field-e
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, isSame, when } from '../meta/field-checks.ts';
-import { goIntOrString, goPointer, goText, notSupportedGo } from '../meta/go-syntax.ts';
+import { goIntOrString, goPointer, goStruct, goText, notSupportedGo } from '../meta/go-syntax.ts';
 import { amountOf, checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { keepLabels } from '../status-metadata.ts';
@@ -40,6 +40,7 @@ export const deployments = kindStrategy<Deployment>({
       next.status,
       [
         'observedGeneration',
+        'terminatingReplicas',
         'replicas',
         'updatedReplicas',
         'readyReplicas',
@@ -123,7 +124,10 @@ function checkStrategy(strategy: DeploymentStrategy): FieldError[] {
       if (rollingUpdate) return checkRollingUpdate(rollingUpdate, field);
       return [required(field, 'this should be defaulted and never be nil')];
     default: {
-      const shown = `apps.DeploymentStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDeployment', rollingUpdate)}}`;
+      const shown = goStruct(
+        { type, rollingUpdate },
+        `apps.DeploymentStrategy{Type:${goText(type)}, RollingUpdate:${goPointer('apps.RollingUpdateDeployment', rollingUpdate)}}`,
+      );
       return [notSupportedGo('spec.strategy', shown, ['Recreate', 'RollingUpdate'])];
     }
   }

@@ -35,7 +35,14 @@ export const replicaSets = kindStrategy<ReplicaSet>({
   checkStatusUpdate: ({ status }) => [
     ...checkReplicaStatus(
       status,
-      ['replicas', 'fullyLabeledReplicas', 'readyReplicas', 'availableReplicas', 'observedGeneration'],
+      [
+        'replicas',
+        'fullyLabeledReplicas',
+        'readyReplicas',
+        'availableReplicas',
+        'observedGeneration',
+        'terminatingReplicas',
+      ],
       ['fullyLabeledReplicas', 'readyReplicas', 'availableReplicas'],
     ),
     ...checkAvailable(status, 'cannot be greater than readyReplicas'),

@@ -1,5 +1,5 @@
 /** Stateful sets. (pkg/apis/apps, pkg/registry/apps/statefulset) Pure. */
-
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type {
   StatefulSet,
@@ -15,11 +15,12 @@ import { warnOfClaimSpec } from '../core/volumes/claim-spec.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkAllNotNegative, checkNotNegative, checkOptionalOneOf, isSame } from '../meta/field-checks.ts';
-import { goPointer, goSelector, goText } from '../meta/go-syntax.ts';
+import { goPointer, goSelector, goStruct, goText } from '../meta/go-syntax.ts';
 import { checkLabels } from '../meta/label-selector.ts';
 import { selects } from '../meta/selection.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkAvailable, checkCollisions, checkReplicaStatus } from './replica-status.ts';
+import { checkStatefulPods } from './stateful-pods.ts';
 import {
   checkOwnSelector,
   checkRunsForever,
@@ -106,7 +107,7 @@ function setClaimDefaults(claim: PersistentVolumeClaim): PersistentVolumeClaim {
   };
 }
 
-/** Removes `maxUnavailable`, which belongs to an alpha feature that is off by default in Kubernetes 1.32. */
+/** Removes `maxUnavailable`, which belongs to an alpha feature that is off by default in Kubernetes. */
 function withoutMaxUnavailable(object: StatefulSet): StatefulSet {
   return withChanged(object, {
     spec: (spec) =>
@@ -130,6 +131,7 @@ function checkSpec(spec: StatefulSetSpec): FieldError[] {
     ...checkNotNegative(ordinals?.start, 'spec.ordinals.start'),
     ...checkOwnSelector(selector, 'empty selector is invalid for statefulset'),
     ...checkTemplateOfSet(selector, template),
+    ...(since(34) ? checkStatefulPods(spec) : []),
     ...checkRunsForever(template, 'spec.template.spec', 'StatefulSet'),
   ];
 }
@@ -148,7 +150,10 @@ function checkStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy):
       return [required(field)];
     case 'OnDelete': {
       if (!rollingUpdate) return [];
-      const shown = `apps.RollingUpdateStatefulSetStrategy{Partition:${rollingUpdate.partition ?? 0}, MaxUnavailable:(*intstr.IntOrString)(nil)}`;
+      const shown = goStruct(
+        rollingUpdate,
+        `apps.RollingUpdateStatefulSetStrategy{Partition:${rollingUpdate.partition ?? 0}, MaxUnavailable:(*intstr.IntOrString)(nil)}`,
+      );
       const words = "only allowed for updateStrategy 'RollingUpdate'";
       return [invalidShown(`${field}.rollingUpdate`, shown, words)];
     }
@@ -156,15 +161,17 @@ function checkStrategy({ type = '', rollingUpdate }: StatefulSetUpdateStrategy):
       return checkAllNotNegative(rollingUpdate, `${field}.rollingUpdate`, 'partition');
     default: {
       const pointer = goPointer('apps.RollingUpdateStatefulSetStrategy', rollingUpdate);
-      const shown = `apps.StatefulSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${pointer}}`;
+      const shown = goStruct(
+        { type, rollingUpdate },
+        `apps.StatefulSetUpdateStrategy{Type:${goText(type)}, RollingUpdate:${pointer}}`,
+      );
       return [invalidShown(field, shown, "must be 'RollingUpdate' or 'OnDelete'")];
     }
   }
 }
 
 /**
- * Checks only the metadata of the template. The kube-apiserver checks the template's spec only when pods are
- * created, because the containers may mount volumes that only the claim templates define.
+ * Checks only the metadata of the template. Before 1.34, its spec is checked only when pods are created.
  */
 function checkTemplateOfSet(
   selector: StatefulSetSpec['selector'] | undefined,
@@ -188,13 +195,14 @@ function checkUnchanged(next: StatefulSet, old: StatefulSet): FieldError[] {
   return [
     forbiddenField(
       'spec',
-      "updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', 'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden",
+      `updates to statefulset spec for fields other than 'replicas', 'ordinals', 'template', 'updateStrategy', ${since(33) ? "'revisionHistoryLimit', " : ''}'persistentVolumeClaimRetentionPolicy' and 'minReadySeconds' are forbidden`,
     ),
   ];
 }
 
 function fixedPart(spec: StatefulSetSpec | undefined): unknown {
   const changeable = [
+    ...(since(33) ? ['revisionHistoryLimit'] : []),
     'replicas',
     'ordinals',
     'template',

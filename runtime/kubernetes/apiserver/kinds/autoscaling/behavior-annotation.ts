@@ -2,8 +2,10 @@
  * Converts `spec.behavior` of an autoscaler to and from the annotation that stores it in autoscaling/v1. The
  * JSON in the annotation uses the field names of Go's structs. Pure.
  */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import type { JsonObject, JsonValue } from '../../../api/schemas/protobuf/json-value.ts';
+import { canonicalQuantity } from '../../../api/schemas/quantity.ts';
 
 export function behaviorToGo(behavior: unknown): JsonObject {
   return { ScaleUp: rulesToGo(behavior, 'scaleUp'), ScaleDown: rulesToGo(behavior, 'scaleDown') };
@@ -32,10 +34,13 @@ function rulesToGo(behavior: unknown, name: string): JsonValue {
       : null,
     SelectPolicy: isSet(rules, 'selectPolicy') ? stringAt(rules, 'selectPolicy') : null,
     Policies: isSet(rules, 'policies') ? policies : null,
+    ...(since(33) && { Tolerance: stringAt(rules, 'tolerance') || null }),
   };
 }
 
 function rulesFromGo(rules: unknown): JsonObject {
+  const tolerance =
+    since(35) && isSet(rules, 'Tolerance') ? canonicalQuantity(stringAt(rules, 'Tolerance')) : null;
   const policies = listAt(rules, 'Policies').map((policy) => ({
     type: stringAt(policy, 'Type'),
     value: numberAt(policy, 'Value'),
@@ -47,5 +52,6 @@ function rulesFromGo(rules: unknown): JsonObject {
       : {}),
     ...(isSet(rules, 'SelectPolicy') ? { selectPolicy: stringAt(rules, 'SelectPolicy') } : {}),
     ...(isSet(rules, 'Policies') ? { policies } : {}),
+    ...(tolerance !== null && { tolerance }),
   };
 }

@@ -8,8 +8,9 @@ import type {
   HPAScalingRules,
 } from '../../../api/schemas/generated/types/api-autoscaling-v2.ts';
 import type { FieldError } from '../../../api/status.ts';
+import { checkNotNegativeQuantity } from '../core/resource-names.ts';
 import { invalidValue, notSupported, required } from '../field-errors.ts';
-import { checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
+import { checkOptionalOneOf, ifSet, inList, when } from '../meta/field-checks.ts';
 
 const maxPeriodSeconds = 1800;
 const maxWindowSeconds = 3600;
@@ -58,6 +59,7 @@ function checkRules(rules: HPAScalingRules, field: string): FieldError[] {
     ...checkOptionalOneOf(selectPolicy, `${field}.selectPolicy`, ['Disabled', 'Max', 'Min']),
     ...when(count === 0, required(`${field}.policies`, 'must specify at least one Policy')),
     ...inList(policies, `${field}.policies`, checkPolicy),
+    ...ifSet(rules.tolerance, `${field}.tolerance`, checkNotNegativeQuantity),
   ];
 }
 

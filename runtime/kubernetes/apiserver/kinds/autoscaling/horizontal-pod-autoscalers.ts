@@ -2,6 +2,7 @@
  * Horizontal pod autoscalers. Objects of v1 are converted to v2 before they are checked.
  * (pkg/apis/autoscaling, pkg/registry/autoscaling) Pure.
  */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
@@ -73,8 +74,16 @@ function checkSpec(spec: HorizontalPodAutoscalerSpec): FieldError[] {
   ];
 }
 
-function checkReference({ kind, name }: Partial<CrossVersionObjectReference>, field: string): FieldError[] {
+function checkReference(
+  { kind, name, apiVersion = '' }: Partial<CrossVersionObjectReference>,
+  field: string,
+): FieldError[] {
+  const form = kind === 'ReplicationController' ? /^[^/]*(\/[^/]*)?$/ : /^[^/]+\/[^/]*$/;
   return [
+    ...when(
+      since(34) && !form.test(apiVersion),
+      invalidValue(`${field}.apiVersion`, apiVersion, 'apiVersion must specify API group'),
+    ),
     ...checkFilledName(pathSegment, kind, `${field}.kind`),
     ...checkFilledName(pathSegment, name, `${field}.name`),
   ];

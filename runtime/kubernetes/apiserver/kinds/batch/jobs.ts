@@ -1,7 +1,12 @@
 /** Jobs. (pkg/apis/batch, pkg/registry/batch/job) Pure. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { Job, JobSpec } from '../../../api/schemas/generated/types/api-batch-v1.ts';
-import type { PodTemplateSpec } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import type {
+  Container,
+  PodSpec,
+  PodTemplateSpec,
+} from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { warnOfName, warnOfTemplate } from '../apps/templates.ts';
@@ -10,7 +15,7 @@ import { kindStrategy } from '../kind.ts';
 import { checkUnchanged, isSame } from '../meta/field-checks.ts';
 import { goSelector } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
-import { withDefaults } from '../meta/set-defaults.ts';
+import { withChanged, withDefaults } from '../meta/set-defaults.ts';
 import { checkSelector, withSelector } from './job-selector.ts';
 import { checkJobSpec, setJobTemplateDefaults } from './job-spec.ts';
 import { checkJobStatus } from './job-status.ts';
@@ -79,11 +84,15 @@ function checkHostNames({ metadata, spec }: Job): FieldError[] {
 }
 
 /**
- * Returns whether the job runs or has ever run. Until the job first starts, an update may change the fields
- * that select nodes for its pods.
+ * Returns whether the job's template is fixed. It can change before the first start, and since 1.36 also
+ * while the job is suspended and has no active pods.
  */
 function hasStarted({ spec, status }: Job): boolean {
-  return spec?.suspend !== true || Boolean(status?.startTime);
+  if (spec?.suspend !== true) return true;
+  const { startTime, active = 0, conditions = [] } = status ?? {};
+  if (!since(36)) return Boolean(startTime);
+  const hasStopped = conditions.some((one) => one.type === 'Suspended' && one.status === 'True');
+  return active > 0 || (Boolean(startTime) && !hasStopped);
 }
 
 function checkFixed(next: JobSpec, old: JobSpec, isStarted: boolean): FieldError[] {
@@ -109,7 +118,8 @@ function checkCompletions(next: JobSpec, old: JobSpec): FieldError[] {
 
 /**
  * Returns the old template with the new values of the fields that may change before the first start: labels,
- * annotations, and the fields that decide on which nodes the pods run.
+ * annotations, and the fields that decide on which nodes the pods run. Since 1.36, also the resources of
+ * containers.
  */
 function withPlacementOf(
   next: PodTemplateSpec | undefined,
@@ -126,13 +136,19 @@ function withPlacementOf(
     ...old,
     metadata: withoutUndefined({ ...old.metadata, labels, annotations }),
     spec: withoutUndefined({
-      ...old.spec,
+      ...(since(36) ? withResourcesOf(next.spec, old.spec) : old.spec),
       nodeSelector,
       tolerations,
       schedulingGates,
       affinity: isEmpty ? undefined : kept,
     }),
   });
+}
+
+function withResourcesOf(next: PodSpec, old: PodSpec): PodSpec {
+  const from = (sized: readonly Container[] | undefined) => (containers: readonly Container[]) =>
+    containers.map((one, index) => ({ ...one, resources: sized?.[index]?.resources }));
+  return withChanged(old, { containers: from(next.containers), initContainers: from(next.initContainers) });
 }
 
 function withoutUndefined<T extends object>(object: T): T {

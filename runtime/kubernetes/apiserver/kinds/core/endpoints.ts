@@ -1,7 +1,6 @@
 /**
  * Endpoints, the older form of endpoint slices. (pkg/registry/core/endpoint, pkg/apis/core/validation) Pure.
  */
-
 import { dnsLabel, dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type {
@@ -32,6 +31,10 @@ export const endpoints: Strategy = {
   countsGenerations: false,
   hasStatus: false,
   createsOnUpdate: true,
+  deprecation: {
+    since: 33,
+    text: 'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
+  },
   setDefaults: (object) => ({ ...object, ...setDefaults(object as unknown as Endpoints) }),
   prepareCreate: prepare,
   prepareUpdate: prepare,

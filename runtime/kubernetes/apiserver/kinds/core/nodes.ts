@@ -2,18 +2,19 @@
  * Nodes. A kubelet creates the object of its node, and sends the first status with it.
  * (pkg/registry/core/node, pkg/apis/core/validation) Pure.
  */
-
 import { readRange } from '../../../../base/ip-address.ts';
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import { type Quantities, roundUpToMilli } from '../../../api/quantities.ts';
 import type { Node, NodeSpec } from '../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
 import type { Strategy } from '../../handlers/served-kind.ts';
-import { duplicate, forbiddenField, invalidShown } from '../field-errors.ts';
+import { duplicate, forbiddenField, invalidShown, invalidValue } from '../field-errors.ts';
 import { checkRangeOfAddresses, isDualStack } from '../meta/addresses.ts';
 import { checkUnique, inList, when } from '../meta/field-checks.ts';
 import { goStrings } from '../meta/go-syntax.ts';
+import { withoutDisabled } from '../meta/set-defaults.ts';
 import { checkNodeAnnotations } from './node-annotations.ts';
 import { checkQuantity } from './resource-names.ts';
 import { checkTaints } from './taints.ts';
@@ -32,6 +33,7 @@ export const nodes: Strategy = {
   checkStatusUpdate: (next) => [
     ...checkNodeAnnotations(annotationsOf(next)),
     ...checkResources(next as unknown as Node),
+    ...checkFeatures(next as unknown as Node),
     ...checkAddresses(next as unknown as Node),
   ],
   warn,
@@ -61,12 +63,11 @@ function withoutConfigSource(object: ApiObject): ApiObject {
 }
 
 /**
- * Removes `config`, which reported how a kubelet used `configSource`. Also removes `features`, which belongs
- * to a feature that is off by default.
+ * Removes `config`, which reported how a kubelet used `configSource`. 1.32 also removes `features`.
  */
 function withoutOldStatus(object: ApiObject): ApiObject {
-  const { config: _, features: __, ...status } = (object as unknown as Node).status ?? {};
-  return { ...object, status };
+  const { config: _, ...status } = (object as unknown as Node).status ?? {};
+  return { ...object, status: withoutDisabled(status, { features: 33 }) };
 }
 
 function check(object: ApiObject): readonly FieldError[] {
@@ -76,6 +77,7 @@ function check(object: ApiObject): readonly FieldError[] {
     // The kube-apiserver uses this odd field name.
     ...checkTaints(node.spec?.taints, 'metadata.taints'),
     ...checkResources(node),
+    ...checkFeatures(node),
     ...checkPodRanges(node.spec?.podCIDRs ?? []),
   ];
 }
@@ -95,6 +97,20 @@ function checkResources({ status }: Node): readonly FieldError[] {
   ];
 }
 
+function checkFeatures({ status }: Node): readonly FieldError[] {
+  const [names, field] = [status?.declaredFeatures ?? [], 'status.declaredFeatures'];
+  return [
+    ...checkUnique(names, field, String),
+    ...inList(names, field, (name, at, index) => [
+      ...when(
+        name.length > 253 || !/^[A-Z][a-zA-Z\d]*(\/[a-zA-Z][a-zA-Z\d]*)*$/.test(name),
+        invalidValue(at, name, 'must be a name such as MyFeature or MyFeature/part'),
+      ),
+      ...when(name < (names[index - 1] ?? ''), invalidValue(at, name, 'list must be sorted alphabetically')),
+    ]),
+  ];
+}
+
 function checkPodRanges(ranges: readonly string[]): readonly FieldError[] {
   const field = 'spec.podCIDRs';
   const families = ranges.map((range) => readRange(range)?.family);
@@ -105,7 +121,7 @@ function checkPodRanges(ranges: readonly string[]): readonly FieldError[] {
       isTooMany,
       invalidShown(field, goStrings(ranges), 'may specify no more than one CIDR for each IP family'),
     ),
-    ...checkUnique(ranges, field, (range) => range),
+    ...(since(33) ? [] : checkUnique(ranges, field, (range) => range)),
   ];
 }
 

@@ -1,10 +1,10 @@
 /**
  * Resource quotas: how much all objects of a namespace may request together. (pkg/apis/core/validation) Pure.
  */
-
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
-import { roundUpToMilli } from '../../../api/quantities.ts';
+import { compareQuantities, roundUpToMilli } from '../../../api/quantities.ts';
 import type {
   ResourceQuota,
   ResourceQuotaSpec,
@@ -25,6 +25,7 @@ export const resourceQuotas: Strategy = {
   check: (object) => checkSpec((object as unknown as ResourceQuota).spec ?? {}),
   checkUpdate: checkScopesKept,
   checkStatusUpdate: (next) => checkStatus(next as unknown as ResourceQuota),
+  warn: (object, old) => (since(34) && old === null ? warnOfLimits(object as ResourceQuota) : []),
 };
 
 const scopes = [
@@ -35,6 +36,8 @@ const scopes = [
   'PriorityClass',
   'CrossNamespacePodAffinity',
 ];
+const claimScope = 'VolumeAttributesClass';
+const ofClaims = new Set(['persistentvolumeclaims', 'requests.storage']);
 const opposites = [
   ['BestEffort', 'NotBestEffort'],
   ['Terminating', 'NotTerminating'],
@@ -72,7 +75,7 @@ function checkScopes(given: readonly string[], hard: readonly string[]): readonl
   return [
     // Report each scope only once, because each error shows the whole list, which can be long.
     ...[...new Set(given)].flatMap((scope) => [
-      ...when(!scopes.includes(scope), wrong('unsupported scope')),
+      ...when(!isScope(scope), wrong('unsupported scope')),
       ...resourcesOutsideScope(scope, hard).map(() => wrong('unsupported scope applied to resource')),
     ]),
     ...contradictions(given).map(() => wrong('conflicting scopes')),
@@ -87,7 +90,7 @@ function checkSelector(spec: ResourceQuotaSpec, hard: readonly string[]): readon
   return [
     ...requirements.flatMap((requirement) => [
       ...when(
-        !scopes.includes(requirement.scopeName),
+        !isScope(requirement.scopeName),
         invalidValue(`${field}.scopeName`, requirement.scopeName, 'unsupported scope'),
       ),
       ...checkOperator(requirement, field),
@@ -128,7 +131,8 @@ function checkOperator(
 
 /** Returns the names in `hard` that a quota with this scope cannot limit. */
 function resourcesOutsideScope(scope: string, hard: readonly string[]): readonly string[] {
-  if (!scopes.includes(scope)) return [];
+  if (!isScope(scope)) return [];
+  if (scope === claimScope) return hard.filter((name) => isQuotaResource(name) && !ofClaims.has(name));
   return hard.filter(
     (name) => isQuotaResource(name) && !(scope === 'BestEffort' ? name === 'pods' : ofPods.has(name)),
   );
@@ -152,4 +156,17 @@ function checkStatus({ status }: ResourceQuota): readonly FieldError[] {
     ...checkQuantities(status?.hard, 'status.hard', checkQuotaResourceName),
     ...checkQuantities(status?.used, 'status.used', checkQuotaResourceName),
   ];
+}
+
+function isScope(name: string): boolean {
+  return scopes.includes(name) || (name === claimScope && since(34));
+}
+
+function warnOfLimits({ spec }: ResourceQuota): readonly string[] {
+  const hard = spec?.hard ?? {};
+  return ['cpu', 'memory', 'ephemeral-storage'].flatMap((name) => {
+    const [request, limit] = [`requests.${name}` in hard ? `requests.${name}` : name, `limits.${name}`];
+    if (!(limit in hard) || compareQuantities(hard[request], hard[limit]) <= 0) return [];
+    return `ResourceQuota ${request} (${hard[request]}) should be less than ${limit} (${hard[limit]})`;
+  });
 }

@@ -1,6 +1,6 @@
 /** Endpoint slices. (pkg/apis/discovery, pkg/registry/discovery/endpointslice) Pure. */
-
 import { readAddress } from '../../../../base/ip-address.ts';
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain, labelKey, labelValueOf } from '../../../api/objects/name-rules.ts';
 import type {
   Endpoint,
@@ -12,13 +12,15 @@ import type { FieldError } from '../../../api/status.ts';
 import { duplicate, invalidValue, notSupported, required, tooMany } from '../field-errors.ts';
 import { withRaisedGeneration } from '../generation.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkOrdinaryAddress } from '../meta/addresses.ts';
+import { canonicalAddress, checkOrdinaryAddress } from '../meta/addresses.ts';
 import { checkQualifiedDomain } from '../meta/domain-names.ts';
 import {
   checkName,
   checkOptionalOneOf,
   checkUnchanged,
+  checkUnique,
   inList,
+  inShortList,
   isSame,
   repeatedIndexes,
   when,
@@ -26,7 +28,14 @@ import {
 import { checkLabels } from '../meta/label-selector.ts';
 import { each, withChanged } from '../meta/set-defaults.ts';
 
-const limits = { endpoints: 1000, addresses: 100, ports: 20_000, topologyLabels: 16, zones: 8 } as const;
+const limits = {
+  endpoints: 1000,
+  addresses: 100,
+  ports: 20_000,
+  topologyLabels: 16,
+  zones: 8,
+  nodes: 8,
+} as const;
 const families = ['FQDN', 'IPv4', 'IPv6'];
 
 export const endpointSlices = kindStrategy<EndpointSlice>({
@@ -42,6 +51,10 @@ export const endpointSlices = kindStrategy<EndpointSlice>({
     ...checkPorts(object.ports ?? []),
   ],
   checkUpdate: (next, old) => checkUnchanged(next.addressType, old.addressType, 'addressType'),
+  warn: ({ addressType }, old) =>
+    since(33) && old === null && addressType === 'FQDN'
+      ? ['spec.addressType: FQDN endpoints are deprecated']
+      : [],
 });
 
 function setPortDefaults(port: EndpointPort): EndpointPort {
@@ -100,6 +113,7 @@ function checkAddresses(addresses: readonly string[], family: string, field: str
 
 function checkAddressOf(family: 'IPv4' | 'IPv6', address: string, field: string): readonly FieldError[] {
   const isOne = readAddress(address)?.family === (family === 'IPv4' ? 4 : 6);
+  if (isOne && since(36)) return checkName(canonicalAddress, address, field);
   return when(!isOne, invalidValue(field, address, `must be a valid ${family} address`));
 }
 
@@ -117,6 +131,10 @@ function checkTopology(endpoint: Endpoint, field: string): FieldError[] {
       (hints?.forZones ?? []).map(({ name }) => name ?? ''),
       `${field}.hints.forZones`,
     ),
+    ...inShortList(hints?.forNodes, `${field}.hints.forNodes`, limits.nodes, ({ name }, at) =>
+      checkName(dnsSubdomain, name, `${at}.name`),
+    ),
+    ...checkUnique(hints?.forNodes, `${field}.hints.forNodes`, ({ name }) => name, '.name'),
   ];
 }
 

@@ -2,7 +2,14 @@
  * Rules for special names. The rules that objects of all kinds use are in
  * `runtime/kubernetes/api/objects/name-rules.ts`. (k8s.io/apimachinery/pkg/util/validation) Pure.
  */
-import { dnsLabel, dnsSubdomain, labelKey, type NameRule } from '../../../api/objects/name-rules.ts';
+import { since } from '../../../../base/kubernetes-release.ts';
+import {
+  dns1035Label,
+  dnsLabel,
+  dnsSubdomain,
+  labelKey,
+  type NameRule,
+} from '../../../api/objects/name-rules.ts';
 
 /** Names of ports: `http`, `web-2`. */
 export const portName: NameRule = (name) => [
@@ -50,6 +57,7 @@ export const driverName: NameRule = (name) => dnsSubdomain(name.toLowerCase());
 /** Names of namespaces must be DNS labels. Names of service accounts may have dots. */
 export const namespaceName: NameRule = dnsLabel;
 export const serviceAccountName: NameRule = dnsSubdomain;
+export const serviceNameRule: NameRule = (name) => (since(36) ? dnsLabel : dns1035Label)(name);
 
 const ownFinalizers = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 

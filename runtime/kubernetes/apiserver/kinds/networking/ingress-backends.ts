@@ -2,7 +2,7 @@
  * Checks the paths of an ingress, and the backends that get its requests.
  * (pkg/apis/networking/validation/validation.go) Pure.
  */
-import { dns1035Label, dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
+import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type {
   HTTPIngressPath,
   IngressBackend,
@@ -11,7 +11,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { invalidValue, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, checkPort, when } from '../meta/field-checks.ts';
-import { portName } from '../meta/names.ts';
+import { portName, serviceNameRule } from '../meta/names.ts';
 
 const pathTypes = ['Exact', 'ImplementationSpecific', 'Prefix'];
 const badSequences = ['//', '/./', '/../', '%2f', '%2F'];
@@ -59,7 +59,7 @@ export function checkBackend({ resource, service }: IngressBackend, field: strin
 
 function checkService({ name, port }: IngressServiceBackend, field: string): FieldError[] {
   return [
-    ...checkFilledName(dns1035Label, name, `${field}.service.name`),
+    ...checkFilledName(serviceNameRule, name, `${field}.service.name`),
     ...checkServicePort(port?.name ?? '', port?.number ?? 0, field),
   ];
 }

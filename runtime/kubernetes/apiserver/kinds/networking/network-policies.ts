@@ -1,5 +1,4 @@
 /** Network policies. (pkg/apis/networking, pkg/registry/networking/networkpolicy) Pure. */
-
 import { readRange } from '../../../../base/ip-address.ts';
 import { dnsSubdomain } from '../../../api/objects/name-rules.ts';
 import type {
@@ -13,7 +12,7 @@ import type { JsonObject } from '../../../api/schemas/protobuf/json-value.ts';
 import type { FieldError } from '../../../api/status.ts';
 import { forbiddenField, invalidShown, invalidValue, required } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
-import { checkRangeOfAddresses } from '../meta/addresses.ts';
+import { checkRangeOfAddresses, warnOfRange } from '../meta/addresses.ts';
 import { checkFilled, checkOptionalOneOf, inList, when } from '../meta/field-checks.ts';
 import { goStrings } from '../meta/go-syntax.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
@@ -29,6 +28,10 @@ export const networkPolicies = kindStrategy<NetworkPolicy>({
   hasStatus: false,
   setDefaults: (object) => withChanged(object, { spec: setSpecDefaults }),
   check: ({ spec }) => (spec ? checkSpec(spec) : []),
+  warn: ({ spec }) => [
+    ...(spec?.ingress ?? []).flatMap(({ from }, index) => warnOfPeers(from, `spec.ingress[${index}].from`)),
+    ...(spec?.egress ?? []).flatMap(({ to }, index) => warnOfPeers(to, `spec.egress[${index}].to`)),
+  ],
 });
 
 function setSpecDefaults(spec: NetworkPolicySpec): NetworkPolicySpec {
@@ -101,13 +104,26 @@ function checkPeer(
 function checkIpBlock({ cidr = '', except }: IPBlock, field: string): readonly FieldError[] {
   if (cidr === '') return checkFilled(cidr, `${field}.cidr`);
   const whole = readRange(cidr);
-  if (whole === null) return checkRangeOfAddresses(cidr, `${field}.cidr`);
-  return inList(except, `${field}.except`, (text, at) => {
+  const errors = checkRangeOfAddresses(cidr, `${field}.cidr`);
+  if (whole === null) return errors;
+  const ofExceptions = inList(except, `${field}.except`, (text, at) => {
     const part = readRange(text);
-    if (part === null) return checkRangeOfAddresses(text, at);
-    return when(
-      !isWithin(part, whole) || part.length <= whole.length,
-      invalidValue(at, text, 'must be a strict subset of `cidr`'),
+    const isOutside = part !== null && (!isWithin(part, whole) || part.length <= whole.length);
+    return [
+      ...checkRangeOfAddresses(text, at),
+      ...when(isOutside, invalidValue(at, text, 'must be a strict subset of `cidr`')),
+    ];
+  });
+  return [...errors, ...ofExceptions];
+}
+
+function warnOfPeers(peers: readonly NetworkPolicyPeer[] | undefined, field: string): readonly string[] {
+  return (peers ?? []).flatMap(({ ipBlock }, index) => {
+    if (!ipBlock) return [];
+    const at = `${field}[${index}].ipBlock`;
+    const ofExceptions = (ipBlock.except ?? []).flatMap((range, place) =>
+      warnOfRange(range, `${at}.except[${place}]`),
     );
+    return [...warnOfRange(ipBlock.cidr, `${at}.cidr`), ...ofExceptions];
   });
 }

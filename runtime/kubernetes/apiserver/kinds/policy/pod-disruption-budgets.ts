@@ -10,7 +10,7 @@ import { invalidShown } from '../field-errors.ts';
 import { kindStrategy } from '../kind.ts';
 import { checkConditions } from '../meta/conditions.ts';
 import { checkAllNotNegative, checkOptionalOneOf, when } from '../meta/field-checks.ts';
-import { goPointer } from '../meta/go-syntax.ts';
+import { goPointer, goStruct } from '../meta/go-syntax.ts';
 import { checkAtMost100Percent, checkIntOrPercent } from '../meta/int-or-percent.ts';
 import { checkLabelSelector } from '../meta/label-selector.ts';
 
@@ -56,5 +56,5 @@ function showSpec(spec: PodDisruptionBudgetSpec): string {
     `MaxUnavailable:${goPointer('intstr.IntOrString', spec.maxUnavailable)}`,
     `UnhealthyPodEvictionPolicy:${goPointer('policy.UnhealthyPodEvictionPolicyType', spec.unhealthyPodEvictionPolicy)}`,
   ];
-  return `policy.PodDisruptionBudgetSpec{${fields.join(', ')}}`;
+  return goStruct(spec, `policy.PodDisruptionBudgetSpec{${fields.join(', ')}}`);
 }

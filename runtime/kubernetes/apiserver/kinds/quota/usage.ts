@@ -3,6 +3,7 @@
  * services and volume claims also use other resources, such as memory, node ports or storage.
  * (pkg/quota/v1/evaluator/core) Pure.
  */
+import { since } from '../../../../base/kubernetes-release.ts';
 import type { ApiObject } from '../../../api/objects/object-bytes.ts';
 import type { Quantities } from '../../../api/quantities.ts';
 import type {
@@ -12,12 +13,19 @@ import type {
   ScopedResourceSelectorRequirement,
   Service,
 } from '../../../api/schemas/generated/types/api-core-v1.ts';
+import type {
+  ExactDeviceRequest,
+  ResourceClaimSpec,
+} from '../../../api/schemas/generated/types/api-resource-v1.ts';
 import { formatGroupResource, type GroupResource } from '../../../api/status.ts';
-import { maxQuantities, wholeQuantity } from './amounts.ts';
+import { attributesClassesOf } from '../core/volumes/attributes-class.ts';
+import { maxQuantities, sumQuantities, wholeQuantity } from './amounts.ts';
 import { isClassSelected, podIsInScope, podUsage } from './pod-usage.ts';
 
 /** @param nowMilliseconds milliseconds since 1970 */
 export function usageOf(of: GroupResource, object: ApiObject, nowMilliseconds: number): Quantities {
+  if (of.group === deviceClaims.group && of.resource === deviceClaims.resource)
+    return { ...countOf(of), ...deviceUsage(object.spec as ResourceClaimSpec) };
   if (of.group !== '') return countOf(of);
   switch (of.resource) {
     case 'pods':
@@ -61,6 +69,21 @@ function serviceUsage({ spec }: Service): Quantities {
   };
 }
 
+const deviceClaims = { group: 'resource.k8s.io', resource: 'resourceclaims' };
+const devicesSuffix = '.deviceclass.resource.k8s.io/devices';
+
+/** Counts the most devices of each class that the claim can get. */
+function deviceUsage({ devices }: ResourceClaimSpec): Quantities {
+  const of = ({ deviceClassName, count = 32 }: ExactDeviceRequest) => ({
+    [deviceClassName + devicesSuffix]: String(count),
+  });
+  return sumQuantities(
+    (devices?.requests ?? []).map(({ exactly, firstAvailable = [] }) =>
+      exactly ? of(exactly) : firstAvailable.map(of).reduce(maxQuantities, {}),
+    ),
+  );
+}
+
 const classAnnotation = 'volume.beta.kubernetes.io/storage-class';
 
 function claimUsage({ metadata, spec, status }: PersistentVolumeClaim): Quantities {
@@ -99,6 +122,7 @@ function resourceOf(name: string): GroupResource | null {
     const [resource = '', ...group] = name.slice('count/'.length).split('.');
     return resource === '' ? null : { group: group.join('.'), resource };
   }
+  if (since(34) && name.endsWith(devicesSuffix)) return deviceClaims;
   const isOfClaims = name === 'requests.storage' || name.includes('.storageclass.storage.k8s.io/');
   if (isOfClaims || name === 'persistentvolumeclaims')
     return { group: '', resource: 'persistentvolumeclaims' };
@@ -115,20 +139,16 @@ export function countsFor({ spec }: ResourceQuota, of: GroupResource, object: Ap
   ];
   if (scopes.length === 0) return true;
   if (of.group === '' && of.resource === 'persistentvolumeclaims')
-    return scopes.every((scope) => claimIsInScope(object as unknown as PersistentVolumeClaim, scope));
+    return scopes.every((scope) => claimIsInScope(object, scope));
   if (of.group !== '' || of.resource !== 'pods') return false;
   return scopes.every((scope) => podIsInScope(object as unknown as Pod, scope));
 }
 
 function claimIsInScope(
-  { spec, status }: PersistentVolumeClaim,
+  claim: ApiObject,
   { scopeName, operator, values = [] }: ScopedResourceSelectorRequirement,
 ): boolean {
   if (scopeName !== 'VolumeAttributesClass') return false;
-  const names = [
-    spec?.volumeAttributesClassName,
-    status?.currentVolumeAttributesClassName,
-    status?.modifyVolumeStatus?.targetVolumeAttributesClassName,
-  ].flatMap((name) => name || []);
+  const names = attributesClassesOf(claim);
   return (names.length === 0 ? [''] : names).some((name) => isClassSelected(name, operator, values));
 }

@@ -2,7 +2,6 @@
  * Defaults and checks of role bindings. (pkg/apis/rbac/validation/validation.go,
  * pkg/apis/rbac/v1/defaults.go) Pure.
  */
-
 import { dnsSubdomain, pathSegment } from '../../../api/objects/name-rules.ts';
 import type {
   ClusterRoleBinding,
@@ -12,7 +11,7 @@ import type {
 import type { FieldError } from '../../../api/status.ts';
 import { invalidShown, notSupported, required } from '../field-errors.ts';
 import { checkFilledName, checkName, inList, isSame, when } from '../meta/field-checks.ts';
-import { goText } from '../meta/go-syntax.ts';
+import { goStruct, goText } from '../meta/go-syntax.ts';
 import { each, withChanged, withDefaults } from '../meta/set-defaults.ts';
 
 const rbacGroup = 'rbac.authorization.k8s.io';
@@ -53,7 +52,10 @@ export function checkBinding(
 export function checkRoleKept(next: Binding, old: Binding): FieldError[] {
   if (isSame(next.roleRef, old.roleRef)) return [];
   const { apiGroup = '', kind = '', name = '' } = next.roleRef ?? {};
-  const shown = `rbac.RoleRef{APIGroup:${goText(apiGroup)}, Kind:${goText(kind)}, Name:${goText(name)}}`;
+  const shown = goStruct(
+    next.roleRef,
+    `rbac.RoleRef{APIGroup:${goText(apiGroup)}, Kind:${goText(kind)}, Name:${goText(name)}}`,
+  );
   return [invalidShown('roleRef', shown, 'cannot change roleRef')];
 }
 

@@ -64,7 +64,7 @@ const device: Type = {
 /** The cost is not estimated, because Trivet never evaluates the expression. */
 function checkSelection(expression: string, field: string): readonly FieldError[] {
   if (Buffer.byteLength(expression) > maxTextBytes) return [tooLong(field, maxTextBytes)];
-  const outcome = compileRule(expression, { variables: { device }, results: [bool] });
+  const outcome = compileRule(expression, { variables: { device }, results: [bool], hasBind: true });
   if (outcome.kind === 'rule') return [];
   return [
     invalidValue(field, expression, `${outcome.isResult ? '' : 'compilation failed: '}${outcome.message}`),

@@ -19,6 +19,7 @@ import {
   when,
 } from '../meta/field-checks.ts';
 import { goStrings } from '../meta/go-syntax.ts';
+import { stillOff, withoutDisabled } from '../meta/set-defaults.ts';
 
 const minTokenSeconds = 600;
 const maxTokenSeconds = 2 ** 32;
@@ -46,7 +47,7 @@ export const csiDrivers = kindStrategy<CSIDriver>({
 function setSpecDefaults(spec: CSIDriverSpec): CSIDriverSpec {
   const modes = spec.volumeLifecycleModes ?? [];
   return {
-    ...spec,
+    ...withoutDisabled(spec, { preventPodSchedulingIfMissing: stillOff }),
     attachRequired: spec.attachRequired ?? true,
     podInfoOnMount: spec.podInfoOnMount ?? false,
     storageCapacity: spec.storageCapacity ?? false,
@@ -65,6 +66,7 @@ function withGeneration(next: CSIDriver, old: CSIDriver): CSIDriver {
 }
 
 function checkSpec(spec: CSIDriverSpec): FieldError[] {
+  const { nodeAllocatableUpdatePeriodSeconds: period = 10, serviceAccountTokenInSecrets: inSecrets } = spec;
   const isSet = (value: unknown): boolean => value !== undefined && value !== null;
   return [
     // The kube-apiserver misspells this field.
@@ -74,6 +76,18 @@ function checkSpec(spec: CSIDriverSpec): FieldError[] {
     ...checkOptionalOneOf(spec.fsGroupPolicy, 'spec.fsGroupPolicy', groupPolicies),
     ...checkTokens(spec.tokenRequests ?? [], 'spec.tokenRequests'),
     ...when(!isSet(spec.seLinuxMount), required('spec.seLinuxMount')),
+    ...when(
+      period < 10,
+      invalidValue(
+        'spec.nodeAllocatableUpdatePeriodSeconds',
+        period,
+        'must be greater than or equal to 10 seconds',
+      ),
+    ),
+    ...when(
+      isSet(inSecrets) && !spec.tokenRequests,
+      invalidValue('spec.serviceAccountTokenInSecrets', inSecrets, 'needs tokenRequests'),
+    ),
     ...(spec.volumeLifecycleModes ?? []).flatMap((mode) =>
       checkOneOf(mode, 'spec.volumeLifecycleModes', lifecycles),
     ),

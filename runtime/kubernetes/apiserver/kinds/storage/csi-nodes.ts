@@ -1,4 +1,5 @@
 /** CSI nodes, which list the CSI drivers of a node. (pkg/apis/storage, pkg/registry/storage/csinode) Pure. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../api/objects/name-rules.ts';
 import type { CSINode, CSINodeDriver } from '../../../api/schemas/generated/types/api-storage-v1.ts';
 import type { FieldError } from '../../../api/status.ts';
@@ -17,9 +18,6 @@ import {
 import { goText } from '../meta/go-syntax.ts';
 import { checkDriverName } from './driver-name.ts';
 
-/** The limit of CSI 1.4, in bytes. */
-const maxNodeIdLength = 192;
-
 export const csiNodes = kindStrategy<CSINode>({
   name: dnsSubdomain,
   countsGenerations: false,
@@ -30,18 +28,24 @@ export const csiNodes = kindStrategy<CSINode>({
     ...checkUnique(spec?.drivers, 'spec.drivers', ({ name }) => name ?? '', '.name'),
   ],
   checkUpdate: (next, old) => {
-    const before = new Map((old.spec?.drivers ?? []).map((driver) => [driver.name, driver]));
+    const before = new Map((old.spec?.drivers ?? []).map((driver) => [driver.name, fixedPart(driver)]));
     return (next.spec?.drivers ?? [])
-      .filter((driver) => before.has(driver.name) && !isSame(driver, before.get(driver.name)))
+      .filter((driver) => before.has(driver.name) && !isSame(fixedPart(driver), before.get(driver.name)))
       .map((driver) => invalidShown('CSINodeDriver', goText(driver), 'field is immutable'));
   },
 });
+
+function fixedPart(driver: CSINodeDriver): CSINodeDriver {
+  const { allocatable: _, ...others } = driver;
+  return since(35) ? others : driver;
+}
 
 function checkDriver(
   { name, nodeID = '', allocatable, topologyKeys }: CSINodeDriver,
   field: string,
 ): FieldError[] {
   const at = `${field}.nodeID`;
+  const maxNodeIdLength = since(33) ? 256 : 192;
   return [
     ...checkDriverName(name ?? '', `${field}.name`),
     ...checkFilled(nodeID, at),

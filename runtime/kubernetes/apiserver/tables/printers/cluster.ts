@@ -1,7 +1,8 @@
 /** Printers for nodes, namespaces, quotas, component statuses and APIServices. Pure. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { listAt, objectAt, stringAt, textEntriesAt } from '../../../api/objects/read-path.ts';
 import { compareText, conditionOf } from '../format.ts';
-import { age, type Column, column, name, printer, text, wide } from '../printer.ts';
+import { age, type Column, column, name, type Printer, printer, text, wide } from '../printer.ts';
 
 const roleLabel = 'node-role.kubernetes.io/';
 const oldRoleLabel = 'kubernetes.io/role';
@@ -15,7 +16,10 @@ export const nodes = printer([
   wide('Internal-IP', (node) => nodeAddress(node, 'InternalIP')),
   wide('External-IP', (node) => nodeAddress(node, 'ExternalIP')),
   nodeInfo('OS-Image', 'osImage'),
-  nodeInfo('Kernel-Version', 'kernelVersion'),
+  wide('Kernel-Version', (node) => {
+    const { kernelVersion, architecture } = objectAt(node, 'status', 'nodeInfo');
+    return `${kernelVersion || '<unknown>'}${since(36) && architecture ? ` (${architecture})` : ''}`;
+  }),
   nodeInfo('Container-Runtime', 'containerRuntimeVersion'),
 ]);
 
@@ -38,9 +42,11 @@ export const componentStatuses = printer([
   column('Error', (object) => stringAt(conditionOf(object, 'Healthy', 'conditions'), 'error')),
 ]);
 
-export const resourceQuotas = printer([
-  name,
-  age,
+export function resourceQuotas(): Printer {
+  return printer(since(33) ? [name, ...quotaColumns, age] : [name, age, ...quotaColumns]);
+}
+
+const quotaColumns = [
   column('Request', (object) => formatQuota(object, false), {
     description: 'Request represents a minimum amount of cpu/memory that a container may consume.',
   }),
@@ -48,7 +54,7 @@ export const resourceQuotas = printer([
     description:
       'Limits control the maximum amount of cpu/memory that a container may use independent of contention on the node.',
   }),
-]);
+];
 
 export const apiServices = printer([
   name,

@@ -1,7 +1,8 @@
 /** Printers for services, endpoints and ingresses. Pure. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { isSet, listAt, numberAt, objectAt, stringAt, stringsAt } from '../../../api/objects/read-path.ts';
 import { balancerAddresses, formatLabels, formatMany, selectorOrNone } from '../format.ts';
-import { age, column, name, printer, text, wide } from '../printer.ts';
+import { age, column, name, nameOf, printer, text, wide } from '../printer.ts';
 
 /**
  * The maximum number of items in a cell that lists the hosts of an ingress, endpoints, or the ports of an
@@ -58,7 +59,14 @@ export const ingresses = printer([
 ]);
 
 export const ingressClasses = printer([
-  name,
+  column(
+    'Name',
+    (object) => {
+      const mark = stringAt(object, 'metadata', 'annotations', 'ingressclass.kubernetes.io/is-default-class');
+      return `${nameOf(object)}${since(36) && mark === 'true' ? ' (default)' : ''}`;
+    },
+    name.definition,
+  ),
   column('Controller', (object) => stringAt(object, 'spec', 'controller'), {
     description: 'Controller that is responsible for handling this class',
   }),
@@ -75,6 +83,21 @@ export const networkPolicies = printer([
   name,
   column('Pod-Selector', (policy) => selectorOrNone(objectAt(policy, 'spec', 'podSelector'))),
   age,
+]);
+
+export const serviceCidrs = printer([
+  name,
+  column('CIDRs', (object) => stringsAt(object, 'spec', 'cidrs').join(',')),
+  age,
+]);
+
+export const ipAddresses = printer([
+  name,
+  column('ParentRef', (object) => {
+    const parent = objectAt(object, 'spec', 'parentRef');
+    const resource = [parent.resource, parent.group].filter(Boolean).join('.').toLowerCase();
+    return [resource, parent.namespace, parent.name].filter(Boolean).join('/');
+  }),
 ]);
 
 function externalAddress(service: unknown): string {

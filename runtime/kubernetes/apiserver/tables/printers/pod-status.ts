@@ -1,4 +1,5 @@
 /** Finds the status that `kubectl get pods` shows, from the states of the pod's containers. Pure. */
+import { since } from '../../../../base/kubernetes-release.ts';
 import { booleanAt, isSet, listAt, numberAt, objectAt, stringAt } from '../../../api/objects/read-path.ts';
 import { conditionOf, hasCondition, isDeleted } from '../format.ts';
 import { parseTimestamp } from '../human-duration.ts';
@@ -102,9 +103,13 @@ function readContainers(pod: unknown, before: Progress): Progress {
     }
   }
   // If a container has completed but others still run, the pod is not completed.
-  if (progress.reason === 'Completed' && hasRunning) {
-    progress.reason = hasCondition(pod, 'Ready') ? 'Running' : 'NotReady';
-  }
+  if (progress.reason !== 'Completed') return progress;
+  const failed = listAt(pod, 'status', 'containerStatuses').find(
+    (one) => numberAt(one, 'state', 'terminated', 'exitCode') !== 0,
+  );
+  if (hasRunning && hasCondition(pod, 'Ready')) progress.reason = 'Running';
+  else if (failed !== undefined && since(34)) progress.reason = terminationReason(failed);
+  else if (hasRunning) progress.reason = 'NotReady';
   return progress;
 }
 

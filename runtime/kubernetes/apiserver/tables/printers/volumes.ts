@@ -91,6 +91,8 @@ export const volumeAttachments = printer([
   age,
 ]);
 
+export const volumeAttributesClasses = printer([name, text('DriverName', 'driverName'), age]);
+
 export const csiDrivers = printer([
   name,
   flag('AttachRequired', true, 'spec', 'attachRequired'),

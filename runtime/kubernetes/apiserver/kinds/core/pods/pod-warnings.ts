@@ -77,13 +77,30 @@ const oldVolumes: readonly (readonly [kind: keyof Volume, name: string, why: str
   ['rbd', 'rbd', 'deprecated in v1.28, non-functional in v1.31+'],
 ];
 
+function warnOfFiles({ name, secret, configMap, downwardAPI, projected }: Volume): readonly string[] {
+  const sources = projected?.sources ?? [{ secret, configMap, downwardAPI }];
+  if (sources.some((one) => Object.keys(one).length === 0))
+    return [`volume "${name}" (Projected) has no sources provided`];
+  const items = sources.flatMap<{ readonly path: string }>(
+    (one) => (one.secret ?? one.configMap ?? one.downwardAPI)?.items ?? [],
+  );
+  // In sorted order, a path is directly followed by the paths below it.
+  const sorted = items.map(({ path }) => `${path}/`).sort();
+  const first = sorted.findIndex((path, index) => sorted[index + 1]?.startsWith(path));
+  if (first < 0) return [];
+  const pair = sorted.slice(first, first + 2).map((path) => JSON.stringify(path.slice(0, -1)));
+  return [`volume "${name}": overlapping paths: ${pair.join(' with ')}`];
+}
+
 function warnOfVolumes(volumes: readonly Volume[], field: string): readonly string[] {
+  const ofGit = since(33) ? ', and disabled by default in v1.33+' : '';
   return volumes.flatMap((volume, index) => {
     const claim = volume.ephemeral?.volumeClaimTemplate?.spec;
     return [
       ...oldVolumes
         .filter(([kind]) => volume[kind] !== undefined)
-        .map(([, name, why]) => `${field}[${index}].${name}: ${why}`),
+        .map(([, name, why]) => `${field}[${index}].${name}: ${why}${name === 'gitRepo' ? ofGit : ''}`),
+      ...(since(33) ? warnOfFiles(volume) : []),
       ...(claim === undefined
         ? []
         : warnOfClaimSpec(claim, `${field}[${index}].ephemeral.volumeClaimTemplate.spec`)),

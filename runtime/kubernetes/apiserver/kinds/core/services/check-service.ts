@@ -1,4 +1,5 @@
 /** Checks services. (pkg/apis/core/validation, ValidateService) Pure. */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsLabel, dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type {
   Service,
@@ -17,6 +18,7 @@ import {
   inList,
   when,
 } from '../../meta/field-checks.ts';
+import { goStruct } from '../../meta/go-syntax.ts';
 import { checkLabels } from '../../meta/label-selector.ts';
 import { checkPortOrName } from '../../meta/port-or-name.ts';
 import { protocols } from '../endpoints.ts';
@@ -149,7 +151,7 @@ function checkPairs(ports: readonly ServicePort[]): readonly FieldError[] {
     return when(isRepeated, {
       reason: 'FieldValueDuplicate',
       field: at,
-      message: `Duplicate value: ${shown}`,
+      message: `Duplicate value: ${goStruct({ protocol, port }, shown)}`,
     });
   });
 }
@@ -193,6 +195,9 @@ function checkBalancer(spec: ServiceSpec): readonly FieldError[] {
     ...(isBalanced && loadBalancerClass !== undefined
       ? checkName(labelKey, loadBalancerClass, 'spec.loadBalancerClass')
       : []),
-    ...checkOptionalOneOf(trafficDistribution, 'spec.trafficDistribution', ['PreferClose']),
+    ...checkOptionalOneOf(trafficDistribution, 'spec.trafficDistribution', [
+      'PreferClose',
+      ...(since(34) ? ['PreferSameZone', 'PreferSameNode'] : []),
+    ]),
   ];
 }

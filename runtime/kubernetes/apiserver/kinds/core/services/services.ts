@@ -2,17 +2,18 @@
  * Services. Their addresses and node ports are allocated before the service is checked.
  * (pkg/registry/core/service, pkg/api/service/warnings.go) Pure.
  */
-
 import { type AddressRange, readAddressRange, usualRanges } from '../../../../../base/cluster-network.ts';
 import { readAddress } from '../../../../../base/ip-address.ts';
-import { dns1035Label, dnsSubdomain } from '../../../../api/objects/name-rules.ts';
+import { oldestRelease, since, underRelease } from '../../../../../base/kubernetes-release.ts';
+import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import type { LoadBalancerIngress, Service } from '../../../../api/schemas/generated/types/api-core-v1.ts';
 import type { FieldError } from '../../../../api/status.ts';
 import type { Strategy } from '../../../handlers/served-kind.ts';
 import { forbiddenField, invalidValue, required } from '../../field-errors.ts';
-import { checkAddress, warnOfAddress } from '../../meta/addresses.ts';
+import { checkAddress, warnOfAddress, warnOfRange } from '../../meta/addresses.ts';
 import { checkOneOf, checkOptionalName, inList, when } from '../../meta/field-checks.ts';
+import { serviceNameRule } from '../../meta/names.ts';
 import { allocateService, checkAllocation, claimsOfService, serviceClaimError } from './allocation.ts';
 import { checkService } from './check-service.ts';
 import { checkAddressesKept, checkClusterAddresses, checkFamiliesKept } from './cluster-addresses.ts';
@@ -25,7 +26,7 @@ import { setServiceDefaults } from './service-defaults.ts';
  */
 export function servicesIn(range: () => AddressRange): Strategy {
   return {
-    name: dns1035Label,
+    name: serviceNameRule,
     countsGenerations: false,
     hasStatus: true,
     createsOnUpdate: true,
@@ -58,9 +59,11 @@ function specOf(object: ApiObject): NonNullable<Service['spec']> {
 function check(range: AddressRange, object: ApiObject): readonly FieldError[] {
   const spec = specOf(object);
   const malformed = checkClusterAddresses(spec);
-  const errors =
-    malformed.length > 0 || spec.type === 'ExternalName' ? malformed : checkAllocation(range, spec);
-  return errors.length > 0 ? errors : checkService(object as unknown as Service);
+  // An update may keep an address that only 1.36 refuses, so such an error must not hide the others.
+  if (malformed.length > 0 && underRelease(oldestRelease, () => checkClusterAddresses(spec)).length > 0)
+    return malformed;
+  const errors = spec.type === 'ExternalName' ? [] : checkAllocation(range, spec);
+  return [...malformed, ...(errors.length > 0 ? errors : checkService(object as unknown as Service))];
 }
 
 function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
@@ -131,6 +134,14 @@ function warn(object: ApiObject): readonly string[] {
     ],
     [isHeadless && hasAddresses, 'spec.externalIPs is ignored for headless services'],
     [isHeadless && spec.sessionAffinity !== 'None', 'spec.SessionAffinity is ignored for headless services'],
+    [
+      since(36) && hasAddresses && !isHeadless && !isAlias,
+      'spec.externalIPs is deprecated and may no longer be implemented in some clusters',
+    ],
+    [
+      since(34) && spec.trafficDistribution === 'PreferClose',
+      'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"',
+    ],
     [isAlias && hasAddresses, 'spec.externalIPs is ignored when spec.type is "ExternalName"'],
     [
       !isAlias && (spec.externalName ?? '') !== '',
@@ -144,5 +155,8 @@ function warn(object: ApiObject): readonly string[] {
       (list ?? []).flatMap((address, index) => warnOfAddress(address, `spec.${name}[${index}]`)),
     ),
     ...warnOfAddress(spec.loadBalancerIP ?? '', 'spec.loadBalancerIP'),
+    ...(spec.loadBalancerSourceRanges ?? []).flatMap((range, index) =>
+      warnOfRange(range.trim(), `spec.loadBalancerSourceRanges[${index}]`),
+    ),
   ];
 }

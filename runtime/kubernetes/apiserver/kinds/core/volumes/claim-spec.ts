@@ -1,4 +1,5 @@
 /** Checks the spec of a PersistentVolumeClaim, or of a claim template. (pkg/apis/core/validation) Pure. */
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import { compareQuantities, isWholeQuantity } from '../../../../api/quantities.ts';
 import type {
@@ -32,6 +33,9 @@ export function checkClaimSpec(spec: PersistentVolumeClaimSpec, field: string): 
     ...checkOptionalName(dnsSubdomain, spec.storageClassName, `${field}.storageClassName`),
     ...checkOptionalOneOf(spec.volumeMode, `${field}.volumeMode`, volumeModes),
     ...checkSources(spec, field),
+    ...(since(34)
+      ? checkOptionalName(dnsSubdomain, spec.volumeAttributesClassName, `${field}.volumeAttributesClassName`)
+      : []),
   ];
 }
 

@@ -1,5 +1,5 @@
 /** PersistentVolumeClaims. (pkg/registry/core/persistentvolumeclaim, pkg/apis/core/validation) Pure. */
-
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain, labelKey } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { compareQuantities, roundUpToMilli, roundUpToWhole } from '../../../../api/quantities.ts';
@@ -14,6 +14,7 @@ import { forbiddenField, invalidValue, notSupported, required } from '../../fiel
 import { describeChanges } from '../../meta/changes.ts';
 import { checkName, when } from '../../meta/field-checks.ts';
 import { isNative } from '../resource-names.ts';
+import { checkClassChange } from './attributes-class.ts';
 import { checkClaimSpec, warnOfClaimSpec } from './claim-spec.ts';
 import { setClaimSpecDefaults } from './volume-defaults.ts';
 
@@ -70,15 +71,15 @@ function prepareUpdate(next: ApiObject, old: ApiObject): ApiObject {
 }
 
 /**
- * Removes two fields of features that are off by default: `volumeAttributesClassName`, and a `dataSourceRef`
- * with a namespace. A field is kept if the old claim already has it.
+ * Removes two fields of features that are off by default: `volumeAttributesClassName` before 1.34, and a
+ * `dataSourceRef` with a namespace. A field is kept if the old claim already has it.
  */
 function withoutDisabledFields(
   spec: PersistentVolumeClaimSpec,
   before: PersistentVolumeClaimSpec,
 ): PersistentVolumeClaimSpec {
   const { volumeAttributesClassName: name, dataSourceRef, ...others } = spec;
-  const keepsClass = name !== undefined && before.volumeAttributesClassName !== undefined;
+  const keepsClass = name !== undefined && (since(34) || before.volumeAttributesClassName !== undefined);
   const isForeign = (dataSourceRef?.namespace ?? '') !== '' && before.dataSourceRef === undefined;
   return {
     ...others,
@@ -113,6 +114,7 @@ function withBothSources(spec: PersistentVolumeClaimSpec): PersistentVolumeClaim
 }
 
 function withoutModification(next: ApiObject, old: ApiObject): ApiObject {
+  if (since(34)) return next;
   const { status = {} } = next as unknown as PersistentVolumeClaim;
   const before = (old as unknown as PersistentVolumeClaim).status ?? {};
   const dropped = (['currentVolumeAttributesClassName', 'modifyVolumeStatus'] as const).filter(
@@ -147,13 +149,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
       after.volumeMode !== before.volumeMode,
       invalidValue('volumeMode', after.volumeMode ?? null, 'field is immutable'),
     ),
-    ...when(
-      after.volumeAttributesClassName !== before.volumeAttributesClassName,
-      forbiddenField(
-        'spec.volumeAttributesClassName',
-        'update is forbidden when the VolumeAttributesClass feature gate is disabled',
-      ),
-    ),
+    ...checkClassChange(after, before, status?.currentVolumeAttributesClassName !== undefined),
   ];
 }
 
@@ -175,7 +171,7 @@ function withOldValues(next: ApiObject, old: ApiObject): PersistentVolumeClaimSp
     const storage = before.resources?.requests?.storage;
     spec.resources = { ...resources, requests: storage === undefined ? requests : { ...requests, storage } };
   }
-  if (isBound && spec.volumeAttributesClassName !== undefined) {
+  if (isBound && (since(34) || spec.volumeAttributesClassName !== undefined)) {
     spec.volumeAttributesClassName = before.volumeAttributesClassName;
   }
   return Object.fromEntries(Object.entries(spec).filter(([, value]) => value !== undefined));

@@ -2,7 +2,7 @@
  * Persistent volumes. (pkg/registry/core/persistentvolume, pkg/api/persistentvolume,
  * pkg/apis/core/validation) Pure.
  */
-
+import { since } from '../../../../../base/kubernetes-release.ts';
 import { dnsSubdomain } from '../../../../api/objects/name-rules.ts';
 import type { ApiObject } from '../../../../api/objects/object-bytes.ts';
 import { stringAt } from '../../../../api/objects/read-path.ts';
@@ -20,6 +20,7 @@ import { forbiddenField, invalidValue } from '../../field-errors.ts';
 import { describeChanges } from '../../meta/changes.ts';
 import { when } from '../../meta/field-checks.ts';
 import { withChanged, withDefaults } from '../../meta/set-defaults.ts';
+import { checkClassChange, checkVolumeClass } from './attributes-class.ts';
 import { checkVolumeSpec, persistentSources } from './check-persistent-volume.ts';
 import { type Annotations, mountAnnotation, warnOfVolume } from './persistent-volume-warnings.ts';
 import {
@@ -45,6 +46,7 @@ export const persistentVolumes: Strategy = {
   check: (object) => [
     ...checkVolumeSpec(specOf(object), object.metadata.name ?? '', 'spec'),
     ...checkMountAnnotation(object),
+    ...checkVolumeClass(specOf(object)),
   ],
   checkUpdate,
   warn: (object) => warnOfVolume(specOf(object), object.metadata.annotations as Annotations),
@@ -76,13 +78,13 @@ function setDefaults(object: ApiObject): ApiObject {
 
 /**
  * Removes `volumeAttributesClassName`, unless the old volume had this field. The field belongs to a feature
- * that is off by default.
+ * that is off before 1.34.
  */
 function withoutDisabledFields(
   spec: PersistentVolumeSpec,
   before: PersistentVolumeSpec,
 ): PersistentVolumeSpec {
-  if (before.volumeAttributesClassName !== undefined) return spec;
+  if (since(34) || before.volumeAttributesClassName !== undefined) return spec;
   const { volumeAttributesClassName: _, ...others } = spec;
   return others;
 }
@@ -165,13 +167,7 @@ function checkUpdate(next: ApiObject, old: ApiObject): readonly FieldError[] {
         'field is immutable, except for updating from beta label to GA',
       ),
     ),
-    ...when(
-      after.volumeAttributesClassName !== before.volumeAttributesClassName,
-      forbiddenField(
-        'spec.volumeAttributesClassName',
-        'update is forbidden when the VolumeAttributesClass feature gate is disabled',
-      ),
-    ),
+    ...checkClassChange(after, before, true),
   ];
 }
 

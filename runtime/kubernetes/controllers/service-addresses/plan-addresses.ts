@@ -1,0 +1,82 @@
+/**
+ * Shows the cluster's range for Services as a ServiceCIDR, and each cluster IP as an IPAddress. The API
+ * allocates addresses without these objects (`apiserver/kinds/core/services/allocation.ts`). Pure.
+ */
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { objectAt, stringsAt } from '../../api/objects/read-path.ts';
+import type { ServiceCIDR } from '../../api/schemas/generated/types/api-networking-v1.ts';
+import { isSame } from '../../apiserver/kinds/meta/field-checks.ts';
+import { resources } from '../../client/object-ref.ts';
+import { removalOf, type Write } from '../../client/writes.ts';
+import { planFinalizer } from '../volumes/plan-protection.ts';
+
+export const defaultCidrName = 'kubernetes';
+const apiVersion = 'networking.k8s.io/v1';
+const managerLabel = 'ipaddress.kubernetes.io/managed-by';
+const manager = 'ipallocator.k8s.io';
+
+export interface ObservedAddress {
+  readonly ip: string;
+  readonly address: ApiObject | null;
+  /** The Service that has this cluster IP. */
+  readonly service: ApiObject | null;
+}
+
+export function planIpAddress({ ip, address, service }: ObservedAddress): readonly Write[] {
+  const of = resources.ipAddresses;
+  const parentRef = service && {
+    resource: 'services',
+    namespace: service.metadata.namespace,
+    name: service.metadata.name,
+  };
+  if (address !== null) {
+    const isStale =
+      address.metadata.labels?.[managerLabel] === manager &&
+      !isSame(objectAt(address, 'spec', 'parentRef'), parentRef);
+    return isStale && !address.metadata.deletionTimestamp ? [removalOf(of, address)] : [];
+  }
+  if (parentRef === null) return [];
+  const metadata = {
+    name: ip,
+    labels: { [managerLabel]: manager, 'ipaddress.kubernetes.io/ip-family': 'IPv4' },
+  };
+  return [{ kind: 'create', of, object: { kind: 'IPAddress', apiVersion, metadata, spec: { parentRef } } }];
+}
+
+export interface ObservedCidr {
+  readonly name: string;
+  readonly cidr: ApiObject | null;
+  /** The cluster's range for Services; null while it is not chosen. */
+  readonly range: string | null;
+  /** As `metav1.Time`. */
+  readonly now: string;
+}
+
+/** The default object comes back after a deletion, because the cluster's range stays in use. */
+export function planServiceCidr({ name, cidr, range, now }: ObservedCidr): readonly Write[] {
+  const of = resources.serviceCidrs;
+  const isDefault = name === defaultCidrName;
+  if (range === null) return [];
+  if (cidr === null) {
+    const object = { kind: 'ServiceCIDR', apiVersion, metadata: { name }, spec: { cidrs: [range] } };
+    return isDefault ? [{ kind: 'create', of, object }] : [];
+  }
+  const finalizing = planFinalizer(cidr, {
+    of,
+    finalizer: 'networking.k8s.io/service-cidr-finalizer',
+    isUsed: () => false,
+  });
+  if (finalizing.length > 0 || cidr.metadata.deletionTimestamp) return finalizing;
+  const isRouted = stringsAt(cidr, 'spec', 'cidrs').includes(range);
+  if (isDefault && !isRouted) return [removalOf(of, cidr)];
+  const wanted = isRouted
+    ? { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' }
+    : { status: 'False', reason: 'NotRouted', message: `Services get addresses only from ${range}` };
+  const known = (cidr as ServiceCIDR).status?.conditions ?? [];
+  if (known.some(({ type, status }) => type === 'Ready' && status === wanted.status)) return [];
+  const conditions = [
+    ...known.filter(({ type }) => type !== 'Ready'),
+    { type: 'Ready', lastTransitionTime: now, ...wanted },
+  ];
+  return [{ kind: 'update', of, object: { ...cidr, status: { conditions } }, subresource: 'status' }];
+}

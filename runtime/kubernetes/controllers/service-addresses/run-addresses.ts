@@ -1,0 +1,68 @@
+/** Connects `plan-addresses.ts` to the API. */
+import { timeOf } from '../../../base/clock.ts';
+import type { ApiObject } from '../../api/objects/object-bytes.ts';
+import { stringsAt } from '../../api/objects/read-path.ts';
+import { canonicalForm } from '../../apiserver/kinds/meta/addresses.ts';
+import type { ApiClient } from '../../client/api-client.ts';
+import type { ControllerContext } from '../../client/controller-context.ts';
+import { runController } from '../../client/machinery/controller.ts';
+import { keyOf, resources } from '../../client/object-ref.ts';
+import { perform, type Write } from '../../client/writes.ts';
+import { defaultCidrName, planIpAddress, planServiceCidr } from './plan-addresses.ts';
+
+/** No event announces that the cluster has chosen its range. */
+const rangeMilliseconds = 10_000;
+
+/** @param client must be allowed to create both kinds. No controller's default role allows that */
+export function runServiceAddresses(
+  context: ControllerContext,
+  client: ApiClient,
+  range: () => string | null,
+): void {
+  const { informers, clock } = context;
+  const cidrs = informers.of(resources.serviceCidrs);
+  const addresses = informers.of(resources.ipAddresses);
+  const services = informers.of(resources.services);
+  const act = (write: Write) => perform(client, write);
+  const keysOf = (object: ApiObject) => [keyOf(object)];
+  runController(
+    {
+      name: 'service ranges',
+      sources: [{ informer: cidrs, keysOf }],
+      regularly: { keys: () => [defaultCidrName], everyMilliseconds: rangeMilliseconds },
+      observe: (name) => ({
+        name,
+        cidr: cidrs.lister.byKey(name),
+        range: range(),
+        now: timeOf(clock.wallNow()),
+      }),
+      plan: planServiceCidr,
+      act,
+    },
+    context,
+  );
+  const byIp = new Map<string, ApiObject>();
+  services.listen(({ old, next }) => {
+    for (const ip of clusterIpsOf(old)) if (byIp.get(ip)?.metadata.uid === old?.metadata.uid) byIp.delete(ip);
+    if (next !== null) for (const ip of clusterIpsOf(next)) byIp.set(ip, next);
+  });
+  runController(
+    {
+      name: 'service addresses',
+      sources: [
+        { informer: addresses, keysOf },
+        { informer: services, keysOf: clusterIpsOf },
+      ],
+      observe: (ip) => ({ ip, address: addresses.lister.byKey(ip), service: byIp.get(ip) ?? null }),
+      plan: planIpAddress,
+      act,
+    },
+    context,
+  );
+}
+
+function clusterIpsOf(service: ApiObject | null): readonly string[] {
+  return stringsAt(service, 'spec', 'clusterIPs')
+    .filter((ip) => ip !== 'None')
+    .map(canonicalForm);
+}
