@@ -42,7 +42,7 @@ t.test('the API of 1.36', async (t) => {
     const resized = await resize({ cpu: '2' }, { nodeName: 'other' });
     t.match(resized, {
       metadata: { generation: 2, labels },
-      spec: { nodeName: /^n$/, containers: [{ resources: { requests: { cpu: '2' } } }] },
+      spec: { nodeName: /^n$/, containers: [{ resources: { requests: { cpu: /^2$/ } } }] },
     });
     t.match(
       JSON.stringify(resized.metadata),

@@ -7,6 +7,7 @@ import { ask, jane, readsOf, refusal } from '../admission/testing/ask.ts';
 import { allowMasters } from '../authorization/authorizer.ts';
 import { validateValue } from '../custom-resources/schema/validate.ts';
 import { countsFor, usageOf } from '../kinds/quota/usage.ts';
+import { normalize } from '../kinds/testing/strategy-steps.ts';
 import { printerOf } from '../tables/printers.ts';
 import { openServer } from './testing/open-server.ts';
 
@@ -85,7 +86,7 @@ t.test('quotas count devices, shrinking pods, and claims by their class of attri
       object({ spec: { devices: { requests: [{ firstAvailable }] } } }),
       0,
     ),
-    { 'c.deviceclass.resource.k8s.io/devices': '3' },
+    { 'c.deviceclass.resource.k8s.io/devices': /^3$/ },
   );
   const sized = (cpu: string) => [{ name: 'c', resources: { requests: { cpu } } }];
   t.equal(
@@ -103,4 +104,26 @@ t.test('quotas count devices, shrinking pods, and claims by their class of attri
       object({ spec }),
     );
   t.same([{ volumeAttributesClassName: 'fast' }, {}].map(counts), [true, false]);
+});
+
+t.test('the status of a definition has an observed generation', async (t) => {
+  const status = { observedGeneration: 2, conditions: [{ observedGeneration: 1 }] };
+  t.match(normalize({ kind: 'CustomResourceDefinition', apiVersion: 'apiextensions.k8s.io/v1', status }), {
+    status,
+  });
+});
+
+t.test('an empty allocation can be applied to a claim', async (t) => {
+  const server = await openServer(t);
+  const body = {
+    kind: 'ResourceClaim',
+    apiVersion: 'resource.k8s.io/v1',
+    metadata: { name: 'a' },
+    status: { allocation: {} },
+  };
+  const path = '/apis/resource.k8s.io/v1/namespaces/d/resourceclaims';
+  await server.ask('POST', path, { body });
+  const headers = { 'content-type': 'application/apply-patch+yaml' };
+  const { text } = await server.ask('PATCH', `${path}/a/status?fieldManager=m`, { body, headers });
+  t.same(JSON.parse(text).status, { allocation: { devices: {} } });
 });

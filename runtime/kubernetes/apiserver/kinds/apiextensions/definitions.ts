@@ -60,7 +60,8 @@ function unknownFormats(object: ApiObject | null): Set<string> {
     ...schemasWithin(schema).flatMap(find),
   ];
   return new Set(
-    object && asDefinition(object).spec.versions.flatMap(({ schema }) => find(schema?.openAPIV3Schema ?? {})),
+    object &&
+      asDefinition(object).spec.versions?.flatMap(({ schema }) => find(schema?.openAPIV3Schema ?? {})),
   );
 }
 
