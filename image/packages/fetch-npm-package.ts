@@ -10,7 +10,7 @@ interface WantedPackage {
   /** With its version. */
   readonly name: string;
   readonly integrity: string;
-  /** What the package contains, for messages. */
+  /** The package's content, for messages. */
   readonly purpose: string;
   readonly parts: readonly string[];
 }

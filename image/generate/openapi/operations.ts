@@ -31,7 +31,7 @@ const actions = {
 } satisfies Record<string, ActionFacts>;
 export type Action = keyof typeof actions;
 
-/** What the operations of one path share. */
+/** The facts that the operations of one path share. */
 export interface Target {
   readonly kind: GroupVersionKind;
   /** The name of the kind's definition. */

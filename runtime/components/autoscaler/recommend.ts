@@ -22,7 +22,7 @@ import {
 } from './autoscaler.ts';
 
 export interface Workload {
-  /** Of the autoscaler. */
+  /** The autoscaler's specification. */
   readonly spec?: Pick<HorizontalPodAutoscalerSpec, 'behavior'>;
   /** `spec.replicas` of the scale. */
   readonly replicas: number;
