@@ -45,7 +45,7 @@ t.test('planImage writes consoles, then the target’s kernel options, then the 
   const { commandLine } = planImage(parseRecipe(recipe, 'r.yaml'), '9.9');
   const consoles = commandLine.split(' ').filter((word) => word.startsWith('console='));
   t.same(consoles, ['console=tty0', 'console=ttyS0']);
-  t.match(commandLine, / panic=10 .* mitigations=off$/);
+  t.match(commandLine, / panic=10 oops=panic .* mitigations=off$/);
   t.match(
     commandLine,
     ' nvme_core.io_timeout=4294967295 ',

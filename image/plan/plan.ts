@@ -213,6 +213,7 @@ function settings(recipe: ParsedRecipe['recipe']): readonly SettingsFile[] {
  * - The last console is /dev/console.
  * - `panic=10` restarts the machine ten seconds after a panic, so that boot counting can choose the other
  *   slot.
+ * - `oops=panic` also restarts it after a smaller fault of the kernel, which can leave locks held for ever.
  * - `net.ifnames=0` names the first network card eth0, whatever bus it is on.
  * - `TERM=dumb` avoids colours, because console output often goes to a file.
  */
@@ -222,6 +223,7 @@ function commandLine(consoles: readonly string[], more: readonly string[]): stri
     'quiet',
     'loglevel=4',
     'panic=10',
+    'oops=panic',
     'systemd.show_status=auto',
     'TERM=dumb',
     'net.ifnames=0',
