@@ -75,7 +75,9 @@ export class Copies {
     const released = [...this.#released, ...spares.map(({ digest }) => digest)];
     this.#released.clear();
     await dropUnwanted(this.#site, released);
-    await blobs.collect(wantedBlobs(this.#site), graceMilliseconds[isShort ? 'shortOfSpace' : 'usual']);
+    // Blobs that were released meanwhile go in the next round. As orphans, they would get a period of grace.
+    const known = new Set([...wantedBlobs(this.#site), ...this.#released]);
+    await blobs.collect(known, graceMilliseconds[isShort ? 'shortOfSpace' : 'usual']);
   }
 }
 
