@@ -35,7 +35,7 @@ export async function provideSources(
 ): Promise<Sources> {
   const { pythonKubernetes, ...goPackages } = inputs;
   const all = Object.values(inputs);
-  const key = cacheKey([...all.map(({ sha256 }) => sha256), client.integrity]);
+  const key = cacheKey([...all.map(({ sha256 }) => sha256), client.name, client.integrity]);
   const directory = await cached(cache, 'kubernetes-sources', key, async (output) => {
     await fetchPackages(cache, all, { offline, apt: () => openApt(cache, hostArchitecture.debian) }).catch(
       (cause: unknown) => {
@@ -47,10 +47,8 @@ export async function provideSources(
         );
       },
     );
-    if (offline)
-      throw new BuildError('offline', `The cache lacks ${client.name}: run once without --offline.`);
     const purpose = 'the descriptions of the Kubernetes API';
-    await fetchNpmPackage(output, { ...client, purpose, parts: [modelsInClient] });
+    await fetchNpmPackage(output, { ...client, purpose, parts: [modelsInClient] }, { cache, offline });
     for (const item of Object.values(goPackages)) {
       await run('dpkg-deb', ['--extract', packageFile(cache, item), output]);
     }
