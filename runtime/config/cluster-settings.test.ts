@@ -23,6 +23,7 @@ t.test('settableFields contains only fields of the configuration', async (t) => 
       .split('.')
       .reduce((value: unknown, step) => (value as Record<string, unknown> | undefined)?.[step], base);
   const optional = [
+    'api.version',
     'cluster.address',
     'cluster.localCopy',
     'cluster.imageSharing',

@@ -74,7 +74,7 @@ t.test('Commands starts a new session after the replicas have expired the curren
   );
 });
 
-const speed = 40;
+const speed = 15;
 /** With this clock, a minute takes 1.5 seconds. */
 const quickClock: StoreClock = {
   now: () => realClock.now() * speed,

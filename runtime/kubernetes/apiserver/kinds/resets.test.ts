@@ -22,7 +22,7 @@ t.test('all strategies name only existing fields and subresources', async (t) =>
 
 function hasField(kind: Parameters<typeof registry.kind>[0], path: readonly string[]): boolean {
   let type = registry.kind(kind);
-  for (const name of path) {
+  for (const name of path.filter((step) => step !== '*')) {
     const field = type?.fields.find(({ json }) => json === name);
     if (field === undefined) return false;
     type = field.of.kind === 'message' ? field.of.type : null;

@@ -58,7 +58,7 @@ t.test('the OpenAPI documents of custom resources are as complete as those of bu
   const many = third.paths['/apis/stable.ex.io/v1/namespaces/{namespace}/kites'];
   const ref = { schema: { $ref: '#/components/schemas/io.ex.stable.v1.Kite' } };
   t.match(many.post, {
-    description: 'create a Kite',
+    description: 'create an object of kind Kite',
     operationId: 'createStableExIoV1NamespacedKite',
     tags: ['stableExIo_v1'],
     requestBody: { content: { 'application/json': ref, 'application/yaml': ref }, required: true },
@@ -71,8 +71,8 @@ t.test('the OpenAPI documents of custom resources are as complete as those of bu
   );
   t.equal(many.delete.operationId, 'deleteStableExIoV1CollectionNamespacedKite');
   const one = third.paths['/apis/stable.ex.io/v1/islands/{name}'];
-  t.match(one.get, { description: 'read the specified Island', operationId: 'readStableExIoV1Island' });
-  t.match(one.delete, { description: 'delete an Island' });
+  t.match(one.get, { description: 'read an object of kind Island', operationId: 'readStableExIoV1Island' });
+  t.match(one.delete, { description: 'delete an object of kind Island' });
   const status = '#/components/schemas/io.k8s.apimachinery.pkg.apis.meta.v1.Status';
   t.equal(one.delete.responses['200'].content['application/json'].schema.$ref, status);
   t.same(Object.keys(one.patch.requestBody.content).sort(), [
