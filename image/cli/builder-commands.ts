@@ -1,5 +1,6 @@
 /** The builder's commands, in the order of the help. Each loads its code only when it runs. */
 import type { Command } from '../../runtime/cli/words/command.ts';
+import { fleetCommand } from './fleet-commands.ts';
 import type { GivenSettings } from './given-settings.ts';
 import { sourceCommands } from './source-commands.ts';
 
@@ -233,6 +234,7 @@ export const builderCommands: readonly Command[] = [
     },
   },
   ...sourceCommands,
+  fleetCommand,
   {
     name: 'inspect',
     takes: '<image>',

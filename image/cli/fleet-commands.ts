@@ -1,0 +1,16 @@
+/** `trivet fleet`: the operations for many clusters. Each loads its code only when it runs. */
+import type { Command } from '../../runtime/cli/words/command.ts';
+import { type FleetOperation, mergeOptions, runOperation } from './fleet-operation.ts';
+
+const operations: readonly FleetOperation[] = [];
+
+export const fleetCommand: Command = {
+  name: 'fleet',
+  takes: '<operation> [...arguments]',
+  summary: 'Watch and manage many clusters through a bucket',
+  operations: Object.fromEntries(operations.map(({ usage, summary }) => [usage, summary])),
+  options: mergeOptions(operations),
+  examples: ['trivet fleet --help', ...operations.flatMap(({ examples }) => examples)],
+  place: 'workstation',
+  run: (input) => runOperation(operations, input),
+};

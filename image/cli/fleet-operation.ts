@@ -1,0 +1,61 @@
+/** An operation of `trivet fleet`, as data, and the check of a command line against it. */
+import type { Input, Option } from '../../runtime/cli/words/command.ts';
+import { BuildError } from '../build-error.ts';
+
+export interface FleetOperation {
+  /** The name and the arguments, such as `show SITE`. `[SITE]` is optional, and `SITE...` may be repeated. */
+  readonly usage: string;
+  readonly summary: string;
+  /** Without defaults for the parser, because a default could not be told from a typed option. */
+  readonly options: readonly Option[];
+  readonly examples: readonly string[];
+  /** @param args the arguments after the operation's name */
+  readonly run: (input: Input, args: readonly string[]) => Promise<unknown>;
+}
+
+/** Lists each option once, with the operations that take it. */
+export function mergeOptions(operations: readonly FleetOperation[]): readonly Option[] {
+  const uses = operations.flatMap((operation) =>
+    operation.options.map((option) => ({ option, name: nameOf(operation) })),
+  );
+  return [...Map.groupBy(uses, ({ option }) => flagOf(option)).values()].map((same) => {
+    const meanings = [...Map.groupBy(same, ({ option }) => option[1])].map(([meaning, users]) =>
+      users.length === operations.length
+        ? meaning
+        : `${meaning} (${users.map(({ name }) => name).join(', ')})`,
+    );
+    return [same[0]!.option[0], meanings.join('. ')];
+  });
+}
+
+/** Runs the named operation. Refuses wrong numbers of arguments, and the options of other operations. */
+export function runOperation(operations: readonly FleetOperation[], input: Input): Promise<unknown> {
+  const [name, ...args] = input.args;
+  const operation = operations.find((one) => nameOf(one) === name);
+  if (operation === undefined)
+    throw wrongUsage(`has no operation "${name}", only ${operations.map(nameOf).join(', ')}`);
+  const expected = operation.usage.split(' ').slice(1);
+  const missing = expected.filter((word) => !word.startsWith('['))[args.length];
+  if (missing !== undefined) throw wrongUsage(`${name} needs ${missing.replace('...', '')}`);
+  if (args.length > expected.length && !operation.usage.includes('...'))
+    throw wrongUsage(`${name} has too many arguments: "${args[expected.length]}"`);
+  const own = operation.options.map(flagOf);
+  for (const flag of mergeOptions(operations).map(flagOf)) {
+    const key = flag.slice(2).replace(/-(.)/g, (_, letter: string) => letter.toUpperCase());
+    if (!own.includes(flag) && input.text(key) !== undefined)
+      throw wrongUsage(`${name} does not take ${flag}`);
+  }
+  return operation.run(input, args);
+}
+
+function nameOf({ usage }: FleetOperation): string {
+  return usage.split(' ')[0]!;
+}
+
+function flagOf([flags]: Option): string {
+  return /--[\w-]+/.exec(flags)![0];
+}
+
+function wrongUsage(text: string): BuildError {
+  return new BuildError('usage', `trivet fleet ${text}. See: trivet fleet --help`);
+}
