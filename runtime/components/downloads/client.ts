@@ -67,7 +67,10 @@ function send(server: Server, url: URL, { headers, body }: RequestOptions): Prom
 }
 
 /** Resolves with null if the body is longer than `maxBytes`. Rejects with `DownloadError`. */
-export async function readBody({ url, response }: Answer, maxBytes: number): Promise<Buffer | null> {
+export async function readBody(
+  { url, response }: Pick<Answer, 'url' | 'response'>,
+  maxBytes: number,
+): Promise<Buffer | null> {
   try {
     if (Number(response.headers['content-length']) > maxBytes) return null;
     const pieces: Buffer[] = [];

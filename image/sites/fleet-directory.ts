@@ -1,0 +1,105 @@
+/**
+ * Reads a fleet's directory on an operator's computer. `fleet.json` says which key speaks for which site. It
+ * has no secret, and never comes from the bucket.
+ */
+import { createPrivateKey } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { operatorDirectory, operatorKeyFile } from '../../runtime/cluster/operator/operator-key.ts';
+import { Bucket, locationSchema } from '../../runtime/components/fleet/bucket/bucket.ts';
+import {
+  makeReaderKey,
+  type ReaderKey,
+  readerSchema,
+  secretOf,
+} from '../../runtime/components/fleet/format/keys.ts';
+import { labelPattern, labelRule } from '../../runtime/config/addons/fleet.ts';
+import { dnsLabelSchema } from '../../runtime/config/schema.ts';
+import { publicKeySchema } from '../../runtime/machine/updates/source/signed-document.ts';
+import { BuildError } from '../build-error.ts';
+import { readInput } from '../recipe/read-input.ts';
+
+export const fleetFiles = { list: 'fleet.json', fleetKey: 'fleet.key', reportsKey: 'reports.key' } as const;
+export const maxLabels = 32;
+
+const label = z.string().regex(labelPattern, `must be ${labelRule}`);
+const siteSchema = z.strictObject({
+  name: dnsLabelSchema,
+  labels: z
+    .record(label, label)
+    .refine((all) => Object.keys(all).length <= maxLabels, `must be at most ${maxLabels}`),
+  signingKey: publicKeySchema,
+  readerKey: readerSchema,
+  /** The last revision that `trivet fleet apply` has published for this site. `digest` tells changes. */
+  published: z.strictObject({ revision: z.int(), digest: z.string() }).optional(),
+});
+export type Site = z.infer<typeof siteSchema>;
+
+const fleetSchema = z.strictObject({
+  format: z.literal(1),
+  bucket: locationSchema.strict(),
+  /** The public half of `fleet.key`. */
+  fleetKey: publicKeySchema,
+  /** The keys for which sites encrypt their reports. */
+  readers: z.array(readerSchema).min(1).max(32),
+  sites: z.array(siteSchema),
+});
+export type Fleet = z.infer<typeof fleetSchema>;
+
+/** @throws BuildError */
+export async function readFleet(directory: string): Promise<Fleet> {
+  const file = path.join(directory, fleetFiles.list);
+  const from = '. Name the fleet’s directory with --fleet, or make one: trivet fleet create --help';
+  const text = await readInput(file, { what: 'The list of sites', code: 'directory', from });
+  const { data, error } = fleetSchema.safeParse(parseJson(text, file));
+  if (error)
+    throw new BuildError(
+      'directory',
+      `${file}: ${error.issues[0]?.path.join('.')}: ${error.issues[0]?.message}.`,
+    );
+  for (const [name, sites] of Map.groupBy(data.sites, (site) => site.name))
+    if (sites.length > 1)
+      throw new BuildError('directory', `${file} lists the site ${name} twice: remove one entry.`);
+  return data;
+}
+
+function parseJson(text: string, file: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw new BuildError('directory', `${file} is not JSON: ${(cause as Error).message}.`, { cause });
+  }
+}
+
+/** Reads `reports.key`, or the operator's own key if there is only that one. @throws BuildError */
+export async function readReportsKey(directory: string): Promise<ReaderKey> {
+  const shared = path.join(directory, fleetFiles.reportsKey);
+  const file = [shared, path.join(operatorDirectory(), operatorKeyFile)].find(existsSync) ?? shared;
+  const text = await readInput(file, { what: 'The key', code: 'keys', from: '.' });
+  try {
+    const key = createPrivateKey(text);
+    if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return makeReaderKey(secretOf(key));
+  } catch {
+    // The message below also covers a file that is no key.
+  }
+  throw new BuildError(
+    'keys',
+    `${file} is not a P-256 key in PEM without a password: take it from your backup.`,
+  );
+}
+
+/**
+ * Uses the operator's credential. For a plain web server, the two variables are the user and the password.
+ */
+export function openBucket({ bucket }: Pick<Fleet, 'bucket'>, environment = process.env): Bucket {
+  const [id, secret, token] = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_SESSION_TOKEN'].map(
+    (name) => environment[name]?.trim(),
+  );
+  if (id && secret && /^[ -~]+$/.test(id + token)) return new Bucket(bucket, { id, secret, token });
+  if (!id && !secret && !bucket.address.startsWith('s3:')) return new Bucket(bucket, null);
+  throw new BuildError(
+    'usage',
+    `Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY to your key for ${bucket.address}.`,
+  );
+}

@@ -1,0 +1,91 @@
+/** The report of a site. Times are milliseconds since 1970. Readers ignore the fields of later versions. */
+import type { KeyObject } from 'node:crypto';
+import * as z from 'zod';
+import { open, seal } from './envelope.ts';
+import type { ReaderKey } from './keys.ts';
+
+const text = z.string();
+/** The limit is the year 9999, so that every time can be formatted. */
+export const timeSchema = z.int().min(0).max(253_402_300_799_999);
+const failures = z.array(z.object({ version: text, node: text, reason: text }));
+
+const machineSchema = z.object({
+  name: text,
+  role: text,
+  isOnline: z.boolean(),
+  /** As in `trivet status`: the image's version, or else the executable's. */
+  version: text,
+  /**
+   * Null if the machine runs no image, or if its image is unknown. `state` is `good`, `trial` or `unknown`.
+   */
+  system: z.object({ name: text, architecture: text, target: text, version: text, state: text }).nullable(),
+  /** The data partition; null if the machine has not answered. */
+  disk: z.object({ sizeBytes: z.number(), freeBytes: z.number() }).nullable(),
+});
+
+export const outcomeSchema = z.object({
+  number: z.int(),
+  action: text,
+  state: z.enum(['running', 'done', 'failed']),
+  text,
+});
+
+const reportSchema = z.object({
+  site: text,
+  /** The labels in force at the site. The operators' list of sites has the intended ones. */
+  labels: z.record(text, text),
+  /** A restore from a backup changes it. */
+  clusterId: text,
+  /** By the bucket's clock. It orders the reports of a site, also across restores. */
+  time: timeSchema,
+  intervalSeconds: z.int().min(1).max(86_400),
+  /** The machine that has written the report. */
+  reporter: text,
+  /** Without a quorum, `updates`, `manifests` and `backup` are unknown, and so null or empty. */
+  hasQuorum: z.boolean(),
+  isHighlyAvailable: z.boolean(),
+  /** The ID of another running cluster that reports with this site's key. It is among the problems too. */
+  twin: text.nullable(),
+  kubernetes: text,
+  machines: z.array(machineSchema),
+  /** The most serious one comes first. */
+  problems: z.array(
+    z.object({ kind: text, severity: z.enum(['critical', 'warning', 'info']), title: text, advice: text }),
+  ),
+  /** Only the enabled addons. */
+  addons: z.array(z.object({ name: text, state: text })),
+  updates: z
+    .object({
+      channel: text.nullable(),
+      paused: z.boolean(),
+      pin: text.nullable(),
+      text,
+      failures,
+      skipped: failures,
+    })
+    .nullable(),
+  manifests: z.array(z.object({ name: text, origin: text, isApplied: z.boolean() })),
+  /** Null without the addon `backup`. */
+  backup: z.object({ completeAt: timeSchema.nullable() }).nullable(),
+  /** The last accepted revision of `trivet fleet apply`; null if there is none. */
+  configuration: z.object({ revision: z.int(), isApplied: z.boolean() }).nullable(),
+  /** The last request of an operator. */
+  request: outcomeSchema.nullable(),
+});
+export type Report = z.infer<typeof reportSchema>;
+
+export function sealReport(report: Report, signer: KeyObject, readers: readonly string[]): Buffer {
+  return seal(report, { kind: 'report', site: report.site, signer, readers });
+}
+
+/** @throws `FleetError` unless this site has written the file */
+export function openReport(
+  file: Buffer,
+  { name, signingKey }: { readonly name: string; readonly signingKey: string },
+  reader: ReaderKey,
+): Report {
+  return {
+    ...open(file, reportSchema, { kind: 'report', site: name, signer: signingKey, reader }),
+    site: name,
+  };
+}

@@ -1,0 +1,40 @@
+/** A web server on loopback that keeps what it gets by PUT. Like S3, it refuses a signature's wrong date. */
+import { hash } from 'node:crypto';
+import { once } from 'node:events';
+import http from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import type { Test } from 'tap';
+
+export async function servePuts(t: Pick<Test, 'teardown'>) {
+  const state = {
+    /** By the paths below the address. */
+    files: new Map<string, Buffer>(),
+    /** Each as `METHOD PATH STATUS`. */
+    requests: [] as string[],
+    /** Returns a status with which to refuse a request. */
+    refuse: (_method: string): number | null => null,
+    now: Date.now,
+  };
+  const server = http.createServer(async (request, response) => {
+    const { method = '', url = '', headers } = request;
+    const [path, body] = [url.replace('/fleet/', ''), await buffer(request).catch(() => null)];
+    const [now, file] = [new Date(state.now()), state.files.get(path)];
+    const etag = `"${hash('md5', file ?? '')}"`;
+    const answer = (status: number, content?: Buffer): void => {
+      state.requests.push(`${method} ${path} ${status}`);
+      response.writeHead(status, { etag, date: now.toUTCString() }).end(content);
+    };
+    const isSkewed = Math.abs(Number(headers['x-amz-date']?.slice(0, 4)) - now.getUTCFullYear()) > 1;
+    const refusal = isSkewed ? 403 : state.refuse(method);
+    if (refusal !== null || body === null) return answer(refusal ?? 400);
+    if (method === 'GET') return answer(file ? (headers['if-none-match'] === etag ? 304 : 200) : 404, file);
+    state.files.set(path, body);
+    answer(201);
+  });
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  t.teardown(() => server.close().closeAllConnections());
+  return Object.assign(state, {
+    address: `http://127.0.0.1:${(server.address() as AddressInfo).port}/fleet`,
+  });
+}

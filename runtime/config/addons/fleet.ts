@@ -1,0 +1,58 @@
+/** The description of the addon `fleet`. */
+import type { AddonDescription, SettingsOf } from './description.ts';
+
+export type Labels = Readonly<Record<string, string>>;
+
+/** A site's name has no dot, so that `NAME.` is a prefix of only this site's files. */
+export const sitePattern = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
+/** The key or the value of a label. It is also a part of a folder's name. */
+export const labelPattern = /^[\p{L}\p{N}]([\p{L}\p{M}\p{N} ._-]{0,61}[\p{L}\p{M}\p{N}])?$/u;
+export const labelRule =
+  'up to 63 letters and digits, with spaces, dots, hyphens or underscores between them';
+/** A P-256 public key, as in `operator.pub`. */
+export const readerPattern = /^MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAE[A-Za-z0-9+/]{86}==$/;
+
+export const fleet = {
+  summary: 'Report to a bucket, and follow the signed settings and requests in it',
+  data: 'the site’s key, and its copy of the published settings and manifests',
+  example: 'trivet enable fleet --set intervalSeconds=300',
+  settings: {
+    site: {
+      default: '',
+      meaning: 'The name of the site. The addon sets it from the site’s key.',
+      validate: (text: string) => (text === '' || sitePattern.test(text) ? null : 'must be a site’s name'),
+    },
+    labels: {
+      default: [],
+      meaning: 'The site’s labels, each as `KEY=VALUE`. `trivet fleet apply` sets them from `fleet.json`.',
+      validate: (labels: readonly string[]) =>
+        labels.every(isLabel) ? null : `must each be KEY=VALUE, both of ${labelRule}`,
+    },
+    intervalSeconds: {
+      default: 900,
+      range: [5, 86_400],
+      meaning: 'The longest time between two reports, and between two looks for settings and requests.',
+    },
+  },
+} satisfies AddonDescription;
+
+export function isLabel(text: string): boolean {
+  const parts = text.split('=');
+  return parts.length === 2 && parts.every((part) => labelPattern.test(part));
+}
+
+export function parseLabels(labels: readonly string[]): Labels {
+  return Object.fromEntries(labels.map((label) => label.split('=')));
+}
+
+export function formatLabels(labels: Labels): string[] {
+  return Object.entries(labels).map((label) => label.join('='));
+}
+
+/** Returns null unless the cluster is a site of a fleet. */
+export function fleetSiteOf(config: {
+  readonly addons: object & { readonly fleet?: SettingsOf<typeof fleet> };
+}): { readonly name: string; readonly labels: Labels } | null {
+  const own = config.addons.fleet;
+  return own?.enabled && own.site !== '' ? { name: own.site, labels: parseLabels(own.labels) } : null;
+}
