@@ -92,6 +92,8 @@ export async function bundleRuntime(options: BundleOptions): Promise<readonly st
       platform: 'node',
       target: 'node24',
       format: 'cjs',
+      // Otherwise the bytes depend on the nearest tsconfig.json of each file, even one above the checkout.
+      tsconfigRaw: { compilerOptions: { alwaysStrict: true, verbatimModuleSyntax: true } },
       // Turn an import() of another bundle into a require(), because import() would look for a file, and the
       // static executable has none.
       supported: { 'dynamic-import': false },
