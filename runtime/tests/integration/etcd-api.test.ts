@@ -2,6 +2,7 @@
  * Tests etcd's API on real agents, at a node that is not the leader. The clients are etcdctl and the store's
  * test suite. One more test configures an agent to keep the users' data in an external etcd.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { realClock } from '../../datastore/clock.ts';
 import { EtcdStore } from '../../datastore/etcd/etcd-store.ts';
@@ -37,6 +38,12 @@ t.test(
     });
     t.teardown(() => store.close());
     await until('the API answers', async () => (await store.status()).leader);
+    // The suite allows no other writer, and the leader of a new cluster still stores its own records.
+    await until('the leader has stopped writing', async () => {
+      const { revision } = await store.status();
+      await pause(3_000);
+      return (await store.status()).revision === revision;
+    });
     testStore(t as Test, store);
   },
 );
