@@ -1,8 +1,9 @@
 /** `trivet fleet`: the operations for many clusters. Each loads its code only when it runs. */
 import type { Command } from '../../runtime/cli/words/command.ts';
 import { type FleetOperation, mergeOptions, runOperation } from './fleet-operation.ts';
+import { reportOperations } from './report-operations.ts';
 
-const operations: readonly FleetOperation[] = [];
+const operations: readonly FleetOperation[] = [...reportOperations];
 
 export const fleetCommand: Command = {
   name: 'fleet',
@@ -10,7 +11,7 @@ export const fleetCommand: Command = {
   summary: 'Watch and manage many clusters through a bucket',
   operations: Object.fromEntries(operations.map(({ usage, summary }) => [usage, summary])),
   options: mergeOptions(operations),
-  examples: ['trivet fleet --help', ...operations.flatMap(({ examples }) => examples)],
+  examples: operations.flatMap(({ examples }) => examples),
   place: 'workstation',
   run: (input) => runOperation(operations, input),
 };

@@ -13,6 +13,12 @@ export interface FleetOperation {
   readonly run: (input: Input, args: readonly string[]) => Promise<unknown>;
 }
 
+export const fleetOption: Option = ['--fleet <dir>', 'The directory of the fleet (default: ./fleet)'];
+
+export function fleetDirectoryOf(input: Input): string {
+  return input.text('fleet') ?? 'fleet';
+}
+
 /** Lists each option once, with the operations that take it. */
 export function mergeOptions(operations: readonly FleetOperation[]): readonly Option[] {
   const uses = operations.flatMap((operation) =>
@@ -34,6 +40,9 @@ export function runOperation(operations: readonly FleetOperation[], input: Input
   const operation = operations.find((one) => nameOf(one) === name);
   if (operation === undefined)
     throw wrongUsage(`has no operation "${name}", only ${operations.map(nameOf).join(', ')}`);
+  // The parser accepts the program's own --version after every command.
+  if (input.flag('version'))
+    throw wrongUsage(`${name} does not take --version; status selects a version with --runs`);
   const expected = operation.usage.split(' ').slice(1);
   const missing = expected.filter((word) => !word.startsWith('['))[args.length];
   if (missing !== undefined) throw wrongUsage(`${name} needs ${missing.replace('...', '')}`);

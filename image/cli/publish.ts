@@ -31,7 +31,7 @@ export async function publishCommand(options: PublishCommandOptions): Promise<vo
   process.stdout.write(options.json ? formatJson(publication) : formatPublication(publication, withdraw));
 }
 
-function readChannel(text: string): string {
+export function readChannel(text: string): string {
   const channel = channelSchema.safeParse(text);
   if (channel.success) return channel.data;
   throw new BuildError('usage', `--channel ${text}: the name ${channel.error.issues[0]?.message}.`);
@@ -49,7 +49,10 @@ function readPaused({ pause, resume }: PublishCommandOptions): boolean | null {
   return pause || resume ? pause : null;
 }
 
-async function chooseKeys(directory: string | undefined, say: (text: string) => void): Promise<SourceKeys> {
+export async function chooseKeys(
+  directory: string | undefined,
+  say: (text: string) => void,
+): Promise<SourceKeys> {
   if (directory !== undefined || existsSync(defaultDirectory))
     return readSourceKeys(directory ?? defaultDirectory, say);
   say(

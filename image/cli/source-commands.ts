@@ -43,7 +43,7 @@ export const sourceCommands: readonly Command[] = [
       ],
       [
         '--share <number>',
-        'Offer the versions to only this fraction of the clusters, such as 0.1 for 10 %. Without IMAGE, this applies to the newest published version of each image (default: the same fraction as for the previous version, or 1 if there is none)',
+        'Offer the versions to only this fraction of the clusters, such as 0.1 for 10 %. Without IMAGE, this applies to the newest published version of each image (default: the same fraction as for the previous version, 0 if that came by "trivet fleet rollout", or 1 if there is none)',
       ],
       ['--pause', 'Stop clusters from beginning updates, until --resume'],
       ['--resume', 'Let clusters begin updates again'],

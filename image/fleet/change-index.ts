@@ -2,6 +2,7 @@
 
 import { compareVersions } from '../../runtime/base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from '../../runtime/machine/updates/source/channel-index.ts';
+import type { WaveRollout } from '../../runtime/machine/updates/source/wave-rollout.ts';
 
 /** The changes that the user requests, apart from new versions. Null leaves a value as it is. */
 export interface IndexOptions {
@@ -48,15 +49,34 @@ export function changeIndex(
 ): ChannelIndex {
   const others = index.versions.filter((one) => !entries.some((entry) => isSameVersion(one, entry)));
   const withdrawn = [...new Set([...index.withdrawn, ...options.withdraw])].slice(-maxWithdrawn);
-  const versions = [...others, ...entries];
+  const byHand = options.share === null ? [] : entries.map(({ version }) => version);
+  const all = [...others, ...entries].map((entry) =>
+    byHand.includes(entry.version) ? withoutAudience(entry) : entry,
+  );
+  const versions = options.prune ? keepNewest(all, withdrawn) : all;
+  const rollouts = index.rollouts
+    ?.filter((rollout) => versions.some(({ version }) => version === rollout.version))
+    .map((rollout) => (byHand.includes(rollout.version) ? overrule(rollout, options.share) : rollout));
   return {
     ...index,
     number: nextNumber(index.number, now),
     date: now.toISOString(),
     paused: options.paused ?? index.paused,
     withdrawn,
-    versions: options.prune ? keepNewest(versions, withdrawn) : versions,
+    versions,
+    ...(rollouts && { rollouts }),
   };
+}
+
+export function withoutAudience({ audience: _, ...entry }: VersionEntry): VersionEntry {
+  return entry;
+}
+
+/** Stops a rollout whose share an operator has set, so that a scheduled job does not undo the decision. */
+function overrule(rollout: WaveRollout, share: number | null): WaveRollout {
+  return share === 1
+    ? { ...rollout, state: 'done', reason: null }
+    : { ...rollout, state: 'paused', reason: 'The share was set with trivet publish.' };
 }
 
 /**
@@ -69,9 +89,13 @@ export function nextNumber(previous: number, now: Date): number {
   return Math.max(previous + 1, day * 100 + 1);
 }
 
-/** Returns the share for a new version, which is the share of the image's newest published version. */
-export function shareOf({ versions }: ChannelIndex, image: Image): number {
-  return newestFirst(versions.filter((one) => isSameImage(one, image)))[0]?.share ?? 1;
+/**
+ * Returns the share for a new version, which is the share of the image's newest published version. If that
+ * version came in waves, the share is 0, so that the new version waits for its own rollout.
+ */
+export function shareOf({ versions, rollouts }: ChannelIndex, image: Image): number {
+  const [newest] = newestFirst(versions.filter((one) => isSameImage(one, image)));
+  return rollouts?.some(({ version }) => version === newest?.version) ? 0 : (newest?.share ?? 1);
 }
 
 /** Returns the newest version of each image that machines may still install. */

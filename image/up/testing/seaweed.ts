@@ -16,7 +16,11 @@ type Spawn = (program: string, words: readonly string[], stdio: StdioOptions) =>
 const here: Spawn = (file, words, stdio) => spawn(file, words, { stdio });
 
 /** Returns the port of S3. The server listens only at `address`. */
-export async function startSeaweed(t: Test, address = '127.0.0.1', start = here): Promise<number> {
+export async function startSeaweed(
+  t: Pick<Test, 'teardown'>,
+  address = '127.0.0.1',
+  start = here,
+): Promise<number> {
   const directory = mkdtempSync(path.join(tmpdir(), 'seaweed-'));
   const at = (name: string) => path.join(directory, name);
   const credentials = [

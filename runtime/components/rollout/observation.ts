@@ -1,5 +1,6 @@
 /** Describes the cluster for the rollout, and decides whether a machine may restart now. Pure. */
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
+import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
 import type { RolloutState } from './state.ts';
 import type { SystemFacts } from './system-facts.ts';
 
@@ -31,6 +32,7 @@ export interface RolloutObservation {
   /** Null until the index has been read successfully. */
   readonly index: ChannelIndex | null;
   readonly clusterId: string;
+  readonly site?: NamedSite | null | undefined;
   readonly machines: readonly RolloutMachine[];
   readonly isHighlyAvailable: boolean;
   /** A sentence about a replicated volume whose second copy is not current. */

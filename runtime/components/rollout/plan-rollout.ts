@@ -95,7 +95,7 @@ function compareTurns(a: RolloutMachine, b: RolloutMachine): number {
 }
 
 function updateOf(
-  { state, clusterId }: RolloutObservation,
+  { state, clusterId, site }: RolloutObservation,
   index: ChannelIndex,
   { name, isOnline, system }: RolloutMachine,
 ): VersionEntry | null {
@@ -104,5 +104,5 @@ function updateOf(
     ...state.failures.map(({ version }) => version),
     ...state.skipped.filter(({ node }) => node === name).map(({ version }) => version),
   ];
-  return chooseUpdate(index, system, { pin: state.pin, failed, clusterId });
+  return chooseUpdate(index, system, { pin: state.pin, failed, clusterId, site });
 }

@@ -13,6 +13,7 @@ import type { ControllerContext } from '../../kubernetes/client/controller-conte
 import { refIn, resources } from '../../kubernetes/client/object-ref.ts';
 import { localProvisioner, provisionerAnnotation } from '../../kubernetes/controllers/volumes/local-class.ts';
 import type { ChannelIndex } from '../../machine/updates/source/channel-index.ts';
+import type { NamedSite } from '../../machine/updates/source/choose-update.ts';
 import { requestedPause } from '../downloads/download-error.ts';
 import { explainIncomplete } from '../storage/incomplete-volumes.ts';
 import { podsToEvict } from './drain.ts';
@@ -46,6 +47,7 @@ export interface RolloutCluster {
 
 export interface RolloutSettings extends Windows {
   readonly automatic: boolean;
+  readonly site?: NamedSite | null;
   readonly rules: RolloutRules;
 }
 
@@ -114,7 +116,7 @@ class Rollout {
     if (stored === null) return false;
     const state = await this.#refresh(source, stored.state);
     const { turn } = state;
-    const { automatic, rules, ...windows } = settings();
+    const { automatic, rules, site, ...windows } = settings();
     const isIdle = turn === null && !automatic && !state.startedByOperator;
     const remaining = turn === null ? [] : await this.#podsOf(turn.node);
     const volumes = this.#context.informers.of(resources.persistentVolumes);
@@ -123,6 +125,7 @@ class Rollout {
       state,
       index: isIdle ? null : this.#index,
       clusterId: cluster.id,
+      site,
       machines,
       isHighlyAvailable: cluster.isHighlyAvailable,
       incompleteVolume: explainIncomplete(volumes.lister.all(), cluster.members),

@@ -5,6 +5,7 @@ import path from 'node:path';
 import type { RolloutAnswer } from '../../admin/protocol.ts';
 import { AdminRefusal } from '../../admin/server.ts';
 import { messageOf } from '../../base/message-of.ts';
+import { fleetSiteOf } from '../../config/addons/fleet.ts';
 import type { LiveConfig } from '../../config/live-config.ts';
 import type { ApiClient } from '../../kubernetes/client/api-client.ts';
 import { resources } from '../../kubernetes/client/object-ref.ts';
@@ -85,10 +86,11 @@ function sourceOf(image: ImageFacts | null): SourceFacts | null {
   return { url: image.updateSource, channel: image.updateChannel ?? 'stable', root: image.updateRoot };
 }
 
-function settingsOf({ updates }: LiveConfig): RolloutSettings {
+function settingsOf({ updates, addons }: LiveConfig): RolloutSettings {
   const { automatic, windows, timeZone, drainMinutes, strict, settleMinutes } = updates;
   return {
     automatic,
+    site: fleetSiteOf({ addons }),
     windows,
     timeZone,
     rules: {

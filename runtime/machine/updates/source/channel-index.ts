@@ -7,6 +7,7 @@ import * as z from 'zod';
 import { FleetError } from './fleet-error.ts';
 import type { RootContent } from './root-document.ts';
 import { countSigners, readContent, type SignedDocument } from './signed-document.ts';
+import { audienceSchema, waveRolloutSchema } from './wave-rollout.ts';
 
 const word = z.string().regex(/^[0-9A-Za-z][0-9A-Za-z._~-]{0,63}$/);
 export const channelSchema = z
@@ -37,6 +38,8 @@ const versionSchema = z.object({
   file: fileSchema,
   /** The fraction of all clusters that may install this version, from 0 to 1. It allows staged rollouts. */
   share: z.number().min(0).max(1).default(1),
+  /** Replaces `share`, which is then 0, so that a version that cannot select sites installs nothing. */
+  audience: audienceSchema.optional(),
   /** Patches, which are smaller than `file`. Each is for machines that run the version `fromVersion`. */
   patches: z
     .array(fileSchema.extend({ fromVersion: word, fromRootHash: z.string().regex(/^[0-9a-f]{64}$/) }))
@@ -60,6 +63,8 @@ const indexSchema = z.object({
   /** Versions that no machine installs any more. */
   withdrawn: z.array(word).max(1_000).default([]),
   versions: z.array(versionSchema).max(maxVersions),
+  /** The state of `trivet fleet rollout`. Machines do not use it, so an unknown form must not stop them. */
+  rollouts: z.array(waveRolloutSchema).optional().catch(undefined),
 });
 export type ChannelIndex = z.infer<typeof indexSchema>;
 /** The form in which a new index is written. */

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { compareVersions } from '../../../base/version-order.ts';
 import type { ChannelIndex, VersionEntry } from './channel-index.ts';
+import type { Audience } from './wave-rollout.ts';
 
 /** The image that runs on a machine. */
 export interface RunningImage {
@@ -9,6 +10,12 @@ export interface RunningImage {
   readonly architecture: string;
   readonly target: string;
   readonly version: string;
+}
+
+/** The name and labels of a cluster in a fleet. */
+export interface NamedSite {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
 }
 
 export interface UpdateOptions {
@@ -21,13 +28,15 @@ export interface UpdateOptions {
    * (see `isInShare`).
    */
   readonly clusterId: string;
+  /** Null or missing if the cluster belongs to no fleet. */
+  readonly site?: NamedSite | null | undefined;
 }
 
 /** Returns the newest version that this machine may install; null if there is none. */
 export function chooseUpdate(
   index: ChannelIndex,
   image: RunningImage,
-  { pin, failed, clusterId }: UpdateOptions,
+  { pin, failed, clusterId, site }: UpdateOptions,
 ): VersionEntry | null {
   if (index.paused) return null;
   const sorted = index.versions
@@ -45,10 +54,25 @@ export function chooseUpdate(
   // would release the previous, faulty version to all clusters.
   return (
     sorted.find(
-      ({ version, share }) =>
-        compareVersions(version, image.version) > 0 && isInShare(clusterId, version, share),
+      ({ version, share, audience }) =>
+        compareVersions(version, image.version) > 0 &&
+        isInAudience({ clusterId, site }, version, audience ?? { share, labels: {}, canaries: [] }),
     ) ?? null
   );
+}
+
+/** Whether the cluster is a canary, or has the labels and is in the share. */
+export function isInAudience(
+  { clusterId, site }: Pick<UpdateOptions, 'clusterId' | 'site'>,
+  version: string,
+  { share, labels, canaries }: Audience,
+): boolean {
+  if (site && canaries.includes(site.name)) return true;
+  return hasLabels(site?.labels ?? {}, labels) && isInShare(clusterId, version, share);
+}
+
+export function hasLabels(labels: NamedSite['labels'], wanted: NamedSite['labels']): boolean {
+  return Object.entries(wanted).every(([key, value]) => labels[key] === value);
 }
 
 /**

@@ -1,0 +1,81 @@
+/** `trivet fleet status` and `trivet fleet show`. */
+import { statSync } from 'node:fs';
+import { writeFileDurably } from '../../runtime/base/files/durable.ts';
+import { messageOf } from '../../runtime/base/message-of.ts';
+import type { Input } from '../../runtime/cli/words/command.ts';
+import { formatLabels, isLabel, type Labels, parseLabels } from '../../runtime/config/addons/fleet.ts';
+import { nearestWord } from '../../runtime/config/did-you-mean.ts';
+import { hasLabels } from '../../runtime/machine/updates/source/choose-update.ts';
+import { BuildError } from '../build-error.ts';
+import { readReports } from '../fleet/reports/read-reports.ts';
+import { summarizeFleet } from '../fleet/status/fleet-status.ts';
+import { printableJson, printableLines } from '../fleet/status/printable.ts';
+import { formatPage } from '../fleet/status/status-page.ts';
+import { formatFleet, formatSite } from '../fleet/status/status-text.ts';
+import { readFleet } from '../sites/fleet-directory.ts';
+
+export async function statusCommand(directory: string, input: Input): Promise<void> {
+  const [labels, versions, page] = [readLabels(input), input.texts('runs'), input.text('html')];
+  if (page !== undefined && !/\.html?$/i.test(page))
+    throw new BuildError('usage', `--html ${page}: the name must end in .html, such as fleet.html.`);
+  const fleet = await readFleet(directory);
+  const sites = fleet.sites.filter((site) => hasLabels(site.labels, labels));
+  if (sites.length === 0 && fleet.sites.length > 0)
+    throw new BuildError(
+      'directory',
+      `No site in fleet.json has ${formatLabels(labels).join(' and ')}. Check --label.`,
+    );
+  const status = summarizeFleet(await readReports(directory, fleet, { sites }), versions);
+  if (page !== undefined)
+    writePage(page, formatPage(status, [...formatLabels(labels), ...versions].join(', ')));
+  process.stdout.write(
+    input.flag('json') ? printableJson(status) : formatFleet(status, { showsAll: input.flag('all') }),
+  );
+}
+
+export async function showCommand(directory: string, name: string, input: Input): Promise<void> {
+  const fleet = await readFleet(directory);
+  const site = fleet.sites.find((one) => one.name === name);
+  if (site === undefined) {
+    const meant = nearestWord(
+      name,
+      fleet.sites.map((one) => one.name),
+    );
+    throw new BuildError(
+      'directory',
+      `fleet.json has no site "${name}". ${meant ? `Did you mean ${meant}?` : 'See: trivet fleet status --all'}`,
+    );
+  }
+  const { sites, warnings } = summarizeFleet(await readReports(directory, fleet, { sites: [site] }));
+  process.stderr.write(printableLines(warnings));
+  process.stdout.write((input.flag('json') ? printableJson : formatSite)(sites[0]!));
+}
+
+/** Reads `--label`, which may be repeated or have commas. */
+export function readLabels(input: Input): Labels {
+  const labels = [
+    ...new Set(input.texts('label').flatMap((text) => text.split(',').map((label) => label.trim()))),
+  ];
+  const wrong = labels.find((label) => !isLabel(label));
+  if (wrong !== undefined)
+    throw new BuildError('usage', `--label ${wrong}: must be KEY=VALUE, such as region=north.`);
+  const parsed = parseLabels(labels);
+  if (Object.keys(parsed).length === labels.length) return parsed;
+  throw new BuildError(
+    'usage',
+    '--label names one key twice, but a site must have all labels. Name each key once.',
+  );
+}
+
+/** A new page is private, because it shows the decrypted reports. An existing page keeps its mode. */
+function writePage(file: string, page: string): void {
+  try {
+    writeFileDurably(file, page, statSync(file, { throwIfNoEntry: false })?.mode ?? 0o600);
+  } catch (cause) {
+    throw new BuildError(
+      'directory',
+      `${file} cannot be written: ${messageOf(cause)}. Name another file with --html.`,
+      { cause },
+    );
+  }
+}

@@ -1,0 +1,54 @@
+/** The operations of `trivet fleet` that read the sites' reports. */
+import { type FleetOperation, fleetDirectoryOf, fleetOption } from './fleet-operation.ts';
+
+const json = ['--json', 'Print JSON'] as const;
+const label = ['--label <key=value>', 'Only the sites with this label; may be repeated'] as const;
+
+export const reportOperations: readonly FleetOperation[] = [
+  {
+    usage: 'status',
+    summary: 'Show a summary, and the sites that need attention',
+    options: [
+      fleetOption,
+      label,
+      ['--runs <version>', 'Only the sites in which a machine runs this version; may be repeated'],
+      ['--all', 'List every site'],
+      ['--html <file>', 'Also write a self-contained web page'],
+      json,
+    ],
+    examples: ['trivet fleet status --label region=north --html fleet.html'],
+    run: async (input) => (await import('./fleet-status.ts')).statusCommand(fleetDirectoryOf(input), input),
+  },
+  {
+    usage: 'show SITE',
+    summary: 'Show the last report of a site',
+    options: [fleetOption, json],
+    examples: ['trivet fleet show shop-17'],
+    run: async (input, [site = '']) =>
+      (await import('./fleet-status.ts')).showCommand(fleetDirectoryOf(input), site, input),
+  },
+  {
+    usage: 'rollout VERSION',
+    summary: 'Offer a published version in waves. Each run takes one step, so run it on a schedule',
+    options: [
+      fleetOption,
+      ['--source <dir>', 'The directory that "trivet publish" has written; default: ./updates'],
+      ['--channel <name>', 'The channel of the version; default: stable'],
+      ['--keys <dir>', 'Directory with index.key and the folder "root"; default: as for "trivet publish"'],
+      ['--waves <percentages>', 'The share of sites after each wave; default: 1,10,50,100'],
+      ['--canary <sites>', 'Sites that get the version before the first wave, separated by commas'],
+      label,
+      ['--min-healthy <percent>', 'How much of a wave must be healthy before the next one; default: 90'],
+      ['--max-failed <percent>', 'Pause if more of a wave falls back or goes silent; default: 5'],
+      ['--soak <minutes>', 'How long a wave must stay healthy; default: 60'],
+      ['--pause', 'Offer the version to no site, until --resume'],
+      ['--resume', 'Accept the failures so far, and continue'],
+      ['--restart', 'Begin again with the first wave, and with the options of this command'],
+      ['--dry-run', 'Show the result, but change nothing'],
+      json,
+    ],
+    examples: ['trivet fleet rollout 1.4 --waves 1,10,50,100 --canary lab'],
+    run: async (input, [version = '']) =>
+      (await import('./fleet-rollout.ts')).rolloutCommand(fleetDirectoryOf(input), version, input),
+  },
+];

@@ -1,0 +1,96 @@
+/** Describes one site, for `trivet fleet show` and for the page. The texts are not escaped yet. Pure. */
+import { bytes, duration } from '../../../runtime/components/dashboard/page/format.ts';
+import type { Report } from '../../../runtime/components/fleet/format/report.ts';
+import { formatLabels } from '../../../runtime/config/addons/fleet.ts';
+import type { SiteStatus } from './assess-site.ts';
+
+type Detail = readonly [term: string, lines: readonly string[]];
+
+export function detailsOf({ labels, reasons, report, ageSeconds }: SiteStatus): readonly Detail[] {
+  const advice = new Map(report?.problems.map((problem) => [problem.title, problem.advice]));
+  const details: readonly Detail[] = [
+    ['Problems', reasons.map((reason) => `${reason} ${advice.get(reason) ?? ''}`.trim())],
+    ['Labels', [formatLabels(labels).join(', ')]],
+    ...(report === null ? [] : reportDetails(report, ageSeconds ?? 0)),
+  ];
+  return details
+    .map(([term, lines]): Detail => [term, lines.filter(Boolean)])
+    .filter(([, lines]) => lines.length > 0);
+}
+
+export function formatTime(time: number | string): string {
+  return `${new Date(time).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+function reportDetails(report: Report, ageSeconds: number): readonly Detail[] {
+  const { updates, backup, configuration, request } = report;
+  const availability = report.isHighlyAvailable ? 'highly available' : 'not highly available';
+  const applied = (isApplied: boolean): string => (isApplied ? 'applied' : 'not applied');
+  return [
+    ['Reported', [`${duration(ageSeconds)} ago by ${report.reporter}, at ${formatTime(report.time)}`]],
+    [
+      'Cluster',
+      [
+        list(
+          report.clusterId,
+          `Kubernetes ${report.kubernetes}`,
+          report.hasQuorum ? availability : 'no quorum',
+        ),
+      ],
+    ],
+    ['Machines', report.machines.map(describeMachine)],
+    ['Updates', updates ? describeUpdates(updates) : []],
+    ['Addons', [list(...report.addons.map(({ name, state }) => `${name} (${state})`))]],
+    [
+      'Manifests',
+      report.manifests.map(({ name, origin, isApplied }) => `${name}: ${list(applied(isApplied), origin)}`),
+    ],
+    [
+      'Configuration',
+      configuration ? [`revision ${configuration.revision}, ${applied(configuration.isApplied)}`] : [],
+    ],
+    ['Last backup', backup ? [backup.completeAt === null ? 'none yet' : formatTime(backup.completeAt)] : []],
+    [
+      'Last request',
+      request ? [`${request.action} (number ${request.number}): ${request.state}`, request.text] : [],
+    ],
+    ['Notes', report.problems.filter(({ severity }) => severity === 'info').map(({ title }) => title)],
+  ];
+}
+
+function describeMachine({
+  name,
+  role,
+  isOnline,
+  version,
+  system,
+  disk,
+}: Report['machines'][number]): string {
+  return `${name}: ${list(
+    isOnline ? 'online' : 'offline',
+    role,
+    system ? `${system.name} ${version}` : version,
+    system?.state === 'trial' && 'on trial',
+    disk && `${bytes(disk.freeBytes)} of ${bytes(disk.sizeBytes)} free`,
+  )}`;
+}
+
+function describeUpdates({
+  channel,
+  paused,
+  pin,
+  text,
+  failures,
+  skipped,
+}: NonNullable<Report['updates']>): readonly string[] {
+  return [
+    list(channel && `channel ${channel}`, paused && 'paused', pin && `pinned to ${pin}`),
+    text,
+    ...failures.map(({ version, node, reason }) => `${version} failed on ${node}. ${reason}`),
+    ...skipped.map(({ version, node, reason }) => `${node} skipped ${version}. ${reason}`),
+  ];
+}
+
+function list(...parts: readonly (string | false | null)[]): string {
+  return parts.filter(Boolean).join(', ');
+}
