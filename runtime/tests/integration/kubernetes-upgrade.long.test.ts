@@ -1,6 +1,6 @@
 /** Three members of 0.2.0 are updated under writes, one falls back, and the cluster switches to 1.36. */
 import { type ChildProcess, execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import t from 'tap';
 import type { LocalNode } from '../../../image/up/local-node.ts';
@@ -47,10 +47,10 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
   const released = new Map<LocalNode, ChildProcess>();
   const fallBack = async (node: LocalNode): Promise<void> => {
     await node.killProgram('agent');
-    released.set(
-      node,
-      node.host.spawn(`/var/trivet-${secondRelease}`, ['agent', '--config', '/var/trivet.json'], 'ignore'),
-    );
+    const log = openSync(`${paths.logs}/${node.name}-released.log`, 'a');
+    const words = ['agent', '--config', '/var/trivet.json'];
+    released.set(node, node.host.spawn(`/var/trivet-${secondRelease}`, words, ['ignore', log, log]));
+    closeSync(log);
   };
   const update = async (node: LocalNode, release = 'v1.32.3'): Promise<void> => {
     await killInside(released.get(node)!);
@@ -70,6 +70,10 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
       await kubectl(['get', kinds, '-o', 'json']),
       (_, value) => value ?? undefined,
     );
+    // Like upstream, and unlike 0.2.0, the API names the kind of a claim template in its answers.
+    for (const { spec } of items)
+      for (const template of spec?.volumeClaimTemplates ?? [])
+        Object.assign(template, { apiVersion: 'v1', kind: 'PersistentVolumeClaim' });
     return items.map(
       ({ metadata, spec, rules, status }: Record<string, Record<string, { containerID?: string }[]>>) => [
         metadata?.name,
@@ -83,6 +87,7 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
   t.match(await kubectl(['get', '--raw', '/version']), 'v1.36.', 'a new cluster serves 1.36');
   await Promise.all(nodes.map((node) => destroyNode(node)));
   for (const node of nodes) if (!(await startReleased(node))) return;
+  rmSync(`${paths.keys}/known-clusters`, { recursive: true });
   await renewAccess();
   for (const node of nodes) await untilRuns(node, ' Ready');
   await kubectl(
@@ -134,12 +139,14 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
     'kube-public',
     '--image=trivet.local/busybox:1',
     '--',
+    'sh',
+    '-c',
     'true',
   ]);
   await kubectl(['wait', 'job/later', '-n', 'kube-public', '--for=condition=Complete', '--timeout=120s']);
   await kubectl(['label', 'netpol,sts,deploy,ds,pods,pvc,svc', '--all', 'still=writable']);
   t.strictSame(await readObjects(), before, 'neither has the switch');
-  t.equal(await kubectl(['exec', 'till-0', '--', 'cat', '/data/starts']), 'x');
+  t.equal(await kubectl(['exec', 'till-0', '--', 'sh', '-c', 'cat /data/starts']), 'x');
   t.match(await trivet('config', 'set', 'api.version', '1.32'), 'cannot return to 1.32');
   isWriting = false;
   await writing;
@@ -153,6 +160,10 @@ t.test('a site of 0.2.0 reaches Kubernetes 1.36 unchanged', { ...withNodes, time
   await destroyNode(third);
   await untilShown(() => trivet('remove-node', third.name, '--force'), 'removed');
   await startReleased(third);
+  await untilShown(() => trivet('nodes'), 'waits for approval');
+  await trivet('nodes', 'approve', third.name);
+  // The removal has replaced the cluster's CA.
+  await renewAccess();
   await untilRuns(third, 'trivet.0.2.0');
   const create = () => kubectl(['create', 'configmap', 'from-shelf', at(third)]);
   await t.rejects(create(), /cannot write objects of Kubernetes 1.36: update it/);

@@ -39,7 +39,7 @@ spec:
     metadata: { labels: { app: shop } }
     spec:
       hostUsers: false
-      containers: [{ name: shop, image: "trivet.local/busybox:1", command: [sleep, "9999"] }]
+      containers: [{ name: shop, image: "trivet.local/busybox:1", command: [sh, -c, sleep 9999] }]
 ---
 apiVersion: apps/v1
 kind: DaemonSet
@@ -49,7 +49,7 @@ spec:
   template:
     metadata: { labels: { app: scanner } }
     spec:
-      containers: [{ name: scanner, image: "trivet.local/busybox:1", command: [sleep, "9999"] }]
+      containers: [{ name: scanner, image: "trivet.local/busybox:1", command: [sh, -c, sleep 9999] }]
 ---
 apiVersion: v1
 kind: Service
